@@ -1,0 +1,119 @@
+/**
+ * Builds the ports of the management, one line for each topic.
+ *
+ * They are built once for the present, and again over the read models of each past moment that somebody looks at. So making a
+ * port starts no timer, opens nothing and writes nothing: what runs by itself is started in `start.ts`.
+ */
+import { caSettingsOf } from '#node/ca/ca-settings.ts';
+import { certificateAuthority } from '#node/ca/certificate-authority.ts';
+import type { fetchClient } from '#node/fetch/client.ts';
+import type { clusterClient } from '#node/ledger/cluster-client.ts';
+import type { othersClient } from '#node/peer/others-client.ts';
+import { askedPeople } from '#node/protect/answers/asked-people.ts';
+import { certificateJudge } from '#node/protect/answers/certificate-judge.ts';
+import type { openJournal } from '#node/trace/journal.ts';
+import type { validateClient } from '#node/validate/client.ts';
+import type { AdminPorts } from '#node/web/api/context.ts';
+import type { PortParts } from '#node/web/api/port-parts.ts';
+import { approvalsPort } from '#node/web/approvals/approvals-adapter.ts';
+import { auditReader } from '#node/web/audit/audit-adapter.ts';
+import { nameOfStream } from '#node/web/audit/named-stream.ts';
+import { authoritiesPort } from '#node/web/authorities/authorities-adapter.ts';
+import { issuancePort } from '#node/web/authorities/issuance-adapter.ts';
+import { issuersPort } from '#node/web/authorities/issuers-adapter.ts';
+import { certificatesPort } from '#node/web/certificates/certificates-adapter.ts';
+import { cloudPort } from '#node/web/cloud/cloud-adapter.ts';
+import { cloudGuidePort } from '#node/web/cloud/cloud-guide-adapter.ts';
+import { cloudTests } from '#node/web/cloud/cloud-tests.ts';
+import { clusterPort } from '#node/web/cluster/cluster-adapter.ts';
+import { decisionsPort } from '#node/web/decisions/decisions-adapter.ts';
+import { devicesPort } from '#node/web/devices/devices-adapter.ts';
+import { directoryPort } from '#node/web/directory/directory-adapter.ts';
+import { directoriesPort } from '#node/web/directory-sync/directories-adapter.ts';
+import type { readings } from '#node/web/directory-sync/readings.ts';
+import { dkimPort } from '#node/web/dkim/dkim-adapter.ts';
+import { domainKeysPort } from '#node/web/domain-keys/domain-keys-adapter.ts';
+import { doorPort } from '#node/web/door/door-adapter.ts';
+import { importsPort } from '#node/web/imports/imports-adapter.ts';
+import { keyHomePort } from '#node/web/key-home/key-home-adapter.ts';
+import { keySearchPort } from '#node/web/key-search/key-search-adapter.ts';
+import { mailboxPort } from '#node/web/mailbox/mailbox-adapter.ts';
+import { allTraces } from '#node/web/mails/all-traces.ts';
+import type { askingGateways } from '#node/web/mails/ask-gateways.ts';
+import { noticesPort } from '#node/web/notices/notices-adapter.ts';
+import { operatorsPort } from '#node/web/operators/operators-adapter.ts';
+import { organisationsPort } from '#node/web/organisations/organisations-adapter.ts';
+import { scopedReach } from '#node/web/organisations/scoped-ports.ts';
+import { pdfAdminPort } from '#node/web/pdf/pdf-adapter.ts';
+import { deputiesPort } from '#node/web/people/deputies-adapter.ts';
+import { peoplePort } from '#node/web/people/people-adapter.ts';
+import { dryRuns } from '#node/web/policy/dry-runs.ts';
+import { policyPort } from '#node/web/policy/policy-adapter.ts';
+import { trialAnswers } from '#node/web/policy/trial-answers.ts';
+import type { recordReader } from '#node/web/records/record-reader.ts';
+import { residentKeysPort } from '#node/web/resident-keys/resident-keys-adapter.ts';
+import { statusPort } from '#node/web/status/status-adapter.ts';
+import { timeStampsPort } from '#node/web/time-stamps/time-stamps-adapter.ts';
+import { tlsOutPort } from '#node/web/tls-out/tls-out-adapter.ts';
+import { webmailPort } from '#node/web/webmail/webmail-adapter.ts';
+
+/** What the ports are made of: one set of read models, one clock, and the clients that the process keeps open. */
+export interface PortSources extends PortParts {
+  readonly nowMs: () => number;
+  readonly cluster: ReturnType<typeof clusterClient>;
+  readonly others: ReturnType<typeof othersClient>;
+  readonly fetch: ReturnType<typeof fetchClient>;
+  readonly validate: ReturnType<typeof validateClient>;
+  readonly journal: ReturnType<typeof openJournal>;
+  readonly reader: ReturnType<typeof recordReader>;
+  readonly askTraces: ReturnType<typeof askingGateways>;
+  readonly queue: AdminPorts['queue'];
+  readonly readings: ReturnType<typeof readings>;
+}
+
+export function adminPorts(parts: PortSources) {
+  const { settings, ledger, keys, models, nowMs, cluster, others, fetch, validate } = parts;
+  const { journal, reader, askTraces, queue } = parts;
+  const judge = certificateJudge(models, validate, nowMs);
+  const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
+  const people = askedPeople({ models, fetch, keys, nowMs });
+  const trials = dryRuns(trialAnswers(parts, judge, people), settings.hostname, nowMs);
+  const trace = allTraces(askTraces);
+  const cloud = cloudPort(parts, cloudTests(parts, askTraces));
+  const ports: AdminPorts = {
+    status: statusPort({ ...parts, cluster }),
+    certificates: certificatesPort({ ...parts, judge, authority }),
+    imports: importsPort(parts),
+    approvals: approvalsPort({ ...parts, nowMs }),
+    keySearch: keySearchPort({ ...parts, fetch }),
+    authorities: authoritiesPort({ ...parts, authority, askGateways: askTraces }),
+    issuance: issuancePort(parts),
+    issuers: issuersPort({ ...parts, fetch, nowMs }),
+    people: peoplePort(parts),
+    directory: directoryPort({ ...parts, fetch, people }),
+    directories: directoriesPort(parts),
+    deputies: deputiesPort({ ...parts, nowMs }),
+    policy: policyPort(parts, trials),
+    decisions: decisionsPort({ ...parts, ask: askTraces, traces: trace, reader, journal, nowMs }),
+    queue,
+    tlsOut: tlsOutPort({ ...parts, fetch }),
+    pdf: pdfAdminPort({ ...parts, nowMs }),
+    webmail: webmailPort({ ...parts, traces: trace }),
+    notices: noticesPort({ ...parts, nowMs }),
+    domainKeys: domainKeysPort({ ...parts, authority }),
+    residentKeys: residentKeysPort({ ...parts, cluster }),
+    timeStamps: timeStampsPort({ ...parts, fetch, judge, nowMs }),
+    dkim: dkimPort({ ...parts, fetch }),
+    door: doorPort(parts),
+    operators: operatorsPort(parts),
+    organisations: organisationsPort(parts),
+    audit: auditReader(ledger, (stream) => nameOfStream(models, stream)),
+    cloud,
+    cloudGuide: cloudGuidePort({ ...parts, traces: trace, wordsOf: (name) => cloud.words({ name }) }),
+    devices: devicesPort(parts),
+    cluster: clusterPort({ ...parts, cluster, others }),
+    keyHome: keyHomePort({ ...parts, cluster }),
+    mailbox: settings.tryOut ? mailboxPort(parts) : null,
+  };
+  return { ports, trace, within: scopedReach({ ports }, parts, askTraces), stop: () => trials.stop() };
+}
