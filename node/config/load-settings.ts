@@ -55,7 +55,7 @@ function parseSettings(text: string, name: string): Settings {
   throw new SettingsError(messages.join('\n'));
 }
 
-function valueAt(value: unknown, path: readonly PropertyKey[]): unknown {
+export function valueAt(value: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce((part, step) => (part as Record<PropertyKey, unknown> | undefined)?.[step], value);
 }
 
@@ -68,7 +68,16 @@ export function loadSettings(file: string | undefined, dataDir: string | undefin
     return { ...settings, data: resolve(dataDir ?? settings.data) };
   }
   const name = file ?? SETTINGS_FILE;
-  const { text, lossIn } = readSettingsText(path, name);
+  return settingsOfText(readSettingsText(path, name), path, name, dataDir);
+}
+
+/** What a start makes of this text when it stands in the file at `path`. */
+export function settingsOfText(
+  { text, lossIn }: ReturnType<typeof readWrittenText>,
+  path: string,
+  name: string,
+  dataDir: string | undefined,
+): Settings {
   const read = parseSettings(text, name);
   const { ignored = [] } = read;
   const settings = withFilesFrom(join(path, '..'), settingsSchema, read);
@@ -82,7 +91,7 @@ export function loadSettings(file: string | undefined, dataDir: string | undefin
   return settings.tryOut ? keptHere(whole) : whole;
 }
 
-function readSettingsText(path: string, name: string): ReturnType<typeof readWrittenText> {
+export function readSettingsText(path: string, name: string): ReturnType<typeof readWrittenText> {
   try {
     return readWrittenText(path, name);
   } catch (error) {

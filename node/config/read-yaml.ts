@@ -31,12 +31,15 @@ const ALIASES_MAX = 100; // Anchors may repeat a list, not blow the file up.
 const HARD_INDENT = /^[ \u00a0]*\u00a0[ \u00a0]*/gm;
 const HARD_BEHIND_COLON = /(?<=^[ -]*[\w.]+:)\u00a0+/gm;
 
-export function readYaml(text: string): ReadYaml {
+/** The text as its writer meant it. */
+export function yamlSource(text: string): string {
   // YAML 1.2 §5.4: a carriage return alone ends a line, too.
   const lined = text.replace(/\r\n?/g, '\n');
-  const source = lined
-    .replace(HARD_INDENT, (spaces) => ' '.repeat(spaces.length))
-    .replace(HARD_BEHIND_COLON, ' ');
+  return lined.replace(HARD_INDENT, (spaces) => ' '.repeat(spaces.length)).replace(HARD_BEHIND_COLON, ' ');
+}
+
+export function readYaml(text: string): ReadYaml {
+  const source = yamlSource(text);
   const lines = new LineCounter();
   const document = parseDocument(source, { lineCounter: lines, uniqueKeys: true });
   const lineAt = (offset: number): number => lines.linePos(offset).line;

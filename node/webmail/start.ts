@@ -39,8 +39,8 @@ export const start: StartProcess = async (given) => {
     throw new SettingsError(
       `${settings.file}: there is no 'webmail' in it. docs/webmail.md shows what to write`,
     );
-  if (!settings.file)
-    console.log(`There is no sealgate.yaml here: for this machine only, http://${own.address}:${own.port}/`);
+  if (!given.settings.webmail)
+    console.log(`A try-out: for this machine only, http://${own.address}:${own.port}/`);
   const folder = layout.webmail;
   const store = await openedStore(folder, own.freeBytesMin);
   const posts = openPostBox(join(folder, 'posts'));

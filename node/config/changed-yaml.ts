@@ -1,0 +1,70 @@
+/** YAML that people wrote, with some entries changed: comments, order and the spelling of everything else stay. */
+import { isDeepStrictEqual } from 'node:util';
+import { type Document, isCollection, isMap, isScalar, isSeq, parseDocument } from 'yaml';
+import { yamlSource } from './read-yaml.ts';
+
+export interface EntryChange {
+  /** `['web', 'port']` */
+  readonly path: readonly string[];
+  /** Plain JSON. Undefined takes the entry away. */
+  readonly value: unknown;
+}
+
+type Plain = Record<string, unknown>;
+
+const isPlain = (value: unknown): value is Plain =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+function withEntry(whole: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
+  if (key === undefined) return value;
+  if (value === undefined && !(isPlain(whole) && Object.hasOwn(whole, key))) return whole;
+  const parts = isPlain(whole) ? whole : {};
+  const inner = withEntry(Object.hasOwn(parts, key) ? parts[key] : undefined, rest, value);
+  return Object.fromEntries(Object.entries({ ...parts, [key]: inner }).filter(([, v]) => v !== undefined));
+}
+
+/** The node that says `value`: as much of `node` as can stay, since comments hang on nodes. */
+function saying(document: Document, node: unknown, value: unknown): unknown {
+  const says = (item: unknown, what: unknown): boolean =>
+    isDeepStrictEqual((item as { toJS?(d: Document): unknown } | null)?.toJS?.(document), what);
+  if (says(node, value)) return node;
+  if (isMap(node) && isPlain(value)) {
+    node.items = node.items.filter(({ key }) => Object.hasOwn(value, String(key)));
+    for (const [key, part] of Object.entries(value)) {
+      const pair = node.items.find((item) => String(item.key) === key);
+      if (pair) pair.value = saying(document, pair.value, part);
+      else node.items.push(document.createPair(key, part));
+    }
+    return node;
+  }
+  if (isSeq(node) && Array.isArray(value)) {
+    // A row that only moves takes its comment along; one that is changed keeps the comment of its place.
+    const free = new Set(node.items);
+    const kept = value.map((row) => [...free].find((item) => says(item, row) && free.delete(item)));
+    const before = node.items;
+    node.items = value.map(
+      (row, i) => kept[i] ?? saying(document, free.has(before[i]) ? before[i] : undefined, row),
+    );
+    return node;
+  }
+  const made = document.createNode(value, { aliasDuplicateObjects: false });
+  if (isScalar(node) || isCollection(node))
+    Object.assign(made, { comment: node.comment, commentBefore: node.commentBefore });
+  return made;
+}
+
+/** `text` must be YAML. Null where an anchor would carry the change to other entries, or lose its aliases. */
+export function changedYaml(text: string, changes: readonly EntryChange[]): string | null {
+  const document: Document = parseDocument(yamlSource(text));
+  const wanted: unknown = JSON.parse(
+    JSON.stringify(changes.reduce((whole, c) => withEntry(whole, c.path, c.value), document.toJS() ?? {})),
+  );
+  try {
+    document.contents = saying(document, document.contents, wanted) as Document['contents'];
+    const changed = document.toString({ lineWidth: 0, flowCollectionPadding: /[[{] /.test(text) });
+    return isDeepStrictEqual(parseDocument(changed).toJS(), wanted) ? changed : null;
+  } catch (error) {
+    if (/alias/i.test((error as Error).message)) return null;
+    throw error;
+  }
+}
