@@ -11,6 +11,8 @@ const APPROVERS = {
   'take-root-key': ['ca-operator'],
   /** The certificates of many people are issued anew. */
   'reissue-certificates': ['ca-operator'],
+  /** What the gateway holds about one address is erased. */
+  'erase-person': ['user-operator'],
   /** Consent is no longer demanded for something: one person alone could do all of it then. */
   'end-consent': ['ca-operator'],
 } as const satisfies Record<string, readonly Role[]>;
@@ -22,6 +24,7 @@ export const CHOSEN_ACTS = [
   'export-private-key',
   'take-root-key',
   'reissue-certificates',
+  'erase-person',
 ] as const satisfies readonly GuardedAct[];
 export type ChosenAct = (typeof CHOSEN_ACTS)[number];
 

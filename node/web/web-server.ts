@@ -13,6 +13,7 @@ import { type Publications, servePublications } from '#node/publish/lists/serve-
 import { listenerCertificate } from '#node/tls/listener-certificate.ts';
 import { OpenConnections } from '#node/tls/open-connections.ts';
 import type { AdminContext, AdminPorts, Caller } from '#node/web/api/context.ts';
+import { proceduresOf } from '#node/web/api/may-call.ts';
 import {
   ANONYMOUS_BODY_BYTES_MAX,
   BODY_BYTES_MAX,
@@ -55,6 +56,7 @@ const COMMAND_LINE: Caller = {
   actor: 'cli',
   name: 'cli',
   roles: ['administrator'],
+  procedures: proceduresOf({ roles: ['administrator'], organisation: null }),
   organisation: null,
   mustChange: false,
 };

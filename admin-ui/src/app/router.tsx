@@ -180,6 +180,11 @@ const cluster = createRoute({
   path: '/cluster',
   component: lazyRouteComponent(() => import('../pages/cluster/cluster-page.tsx'), 'ClusterPage'),
 });
+const system = createRoute({
+  getParentRoute: () => root,
+  path: '/system',
+  component: lazyRouteComponent(() => import('../pages/system/system-tabs.tsx'), 'FirstSystemPage'),
+});
 const mailbox = createRoute({
   getParentRoute: () => root,
   path: '/mailbox',
@@ -223,6 +228,7 @@ export const router = createRouter({
     log,
     operators,
     cluster,
+    system,
     mailbox,
     password,
   ]),

@@ -13,12 +13,14 @@ import {
   IconMailbox,
   IconRoute,
   IconServer2,
+  IconSettings,
   IconShieldCheck,
   IconUsers,
 } from '@tabler/icons-react';
 import { Link, Navigate, useLocation } from '@tanstack/react-router';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
+import { SYSTEM_TABS } from '../pages/system/system-tabs.tsx';
 import { Logo } from '../parts/logo.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../parts/preferences.tsx';
 import { useSession, useSignOut } from '../session/use-session.ts';
@@ -30,10 +32,11 @@ const PLACES = [
   { to: '/certificates', name: 'certificates', icon: IconCertificate, needs: 'certificates.list' },
   { to: '/people', name: 'people', icon: IconUsers, needs: 'people.domains' },
   { to: '/rules', name: 'rules', icon: IconListDetails, needs: 'policy.state' },
-  { to: '/pdf', name: 'pdf', icon: IconFileText, needs: 'pdf.statistics', orNeeds: 'pdf.pairs' },
+  { to: '/pdf', name: 'pdf', icon: IconFileText, needs: ['pdf.statistics', 'pdf.pairs'] },
   { to: '/webmail', name: 'webmail', icon: IconMailbox, needs: 'webmail.statistics' },
   { to: '/log', name: 'log', icon: IconBook2, needs: 'audit.events' },
   { to: '/cluster', name: 'cluster', icon: IconServer2, needs: 'cluster.status' },
+  { to: '/system', name: 'system', icon: IconSettings, needs: SYSTEM_TABS.map(({ needs }) => needs) },
   { to: '/operators', name: 'operators', icon: IconShieldCheck, needs: 'operators.list' },
   { to: '/mailbox', name: 'mailbox', icon: IconInbox, needs: 'mailbox.list' },
 ] as const;
@@ -45,9 +48,7 @@ export function Shell({ children }: { children: ReactNode }) {
   const signOut = useSignOut();
   const places = PLACES.filter(
     (place) =>
-      [place.needs, 'orNeeds' in place ? place.orNeeds : place.needs].some((one) =>
-        session.allowed.includes(one),
-      ) &&
+      [place.needs].flat().some((one) => session.allowed.includes(one)) &&
       (place.name !== 'mailbox' || session.mailbox),
   );
   // The overview is of the whole gateway: who sees one organisation only begins with the first page that is theirs.

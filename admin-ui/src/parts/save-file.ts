@@ -7,7 +7,11 @@ const CHUNK_CHARS = 0x8000; // What a call may have as arguments.
 
 export function saveFile({ fileName, mediaType, base64 }: Exported): void {
   const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
-  const url = URL.createObjectURL(new Blob([bytes], { type: mediaType }));
+  saveBlob(fileName, new Blob([bytes], { type: mediaType }));
+}
+
+export function saveBlob(fileName: string, content: Blob): void {
+  const url = URL.createObjectURL(content);
   const link = document.createElement('a');
   link.href = url;
   link.download = fileName;

@@ -13,6 +13,8 @@ export interface Caller {
   readonly actor: string;
   readonly name: string;
   readonly roles: readonly Role[];
+  /** All that he may call: what his roles allow within his organisation. */
+  readonly procedures: ReadonlySet<string>;
   /** The one that he sees and changes; null: all, and the gateway itself. */
   readonly organisation: string | null;
   /** Nothing but a new password may be set. */

@@ -1,14 +1,13 @@
 /**
- * Who may call what: the one table of procedures and roles, enforced on the server for each call.
+ * Who may call what: one table of procedures and roles, however long, enforced on the server for each call.
  *
  * The roles are disjoint in what they change, but for the administrator, who may do all; the auditor sees all and
  * changes nothing. A procedure that is not in the table cannot be called; a test walks the router.
  */
 import type { Role } from '#domain/operators/role.ts';
-import { WITHIN_ORGANISATION } from './within-organisation.ts';
 
 /** `public`: before sign-in. `anyone`: every signed-in operator. Otherwise these roles beside the administrator. */
-export type Access = 'public' | 'anyone' | readonly Role[];
+type Access = 'public' | 'anyone' | readonly Role[];
 
 const NETWORK = 'network-operator';
 const USERS = 'user-operator';
@@ -275,26 +274,3 @@ export const PROCEDURE_ACCESS: Readonly<Record<string, Access>> = {
   'mailbox.answerEncrypted': [SYSTEM],
   'mailbox.clear': [SYSTEM],
 };
-
-/**
- * Whether an operator with these roles may call `procedure`; null roles = nobody is signed in. `organisation`: the only one that he
- * sees; null: all.
- */
-export function mayCall(
-  procedure: string,
-  roles: readonly Role[] | null,
-  organisation: string | null = null,
-): boolean {
-  if (organisation !== null && !WITHIN_ORGANISATION.has(procedure)) return false;
-  const access = Object.hasOwn(PROCEDURE_ACCESS, procedure) ? PROCEDURE_ACCESS[procedure] : undefined;
-  if (access === undefined) return false;
-  if (access === 'public') return true;
-  if (roles === null || roles.length === 0) return false;
-  if (access === 'anyone' || roles.includes('administrator')) return true;
-  return access.some((role) => roles.includes(role));
-}
-
-/** The procedures that these roles may call: the page shows only what would work. */
-export function allowedProcedures(roles: readonly Role[], organisation: string | null): string[] {
-  return Object.keys(PROCEDURE_ACCESS).filter((procedure) => mayCall(procedure, roles, organisation));
-}

@@ -10,7 +10,7 @@ import { initTRPC, TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { type Actor, AdminRefusal, type RefusalCode } from './admin-request.ts';
 import type { AdminContext } from './context.ts';
-import { mayCall } from './roles.ts';
+import { mayCall } from './may-call.ts';
 
 const HTTP_LIKE: Readonly<Record<RefusalCode, TRPCError['code']>> = {
   unknown: 'NOT_FOUND',
@@ -64,7 +64,7 @@ const withRefusals = t.middleware(async ({ next }) => {
 });
 
 const withAccess = t.middleware(({ path, ctx, next }) => {
-  if (!mayCall(path, ctx.caller?.roles ?? null, ctx.caller?.organisation ?? null)) {
+  if (!(ctx.caller ? ctx.caller.procedures.has(path) : mayCall(path, null))) {
     throw ctx.caller
       ? new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow this' })
       : new TRPCError({ code: 'UNAUTHORIZED', message: 'sign in first' });

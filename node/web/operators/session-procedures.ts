@@ -1,7 +1,6 @@
 /** Procedures about the operator's own session: sign in and out, who am I, change my password. */
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
-import { allowedProcedures } from '#node/web/api/roles.ts';
 import { actorOf, change, read, router } from '#node/web/api/trpc.ts';
 import { hashPassword, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN } from './password.ts';
 import type { SignIn } from './sign-in.ts';
@@ -25,7 +24,7 @@ export const sessionProcedures = router({
       roles: ctx.caller.roles,
       organisation: ctx.caller.organisation,
       mustChange: ctx.caller.mustChange,
-      allowed: allowedProcedures(ctx.caller.roles, ctx.caller.organisation),
+      allowed: [...ctx.caller.procedures],
       mailbox: ctx.caller.organisation === null && ctx.ports.mailbox !== null,
     };
   }),

@@ -6,6 +6,7 @@
 import type { Log } from '#node/process/log.ts';
 import { lockOut } from '#node/sign-in/lock-out.ts';
 import type { Caller } from '#node/web/api/context.ts';
+import { proceduresOf } from '#node/web/api/may-call.ts';
 import type { OperatorRow, OperatorsPort } from './operators-port.ts';
 import { NO_PASSWORD_HASH, passwordMatches } from './password.ts';
 import { type Sessions, sessions } from './sessions.ts';
@@ -30,12 +31,13 @@ export interface SignIn {
   readonly counts: { signedIn: number; wrong: number; wait: number };
 }
 
-const callerFrom = ({ id, roles, organisation, mustChange }: OperatorRow): Caller => ({
-  actor: `operator/${id}`,
-  name: id,
-  roles,
-  organisation,
-  mustChange,
+const callerFrom = (operator: OperatorRow): Caller => ({
+  actor: `operator/${operator.id}`,
+  name: operator.id,
+  roles: operator.roles,
+  procedures: proceduresOf(operator),
+  organisation: operator.organisation,
+  mustChange: operator.mustChange,
 });
 
 export function signInOf(operators: OperatorsPort, log: Log, now: () => number): SignIn {

@@ -4,7 +4,8 @@ import { request as httpRequest } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import type { Role } from '#domain/operators/role.ts';
 import { adminRouter } from '#node/web/admin-router.ts';
-import { mayCall, PROCEDURE_ACCESS } from '#node/web/api/roles.ts';
+import { mayCall } from '#node/web/api/may-call.ts';
+import { PROCEDURE_ACCESS } from '#node/web/api/roles.ts';
 import { PASSWORD, type RunningWeb, runningWeb } from './running-web.ts';
 import { type WebClient, webClient } from './web-client.ts';
 

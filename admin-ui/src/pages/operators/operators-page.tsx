@@ -13,6 +13,7 @@ import { Waiting } from '../../parts/waiting.tsx';
 import { useMay } from '../../session/use-session.ts';
 import { CreateOperatorDialog } from './create-operator-dialog.tsx';
 import { type OperatorChange, OperatorDialog } from './operator-dialog.tsx';
+import { OperatorTabs } from './operator-tabs.tsx';
 
 export function OperatorsPage() {
   const { t } = useTranslation();
@@ -35,6 +36,7 @@ export function OperatorsPage() {
           )
         }
       />
+      <OperatorTabs />
       <Waiting query={query}>
         {(operators) => (
           <Surface flush>

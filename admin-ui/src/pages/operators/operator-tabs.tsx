@@ -1,0 +1,9 @@
+/** The pages about who may run the gateway. */
+import { type PageTab, PageTabs } from '../../parts/page-tabs.tsx';
+
+const TABS: readonly PageTab[] = [
+  // One line for each page.
+  { to: '/operators', name: 'operators', needs: 'operators.list' },
+];
+
+export const OperatorTabs = () => <PageTabs topic="operators" tabs={TABS} />;

@@ -1,0 +1,10 @@
+/** The pages about the machine and its care. The menu shows "System" to whoever may see one of them. */
+import { FirstTab, type PageTab, PageTabs } from '../../parts/page-tabs.tsx';
+
+export const SYSTEM_TABS: readonly PageTab[] = [
+  // One line for each page: { to, name, needs }.
+];
+
+export const SystemTabs = () => <PageTabs topic="system" tabs={SYSTEM_TABS} />;
+
+export const FirstSystemPage = () => <FirstTab tabs={SYSTEM_TABS} />;

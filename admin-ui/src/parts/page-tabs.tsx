@@ -1,0 +1,40 @@
+/** Pages that belong together, as tabs above each of them: those that this operator may see. */
+import { Link, type LinkProps, Navigate } from '@tanstack/react-router';
+import { useTranslation } from 'react-i18next';
+import { useMay } from '../session/use-session.ts';
+
+export interface PageTab {
+  readonly to: NonNullable<LinkProps['to']>;
+  /** Its text is `<topic>.tab.<name>`. */
+  readonly name: string;
+  /** The procedure without which the page is empty. */
+  readonly needs: string;
+}
+
+export function PageTabs({ topic, tabs }: { topic: string; tabs: readonly PageTab[] }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const shown = tabs.filter(({ needs }) => may(needs));
+  if (shown.length < 2) return null;
+  const hasOthersBelow = (to: string): boolean => tabs.some((tab) => tab.to.startsWith(`${to}/`));
+  return (
+    <nav className="sg-tabs" aria-label={t(`${topic}.nav`)}>
+      {shown.map(({ to, name }) => (
+        <Link
+          key={to}
+          to={to}
+          className="sg-tab"
+          activeOptions={{ exact: hasOthersBelow(to), includeSearch: false }}
+        >
+          {t(`${topic}.tab.${name}`)}
+        </Link>
+      ))}
+    </nav>
+  );
+}
+
+/** Where the menu leads: the first page that this operator may see. */
+export function FirstTab({ tabs }: { tabs: readonly PageTab[] }) {
+  const may = useMay();
+  return <Navigate to={tabs.find(({ needs }) => may(needs))?.to ?? '/'} replace />;
+}

@@ -1,0 +1,117 @@
+/**
+ * A list whose rows are all in the browser: searched, filtered, sorted, in pages, and saved as a file.
+ *
+ * It stands inside a `<Surface flush>`. A list that is seen at a glance has no fields above it, only the way to the file.
+ */
+import { Box, Group, NativeSelect } from '@mantine/core';
+import { IconSearchOff } from '@tabler/icons-react';
+import { type ReactNode, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { ExportButton } from './export-button.tsx';
+import { type Column, type ListView, textOf, viewed } from './list-view.ts';
+import { Pager } from './pager.tsx';
+import { SearchField } from './search-field.tsx';
+import { Teaching } from './teaching.tsx';
+
+const PAGE_ROWS = 25;
+const GLANCE_ROWS_MAX = 7; // So many fit on a phone.
+const ALL: ListView = { search: '', filters: {}, order: null };
+
+interface RowListProps<Row> {
+  /** As the reader calls it; also the name of the file. */
+  readonly name: string;
+  readonly rows: readonly Row[];
+  readonly columns: readonly Column<Row>[];
+  /** With a key. */
+  line(row: Row): ReactNode;
+  /** Shown when there is nothing at all. */
+  readonly empty?: ReactNode;
+}
+
+export function RowList<Row>({ name, rows, columns, line, empty }: RowListProps<Row>) {
+  const { t } = useTranslation();
+  const [chosen, setChosen] = useState(ALL);
+  const [wanted, setPage] = useState(0);
+  if (rows.length === 0) return empty;
+  const isLong = rows.length > GLANCE_ROWS_MAX;
+  const view = isLong ? chosen : ALL;
+  const fitting = viewed(rows, columns, view);
+  const page = Math.max(0, Math.min(wanted, Math.ceil(fitting.length / PAGE_ROWS) - 1));
+  const onView = (change: Partial<ListView>): void => {
+    setChosen({ ...view, ...change });
+    setPage(0);
+  };
+  return (
+    <>
+      {isLong && <ListFields {...{ rows, columns, view, onView }} />}
+      {fitting.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS).map(line)}
+      {fitting.length === 0 && (
+        <Teaching icon={<IconSearchOff />} title={t('nothingFound.title')}>
+          {t('list.nothingFits')}
+        </Teaching>
+      )}
+      <Group className="sg-row" py={6} gap="sm" justify="flex-end">
+        {isLong && (
+          <Box flex={1}>
+            <Pager page={page} total={fitting.length} pageRows={PAGE_ROWS} onPage={setPage} />
+          </Box>
+        )}
+        <ExportButton name={name} columns={columns} rows={() => fitting} />
+      </Group>
+    </>
+  );
+}
+
+interface ListFieldsProps<Row> extends Pick<RowListProps<Row>, 'rows' | 'columns'> {
+  readonly view: ListView;
+  onView(change: Partial<ListView>): void;
+}
+
+function ListFields<Row>({ rows, columns, view, onView }: ListFieldsProps<Row>) {
+  const { t } = useTranslation();
+  const orders = columns.flatMap(({ label }) => [false, true].map((isDown) => ({ label, isDown })));
+  const at = orders.findIndex((o) => o.label === view.order?.label && o.isDown === view.order.isDown);
+  const valuesOf = (column: Column<Row>): string[] =>
+    [...new Set([...rows.map((row) => textOf(column, row)), view.filters[column.label] ?? ''])]
+      .filter(Boolean)
+      .sort();
+  const filter = (label: string, value: string): void => {
+    const { [label]: _, ...others } = view.filters;
+    onView({ filters: value === '' ? others : { ...others, [label]: value } });
+  };
+  return (
+    <Group className="sg-row" gap="sm" align="flex-end">
+      <SearchField
+        flex="2 1 200px"
+        placeholder=""
+        value={view.search}
+        onType={(search) => onView({ search })}
+      />
+      {columns
+        .filter((column) => column.filter)
+        .map((column) => (
+          <NativeSelect
+            key={column.label}
+            flex="1 1 140px"
+            label={column.label}
+            data={[{ value: '', label: t('list.all') }, ...valuesOf(column)]}
+            value={view.filters[column.label] ?? ''}
+            onChange={(event) => filter(column.label, event.currentTarget.value)}
+          />
+        ))}
+      <NativeSelect
+        flex="1 1 140px"
+        label={t('list.order')}
+        data={[
+          { value: '-1', label: t('list.usualOrder') },
+          ...orders.map(({ label, isDown }, index) => ({
+            value: String(index),
+            label: t(isDown ? 'list.down' : 'list.up', { label }),
+          })),
+        ]}
+        value={String(at)}
+        onChange={(event) => onView({ order: orders[Number(event.currentTarget.value)] ?? null })}
+      />
+    </Group>
+  );
+}

@@ -1,0 +1,32 @@
+/** What an operator may call, by his roles and his organisation. What no table names is closed. */
+import type { Role } from '#domain/operators/role.ts';
+import { PROCEDURE_ACCESS } from './roles.ts';
+import { WITHIN_ORGANISATION } from './within-organisation.ts';
+
+/**
+ * Whether an operator with these roles may call `procedure`; null roles = nobody is signed in. `organisation`: the only one that he
+ * sees; null: all.
+ */
+export function mayCall(
+  procedure: string,
+  roles: readonly Role[] | null,
+  organisation: string | null = null,
+): boolean {
+  if (organisation !== null && !WITHIN_ORGANISATION.has(procedure)) return false;
+  const access = Object.hasOwn(PROCEDURE_ACCESS, procedure) ? PROCEDURE_ACCESS[procedure] : undefined;
+  if (access === undefined) return false;
+  if (access === 'public') return true;
+  if (roles === null || roles.length === 0) return false;
+  if (access === 'anyone' || roles.includes('administrator')) return true;
+  return access.some((role) => roles.includes(role));
+}
+
+interface Rights {
+  readonly roles: readonly Role[];
+  readonly organisation: string | null;
+}
+
+/** The server refuses all others, and the page shows only what would work. */
+export function proceduresOf({ roles, organisation }: Rights): ReadonlySet<string> {
+  return new Set(Object.keys(PROCEDURE_ACCESS).filter((name) => mayCall(name, roles, organisation)));
+}
