@@ -13,6 +13,7 @@ import { askedPeople } from '#node/protect/answers/asked-people.ts';
 import { certificateJudge } from '#node/protect/answers/certificate-judge.ts';
 import type { openJournal } from '#node/trace/journal.ts';
 import type { validateClient } from '#node/validate/client.ts';
+import type { AlarmSources } from '#node/web/api/alarm-source.ts';
 import type { AdminPorts } from '#node/web/api/context.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
 import { approvalsPort } from '#node/web/approvals/approvals-adapter.ts';
@@ -80,8 +81,11 @@ export function adminPorts(parts: PortSources) {
   const trials = dryRuns(trialAnswers(parts, judge, people), settings.hostname, nowMs);
   const trace = allTraces(askTraces);
   const cloud = cloudPort(parts, cloudTests(parts, askTraces));
+  const alarmSources: AlarmSources = {
+    // One line for each topic that has alarms of its own (docs/developing.md).
+  };
   const ports: AdminPorts = {
-    status: statusPort({ ...parts, cluster }),
+    status: statusPort({ ...parts, cluster }, alarmSources),
     certificates: certificatesPort({ ...parts, judge, authority }),
     imports: importsPort(parts),
     approvals: approvalsPort({ ...parts, nowMs }),

@@ -10,8 +10,9 @@ import { AdminRefusal } from '#node/web/api/admin-request.ts';
 import { CLUSTER_CONDITIONS } from '#node/web/cluster/cluster-condition.ts';
 import type { ClusterGlance } from '#node/web/cluster/cluster-port.ts';
 import type { SignIn } from '#node/web/operators/sign-in.ts';
-import { alarmsOf, isReady } from '#node/web/status/alarms.ts';
+import { isReady } from '#node/web/status/alarms.ts';
 import type { GatewayStatus, StatusPort } from '#node/web/status/status-port.ts';
+import { toldAlarms } from '#node/web/status/told-alarms.ts';
 
 export interface HealthSources {
   readonly status: StatusPort;
@@ -36,7 +37,8 @@ export function serveHealth(app: FastifyInstance, sources: HealthSources): void 
   app.get('/readyz', async (_request, reply) => {
     const status = await statusOrNull(sources.status);
     const ready = status !== null && isReady(status);
-    const alarms = status === null ? ['status-unreachable'] : alarmsOf(status, Date.now()).map((a) => a.code);
+    const alarms =
+      status === null ? ['status-unreachable'] : toldAlarms(status, Date.now()).map((a) => a.code);
     const mode = status === null ? 'unknown' : (status.cluster?.condition ?? 'single');
     return reply.code(ready ? 200 : 503).send({ ready, mode, alarms });
   });

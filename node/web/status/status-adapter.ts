@@ -13,6 +13,7 @@ import { listQueue } from '#node/queue/queue-tools.ts';
 import { lastDoubt } from '#node/receive/cloud/doubts.ts';
 import { readCounts } from '#node/shadow/counts-file.ts';
 import { heldMails, isDamaged } from '#node/spool/hold-folder.ts';
+import { type AlarmSources, askSources } from '#node/web/api/alarm-source.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
 import { clusterGlance } from '#node/web/cluster/cluster-glance.ts';
 import { directoryConcerns } from '#node/web/directory-sync/directory-concerns.ts';
@@ -25,6 +26,7 @@ import { webmailHealth } from './webmail-health.ts';
 
 export function statusPort(
   parts: PortParts & { readonly cluster: Pick<ClusterClient, 'view' | 'details'> },
+  sources: AlarmSources,
 ): StatusPort {
   const { settings, layout, ledger } = parts;
   const hsm = hsmConsole(layout);
@@ -85,6 +87,7 @@ export function statusPort(
           zone,
         })),
         cluster: hasLedger ? await glance().catch(() => null) : null, // The process list tells it.
+        topicAlarms: await askSources(sources, Date.now()),
       };
     },
   };

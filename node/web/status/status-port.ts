@@ -6,6 +6,7 @@ import type { HsmState } from '#node/hsm/port.ts';
 import type { ProcessName } from '#node/owner/process-table.ts';
 import type { LineState } from '#node/protect/line-state.ts';
 import type { ShadowCounts } from '#node/shadow/counts-file.ts';
+import type { ToldAlarm } from '#node/web/api/alarm-source.ts';
 import type { ClusterGlance } from '#node/web/cluster/cluster-port.ts';
 import type { DirectoryConcern } from '#node/web/directory-sync/directory-concerns.ts';
 import type { LimitRow } from '#node/web/door/door-port.ts';
@@ -81,6 +82,8 @@ export interface GatewayStatus {
   readonly listeners: readonly { name: string; address: string; port: number; zone: 'inside' | 'outside' }[];
   /** null on a gateway on its own, and while the ledger does not answer. */
   readonly cluster: ClusterGlance | null;
+  /** What the alarm sources of other topics say. */
+  readonly topicAlarms: readonly ToldAlarm[];
 }
 
 export interface StatusPort {

@@ -1,8 +1,8 @@
 /** Procedures about the gateway's health: what runs, what waits, what is wrong and what to do. */
 
 import { read, router } from '#node/web/api/trpc.ts';
-import { alarmsOf } from './alarms.ts';
 import type { StatusPort } from './status-port.ts';
+import { toldAlarms } from './told-alarms.ts';
 
 declare module '#node/web/api/context.ts' {
   interface AdminPorts {
@@ -13,6 +13,6 @@ declare module '#node/web/api/context.ts' {
 export const statusProcedures = router({
   overview: read.query(async ({ ctx }) => {
     const status = await ctx.ports.status.status();
-    return { status, alarms: alarmsOf(status, Date.now()), sessions: ctx.signIn.sessions.count() };
+    return { status, alarms: toldAlarms(status, Date.now()), sessions: ctx.signIn.sessions.count() };
   }),
 });

@@ -121,6 +121,7 @@ export const healthy: GatewayStatus = {
   authorities: [],
   directories: [],
   approvalsWaiting: 0,
+  topicAlarms: [],
   seats: { taken: 3, limit: null },
   ending: null,
   copies: null,
