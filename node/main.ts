@@ -13,12 +13,13 @@ import { loadSettings, SettingsError } from '#node/config/load-settings.ts';
 import { portProblem } from '#node/config/start-problem.ts';
 import { ExtensionError } from '#node/extensions/extension-error.ts';
 import { tryExtensions } from '#node/extensions/try-extensions.ts';
+import { STOP_WAIT_MS, type StartNews } from '#node/owner/kept-process.ts';
 import { OwnedError, ownPart } from '#node/owner/own-part.ts';
 import type { ProcessName } from '#node/owner/process-table.ts';
 import { processLog } from '#node/process/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/process/running-process.ts';
 import { isAbandoned, isSupervised, isUnit } from '#node/process/started-by.ts';
-import { STOP_WAIT_MS, superviseGateway } from './supervisor.ts';
+import { superviseGateway } from './supervisor.ts';
 
 /** Each process loads only its own code: what `receive` does not import it cannot be tricked into using. */
 const PROCESSES: Record<ProcessName, () => Promise<{ start: StartProcess }>> = {
@@ -114,7 +115,7 @@ async function runProcess(name: ProcessName, args: string[]): Promise<void> {
   });
   process.off('disconnect', abandoned);
   stopOnSignals(running, context);
-  process.send?.('ready');
+  process.send?.('ready' satisfies StartNews);
 }
 
 async function main(): Promise<void> {
@@ -126,7 +127,13 @@ async function main(): Promise<void> {
     else if (word === 'start' && !asksForHelp(words)) {
       const context = contextOf(word, args);
       tryExtensions(context.settings);
-      stopOnSignals(await superviseGateway(context, args), context);
+      const { config, data } = optionsIn(word, args);
+      const readSettings = (): ProcessContext['settings'] => {
+        const settings = loadSettings(config, data);
+        tryExtensions(settings);
+        return settings;
+      };
+      stopOnSignals(await superviseGateway(context, args, readSettings), context);
     } else {
       const { commandLine } = await import('#node/cli/command-line.ts');
       process.exitCode = await commandLine([word, ...args]);
@@ -134,6 +141,8 @@ async function main(): Promise<void> {
   } catch (error) {
     if (error instanceof SettingsError || error instanceof OwnedError) {
       console.error(error.message);
+      const news: StartNews = { problem: error.message };
+      if (isSupervised()) await new Promise((sent) => process.send?.(news, sent) ?? sent(null));
       process.exit(error instanceof OwnedError ? 1 : 2);
     }
     throw error;

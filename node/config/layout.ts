@@ -9,6 +9,10 @@ export interface Layout {
   readonly root: string;
   /** Locks that say which processes are at work here (node/owner/). Each writes its own. */
   readonly owners: string;
+  /** Restarts of processes (node/owner/supervisor-client.ts): only `web` uses it. */
+  readonly supervisorSocket: string;
+  /** Run level and log level of this machine. Written by `web`, read by all. */
+  readonly levels: string;
   /** LevelDB of the event log and the vault, head file, this gateway's signing key. Only `ledger`. */
   readonly ledger: string;
   readonly ledgerSocket: string;
@@ -171,6 +175,8 @@ export function layoutOf(root: string): Layout {
   return {
     root,
     owners: at('owners'),
+    supervisorSocket: at('run', 'start.sock'),
+    levels: at('levels'),
     ledger: at('ledger'),
     ledgerSocket: at('run', 'ledger.sock'),
     modelTexts: at('models', 'texts'),

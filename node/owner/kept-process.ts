@@ -1,0 +1,128 @@
+/**
+ * One process under the supervisor: started, started again when it dies, and stopped.
+ *
+ * A process that dies is started again after a wait that doubles from BACKOFF_MIN_MS to BACKOFF_MAX_MS and is forgotten after it has
+ * run for STEADY_MS. Nothing of a mail is lost meanwhile: it is on disk.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { join } from 'node:path';
+import type { ProcessContext } from '#node/process/running-process.ts';
+import { SUPERVISOR_VARIABLE } from '#node/process/started-by.ts';
+import { type ProcessName, permissionsOf } from './process-table.ts';
+
+const BACKOFF_MIN_MS = 100;
+const BACKOFF_MAX_MS = 30_000; // An operator who mends something sees it work within half a minute.
+const STEADY_MS = 60_000;
+const READY_WAIT_MS = 60_000; // Replay of a large log at first start; afterwards the next process is started anyway.
+export const STOP_WAIT_MS = 20_000; // Sessions and deliveries under way finish in this time; then SIGKILL, the spool is safe.
+
+/** What a process tells its supervisor: that it serves, or which setting keeps it from starting. */
+export type StartNews = 'ready' | { readonly problem: string };
+
+export interface KeptProcess {
+  /** It runs, or waits for its next start. */
+  isKept(): boolean;
+  /**
+   * Resolves with null once it serves, else with what is wrong; it is tried again all the same.
+   * `patient`: a wrong setting does not end the wait, for it may be mended meanwhile.
+   */
+  start(patient: boolean): Promise<string | null>;
+  stop(): Promise<void>;
+}
+
+/**
+ * Scavenged more often, a process rests with some megabytes less, which is not felt mail by mail; and the first full
+ * collection comes early instead of after half the heap's limit, which buffers of large mails would fill (35 MB).
+ * The old space must be at least twice of what lives in it under load: 20 MB in each thread of `protect`, 13 in `send`;
+ * `receive` is like `send`. With less, full collections follow each other three times a second and take a tenth of a mail's time.
+ */
+function heapOf(name: ProcessName): string[] {
+  const oldMb = name === 'protect' ? 48 : name === 'send' || name === 'receive' ? 32 : 16;
+  return ['--max-semi-space-size=4', `--initial-old-space-size=${oldMb}`];
+}
+
+/**
+ * Environment of a process. The compile cache keeps what Node made of the sources: a later start is quicker, and each
+ * process rests with 15 MB less, since the compiler of TypeScript is not loaded. One folder a process, and none where the
+ * permission model holds: what a stranger could take over must not write what it will run at the next start.
+ */
+function environmentOf(name: ProcessName, { layout }: ProcessContext, confined: boolean): NodeJS.ProcessEnv {
+  return {
+    ...process.env,
+    NODE_COMPILE_CACHE: confined ? undefined : join(layout.root, 'cache', name),
+    UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? '16',
+    // Otherwise each of these threads keeps freed pieces of large mails for itself: 25 MB more at the peak.
+    MALLOC_ARENA_MAX: process.env.MALLOC_ARENA_MAX ?? '2',
+    // The pieces of large mails go back to the system at once, not into a heap that they leave full of holes: 70 MB less
+    // at the peak. Elsewhere each read of a socket would be such a piece.
+    ...(name === 'protect' ? { MALLOC_MMAP_THRESHOLD_: process.env.MALLOC_MMAP_THRESHOLD_ ?? '65536' } : {}),
+    NODE_NO_WARNINGS: '1',
+    [SUPERVISOR_VARIABLE]: String(process.pid),
+  };
+}
+
+/** `words`: the program, and what follows the name of the process. `current`: with the settings that hold now. */
+export function keptProcess(
+  name: ProcessName,
+  { main, args }: { readonly main: string; readonly args: readonly string[] },
+  current: () => ProcessContext,
+): KeptProcess {
+  const { log } = current();
+  let child: ChildProcess | null = null;
+  let timer: NodeJS.Timeout | undefined;
+  let kept = false;
+  let backoffMs = BACKOFF_MIN_MS;
+  let tell: (news: StartNews) => void = () => {};
+
+  function launch(): void {
+    const context = current();
+    const startedAtMs = performance.now();
+    const options = permissionsOf(name, context.settings, context.layout);
+    child = spawn(process.execPath, [...heapOf(name), ...options, main, name, ...args], {
+      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+      env: environmentOf(name, context, options.length > 0),
+    });
+    child.once('message', (news) => tell(news as StartNews));
+    child.on('error', (error) => log.error({ process: name, error: error.message }, 'cannot start'));
+    child.on('exit', (code, signal) => {
+      child = null;
+      if (!kept) return;
+      if (performance.now() - startedAtMs > STEADY_MS) backoffMs = BACKOFF_MIN_MS;
+      log.warn({ process: name, code, signal, againInMs: backoffMs }, 'process ended, starting it again');
+      // One that waited in vain for another at its first attempt is ready with the next.
+      timer = setTimeout(launch, backoffMs);
+      backoffMs = Math.min(backoffMs * 2, BACKOFF_MAX_MS);
+    });
+  }
+
+  return {
+    isKept: () => kept,
+    start(patient) {
+      kept = true;
+      backoffMs = BACKOFF_MIN_MS;
+      const { promise, resolve } = Promise.withResolvers<string | null>();
+      const given = setTimeout(resolve, READY_WAIT_MS, 'It is not ready after a minute. The log says why.');
+      tell = (news) => {
+        if (news === 'ready') resolve(null);
+        else if (!patient) resolve(String(news.problem));
+      };
+      launch();
+      return promise.finally(() => clearTimeout(given));
+    },
+    async stop() {
+      kept = false;
+      clearTimeout(timer);
+      tell({ problem: 'It was stopped before it was ready.' });
+      const running = child;
+      if (!running) return;
+      const gone = new Promise((resolve) => running.once('exit', resolve));
+      running.kill('SIGTERM');
+      const kill = setTimeout(() => {
+        log.error({ process: name }, 'did not stop in time');
+        running.kill('SIGKILL');
+      }, STOP_WAIT_MS);
+      await gone;
+      clearTimeout(kill);
+    },
+  };
+}
