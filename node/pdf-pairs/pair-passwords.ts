@@ -26,7 +26,7 @@ import type { KeysPort } from '#node/keys/port.ts';
 import type { SealedSecret, SecretPlace } from '#node/keys/secret-shapes.ts';
 import { appendSurely, type CommandMeta, draftOf, errorCode, RETRIES_MAX } from '#node/ledger/execute.ts';
 import type { LedgerPort } from '#node/ledger/port.ts';
-import { isGuessable } from './guessable.ts';
+import { isGuessable } from '#node/sign-in/guessable.ts';
 
 const DAY_MS = 86_400_000;
 

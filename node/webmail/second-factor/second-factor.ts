@@ -1,13 +1,10 @@
 /** What a partner has set up behind the password: an authenticator app, passkeys, and codes for the day on which both are lost. */
-import { createHash, type KeyObject, randomBytes, timingSafeEqual } from 'node:crypto';
+import { type KeyObject, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
+import { passkeySchema } from '#node/sign-in/passkey.ts';
+import { recoveryDigest } from '#node/sign-in/recovery-codes.ts';
+import { totpStepOf } from '#node/sign-in/totp.ts';
 import { openWithPrivateKey, sealToPublicKey } from '#node/spool/sealed-box.ts';
-import { passkeySchema } from './passkey.ts';
-import { totpStepOf } from './totp.ts';
-
-const RECOVERY_CODES = 8;
-const RECOVERY_GROUPS = 4; // Of four characters of five bits: nobody guesses 80 bits.
-const LETTERS = '0123456789abcdefghjkmnpqrstvwxyz'; // Crockford: none that looks like another.
 
 const schema = z.object({
   v: z.literal(1),
@@ -39,28 +36,12 @@ export function openSecondFactor(sealed: string | null, privateKey: KeyObject): 
   return schema.parse(JSON.parse(text));
 }
 
-/** To be shown once, and what is kept of them. */
-export function newRecoveryCodes(): { readonly codes: readonly string[]; readonly digests: string[] } {
-  const codes = Array.from({ length: RECOVERY_CODES }, () =>
-    Array.from({ length: RECOVERY_GROUPS }, () =>
-      [...randomBytes(4)].map((octet) => LETTERS[octet & 31]).join(''),
-    ).join('-'),
-  );
-  return { codes, digests: codes.map(digestOf) };
-}
-
-/** As it is typed: without regard to case and separators. */
-function digestOf(code: string): string {
-  const plain = code.toLowerCase().replace(/[^0-9a-z]/g, '');
-  return createHash('sha256').update(plain).digest('base64url');
-}
-
 /** The factor without what is used up by this code of the app or for recovery; null: it is neither. */
 export function afterCode(factor: SecondFactor, typed: string, nowMs: number): SecondFactor | null {
   const { app, recovery } = factor;
   const step = app && totpStepOf(app.secret, typed, app.usedStep, nowMs);
   if (app && step !== null) return { ...factor, app: { ...app, usedStep: step } };
-  const digest = Buffer.from(digestOf(typed));
+  const digest = Buffer.from(recoveryDigest(typed));
   const left = recovery.filter((one) => !timingSafeEqual(Buffer.from(one), digest));
   return left.length < recovery.length ? { ...factor, recovery: left } : null;
 }

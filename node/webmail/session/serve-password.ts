@@ -1,7 +1,7 @@
 /** Another password: after the first sign-in, and whenever the partner wants one. Nobody inside learns it. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { problemOfChosen } from '#domain/pdf/password-form.ts';
-import { isGuessable } from '#node/pdf-pairs/guessable.ts';
+import { isGuessable } from '#node/sign-in/guessable.ts';
 import { type PasswordForm, passwordPage } from '../pages/password-page.ts';
 import { formOf, type Session } from './session.ts';
 

@@ -1,16 +1,12 @@
 /** Setting up an authenticator app, passkeys and recovery codes, and taking them off. */
 import { randomBytes } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { newPasskey, placeOf } from '#node/sign-in/passkey.ts';
+import { pictureOf } from '#node/sign-in/qr-code.ts';
+import { newRecoveryCodes } from '#node/sign-in/recovery-codes.ts';
+import { newTotpSecret, totpStepOf, totpUri } from '#node/sign-in/totp.ts';
 import { appPage, recoveryPage, secondFactorPage } from '../pages/second-factor-pages.ts';
-import { newPasskey, placeOf } from '../second-factor/passkey.ts';
-import { pictureOf } from '../second-factor/qr-code.ts';
-import {
-  hasSecondFactor,
-  NO_SECOND_FACTOR,
-  newRecoveryCodes,
-  type SecondFactor,
-} from '../second-factor/second-factor.ts';
-import { newTotpSecret, totpStepOf, totpUri } from '../second-factor/totp.ts';
+import { hasSecondFactor, NO_SECOND_FACTOR, type SecondFactor } from '../second-factor/second-factor.ts';
 import { formOf, type Session } from './session.ts';
 
 const HTML = 'text/html; charset=utf-8';

@@ -2,9 +2,9 @@
 import { randomBytes, randomInt, timingSafeEqual } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/people/mail-domain.ts';
+import { placeOf, signingPasskey } from '#node/sign-in/passkey.ts';
 import { type SecondStep, secondStepPage } from '../pages/second-step-page.ts';
 import { CODE_MINUTES } from '../protocol/notes.ts';
-import { placeOf, signingPasskey } from '../second-factor/passkey.ts';
 import { afterCode, hasSecondFactor, type SecondFactor } from '../second-factor/second-factor.ts';
 import { formOf, type Session } from './session.ts';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { createHash, generateKeyPairSync, sign } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { newPasskey, placeOf, signingPasskey } from '#node/webmail/second-factor/passkey.ts';
-import { totpCode, totpStepOf } from '#node/webmail/second-factor/totp.ts';
+import { newPasskey, placeOf, signingPasskey } from '#node/sign-in/passkey.ts';
+import { totpCode, totpStepOf } from '#node/sign-in/totp.ts';
 
 const SECRET = 'GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ'; // `12345678901234567890`, as in RFC 6238, appendix B.
 

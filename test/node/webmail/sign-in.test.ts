@@ -1,8 +1,8 @@
 /** Signing in and the account's own pages, with the real processes and no gateway. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { totpCode } from '#node/sign-in/totp.ts';
 import { canonicalAddress, mailboxOf } from '#node/webmail/door/visitor.ts';
-import { totpCode } from '#node/webmail/second-factor/totp.ts';
 import { until } from '../../gateway/until.ts';
 import { visitorAt } from '../../gateway/webmail-stage.ts';
 import { ADDRESS, CLOCK_LATE_MS, type MailboxStage, mailboxStage, PASSWORD } from './mailbox-stage.ts';

@@ -1,7 +1,7 @@
 /** Chosen passwords that are long enough and soon guessed all the same. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isGuessable } from '#node/pdf-pairs/guessable.ts';
+import { isGuessable } from '#node/sign-in/guessable.ts';
 
 const people = ['alice.miller@example.org', 'bo@blumenhaus.example'];
 
