@@ -32,6 +32,7 @@ export type RefusalCode =
   | 'not-exportable'
   | 'not-allowed' // the domain says no; the message says why
   | 'needs-consent' // another operator has to approve it first
+  | 'needs-confirmation' // the operator has to prove again who they are
   | 'last-administrator'
   | 'unavailable' // a process that is needed does not answer
   | 'not-writable'; // the log takes no changes now

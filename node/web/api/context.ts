@@ -19,6 +19,16 @@ export interface Caller {
   readonly organisation: string | null;
   /** Nothing but a new password may be set. */
   readonly mustChange: boolean;
+  /** Nothing but a second factor may be set up. */
+  readonly mustSetUpFactor?: boolean;
+  /** Absent for the command line and for API tokens. */
+  readonly session?: {
+    readonly id: string;
+    /** The operator has proven who they are within the last minutes. */
+    readonly isRecent: boolean;
+    /** The policy asks for that before the procedures of `dangerous.ts`. */
+    readonly confirmsDangerous: boolean;
+  };
 }
 
 // biome-ignore lint/suspicious/noEmptyInterface: the topics fill it.

@@ -10,6 +10,7 @@ import { initTRPC, TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { type Actor, AdminRefusal, type RefusalCode } from './admin-request.ts';
 import type { AdminContext } from './context.ts';
+import { refuseUnconfirmed } from './dangerous.ts';
 import { mayCall } from './may-call.ts';
 
 const HTTP_LIKE: Readonly<Record<RefusalCode, TRPCError['code']>> = {
@@ -23,6 +24,7 @@ const HTTP_LIKE: Readonly<Record<RefusalCode, TRPCError['code']>> = {
   'not-exportable': 'PRECONDITION_FAILED',
   'not-allowed': 'PRECONDITION_FAILED',
   'needs-consent': 'PRECONDITION_FAILED',
+  'needs-confirmation': 'PRECONDITION_FAILED',
   'last-administrator': 'PRECONDITION_FAILED',
   unavailable: 'SERVICE_UNAVAILABLE',
   'not-writable': 'SERVICE_UNAVAILABLE',
@@ -75,6 +77,13 @@ const withAccess = t.middleware(({ path, ctx, next }) => {
       message: 'Sign in to the admin page first, and set a password of your own.',
     });
   }
+  if (ctx.caller?.mustSetUpFactor && !path.startsWith('session.')) {
+    throw new TRPCError({
+      code: 'PRECONDITION_FAILED',
+      message: 'Sign in to the admin page first, and set up a second factor.',
+    });
+  }
+  if (ctx.caller) refuseUnconfirmed(path, ctx.caller);
   return next();
 });
 
