@@ -78,7 +78,7 @@ function listOf(kind: 'own' | null): Command['run'] {
 function stateText(row: CertificateRow, nowMs: number): string {
   if (row.revoked) return 'revoked';
   if (row.notAfterMs !== null && row.notAfterMs < nowMs) return 'expired';
-  if (row.usable) return 'usable';
+  if (row.usable) return row.isRevocationUnknown ? 'usable unless revoked' : 'usable';
   if (row.isBeingChecked) return 'being checked';
   return row.trust === 'trusted' ? 'not usable' : row.trust;
 }

@@ -4,6 +4,7 @@
  * They are built once for the present, and again over the read models of each past moment that somebody looks at. So making a
  * port starts no timer, opens nothing and writes nothing: what runs by itself is started in `start.ts`.
  */
+
 import { caSettingsOf } from '#node/ca/ca-settings.ts';
 import { certificateAuthority } from '#node/ca/certificate-authority.ts';
 import type { fetchClient } from '#node/fetch/client.ts';
@@ -19,6 +20,8 @@ import type { PortParts } from '#node/web/api/port-parts.ts';
 import { approvalsPort } from '#node/web/approvals/approvals-adapter.ts';
 import { auditReader } from '#node/web/audit/audit-adapter.ts';
 import { nameOfStream } from '#node/web/audit/named-stream.ts';
+import { pastPort } from '#node/web/audit/past-adapter.ts';
+import { pastSources } from '#node/web/audit/past-sources.ts';
 import { authoritiesPort } from '#node/web/authorities/authorities-adapter.ts';
 import { issuancePort } from '#node/web/authorities/issuance-adapter.ts';
 import { issuersPort } from '#node/web/authorities/issuers-adapter.ts';
@@ -51,6 +54,7 @@ import { peoplePort } from '#node/web/people/people-adapter.ts';
 import { dryRuns } from '#node/web/policy/dry-runs.ts';
 import { policyPort } from '#node/web/policy/policy-adapter.ts';
 import { trialAnswers } from '#node/web/policy/trial-answers.ts';
+import { digestPort } from '#node/web/queue/held-digest.ts';
 import type { recordReader } from '#node/web/records/record-reader.ts';
 import { residentKeysPort } from '#node/web/resident-keys/resident-keys-adapter.ts';
 import { statusPort } from '#node/web/status/status-adapter.ts';
@@ -68,11 +72,20 @@ export interface PortSources extends PortParts {
   readonly journal: ReturnType<typeof openJournal>;
   readonly reader: ReturnType<typeof recordReader>;
   readonly askTraces: ReturnType<typeof askingGateways>;
-  readonly queue: AdminPorts['queue'];
+  readonly queue: Omit<AdminPorts['queue'], keyof ReturnType<typeof digestPort>>;
   readonly readings: ReturnType<typeof readings>;
 }
 
-export function adminPorts(parts: PortSources) {
+/** The ports of the present, which lead to those of the past. */
+export function presentPorts(parts: PortSources): ReturnType<typeof adminPorts> {
+  const past: ReturnType<typeof pastPort> = pastPort(parts, (models, atMs) =>
+    adminPorts(pastSources(parts, models, atMs), past),
+  );
+  const present = adminPorts(parts, past);
+  return { ...present, stop: () => past.stop().then(present.stop) };
+}
+
+function adminPorts(parts: PortSources, past: AdminPorts['past']) {
   const { settings, ledger, keys, models, nowMs, cluster, others, fetch, validate } = parts;
   const { journal, reader, askTraces, queue } = parts;
   const judge = certificateJudge(models, validate, nowMs);
@@ -99,7 +112,7 @@ export function adminPorts(parts: PortSources) {
     deputies: deputiesPort({ ...parts, nowMs }),
     policy: policyPort(parts, trials),
     decisions: decisionsPort({ ...parts, ask: askTraces, traces: trace, reader, journal, nowMs }),
-    queue,
+    queue: { ...queue, ...digestPort(parts) },
     tlsOut: tlsOutPort({ ...parts, fetch }),
     pdf: pdfAdminPort({ ...parts, nowMs }),
     webmail: webmailPort({ ...parts, traces: trace }),
@@ -112,6 +125,7 @@ export function adminPorts(parts: PortSources) {
     operators: operatorsPort(parts),
     organisations: organisationsPort(parts),
     audit: auditReader(ledger, (stream) => nameOfStream(models, stream)),
+    past,
     cloud,
     cloudGuide: cloudGuidePort({ ...parts, traces: trace, wordsOf: (name) => cloud.words({ name }) }),
     devices: devicesPort(parts),

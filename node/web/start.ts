@@ -28,13 +28,13 @@ import { serveTraces } from '#node/web/mails/serve-traces.ts';
 import { ensureFirstOperator } from '#node/web/operators/first-operator.ts';
 import { allWaiting } from '#node/web/queue/all-waiting.ts';
 import { answerWaiting } from '#node/web/queue/answer-waiting.ts';
-import { digestPort, watchDigest } from '#node/web/queue/held-digest.ts';
+import { watchDigest } from '#node/web/queue/held-digest.ts';
 import { ownWaiting } from '#node/web/queue/queue-adapter.ts';
 import { heldRecords } from '#node/web/records/held-records.ts';
 import { recordReader } from '#node/web/records/record-reader.ts';
 import { watchHandles } from '#node/web/resident-keys/find-handles.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { adminPorts } from './admin-ports.ts';
+import { presentPorts } from './admin-ports.ts';
 import { startPublicServer } from './publications.ts';
 import { startWebServer } from './web-server.ts';
 
@@ -64,10 +64,10 @@ export const start: StartProcess = async (context) => {
   const askTraces = askingGateways(held, others, gateways);
   const looks = heldLooksClient(layout);
   const waiting = ownWaiting({ ...parts, journal, looks });
-  const queue = { ...allWaiting(waiting, gateways, others.waiting), ...digestPort(parts) };
+  const queue = allWaiting(waiting, gateways, others.waiting);
   const reading = { ...parts, fetch, nowMs, readings: readings() };
   const sources = { ...reading, cluster, others, validate, journal, reader, askTraces, queue };
-  const { ports, trace, within, stop: stopPorts } = adminPorts(sources);
+  const { ports, trace, within, stop: stopPorts } = presentPorts(sources);
   const traces = await serveTraces(layout, held, (asked) => answerWaiting(waiting, asked), log);
   const authorities = publishedAuthorities(models, nowMs);
   const publications: Publications = (path) => publicationAt(authorities().authorities, path);

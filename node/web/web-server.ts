@@ -14,6 +14,7 @@ import { listenerCertificate } from '#node/tls/listener-certificate.ts';
 import { OpenConnections } from '#node/tls/open-connections.ts';
 import type { AdminContext, AdminPorts, Caller } from '#node/web/api/context.ts';
 import { proceduresOf } from '#node/web/api/may-call.ts';
+import { AT_HEADER } from '#node/web/api/past-answers.ts';
 import {
   ANONYMOUS_BODY_BYTES_MAX,
   BODY_BYTES_MAX,
@@ -181,6 +182,7 @@ function serveApi(
             log,
             caller,
             address: req.ip ?? 'local',
+            at: req.headers[AT_HEADER]?.toString(),
             token: entrance.tokenOf(req),
             setToken: (token) => entrance.setToken(res, token),
           };

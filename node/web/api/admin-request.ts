@@ -34,6 +34,8 @@ export type RefusalCode =
   | 'needs-consent' // another operator has to approve it first
   | 'needs-confirmation' // the operator has to prove again who they are
   | 'last-administrator'
+  | 'no-such-moment' // the log does not have the moment that was asked for
+  | 'only-now' // asked of a past moment: a change, or what is not in the log
   | 'unavailable' // a process that is needed does not answer
   | 'not-writable'; // the log takes no changes now
 

@@ -40,6 +40,8 @@ export interface AdminContext {
   /** Null before sign-in. */
   readonly caller: Caller | null;
   readonly address: string;
+  /** The past moment that the request asks about, as it was written. */
+  readonly at?: string | undefined;
   readonly token: string | null;
   /** Sets (or with null removes) the session cookie of the answer. */
   setToken(token: string | null): void;

@@ -17,7 +17,12 @@ export interface PortParts extends ProcessContext {
   readonly keys: KeysPort;
   readonly models: ReadModels;
   readonly feed: ModelsFeed;
+  /** Set when `models` are those of a past moment: its time, and the models of the present. */
+  readonly past?: { readonly atMs: number; readonly today: ReadModels };
 }
+
+/** The time for which these parts answer. */
+export const clockOf = ({ past }: Pick<PortParts, 'past'>): number => past?.atMs ?? Date.now();
 
 export function metaOf(by: Actor): CommandMeta {
   return { requestId: by.requestId, actor: by.actor, reason: by.reason, atMs: by.atMs };

@@ -252,6 +252,7 @@ export const PROCEDURE_ACCESS: Readonly<Record<string, Access>> = {
   'operators.setEnabled': [],
 
   'audit.events': [AUDITOR],
+  'audit.moment': [AUDITOR],
 
   'keyHome.status': 'anyone',
   'keyHome.move': [SYSTEM],

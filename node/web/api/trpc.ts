@@ -12,6 +12,7 @@ import { type Actor, AdminRefusal, type RefusalCode } from './admin-request.ts';
 import type { AdminContext } from './context.ts';
 import { refuseUnconfirmed } from './dangerous.ts';
 import { mayCall } from './may-call.ts';
+import { AS_IT_WAS, AT_ANY_TIME } from './past-answers.ts';
 
 const HTTP_LIKE: Readonly<Record<RefusalCode, TRPCError['code']>> = {
   unknown: 'NOT_FOUND',
@@ -26,6 +27,8 @@ const HTTP_LIKE: Readonly<Record<RefusalCode, TRPCError['code']>> = {
   'needs-consent': 'PRECONDITION_FAILED',
   'needs-confirmation': 'PRECONDITION_FAILED',
   'last-administrator': 'PRECONDITION_FAILED',
+  'no-such-moment': 'NOT_FOUND',
+  'only-now': 'PRECONDITION_FAILED',
   unavailable: 'SERVICE_UNAVAILABLE',
   'not-writable': 'SERVICE_UNAVAILABLE',
 };
@@ -87,6 +90,18 @@ const withAccess = t.middleware(({ path, ctx, next }) => {
   return next();
 });
 
+/** A request that names a past moment changes nothing, and gets the ports of that moment. Who calls is judged as of today. */
+const withMoment = t.middleware(async ({ path, ctx, meta, next }) => {
+  const { at, caller } = ctx;
+  if (at === undefined || AT_ANY_TIME.has(path)) return next();
+  if (meta?.changes) throw new AdminRefusal('only-now', 'Nothing can be changed in the past.');
+  if (!caller?.procedures.has('audit.moment'))
+    throw new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow a look at the past' });
+  if (!AS_IT_WAS.has(path))
+    throw new AdminRefusal('only-now', 'This is not in the log, so it is known for the present only.');
+  return ctx.ports.past.visit(at, caller.organisation, ({ ports, trace }) => next({ ctx: { ports, trace } }));
+});
+
 /** Text that ends in an event or a header: one line, no control characters. */
 export const line = (max: number) =>
   z
@@ -120,5 +135,10 @@ const withLogLine = t.middleware(async ({ path, ctx, next }) => {
 });
 
 export const router = t.router;
-export const read = t.procedure.meta({ changes: false }).use(withRefusals).use(withAccess);
-export const change = t.procedure.meta({ changes: true }).use(withLogLine).use(withRefusals).use(withAccess);
+export const read = t.procedure.meta({ changes: false }).use(withRefusals).use(withAccess).use(withMoment);
+export const change = t.procedure
+  .meta({ changes: true })
+  .use(withLogLine)
+  .use(withRefusals)
+  .use(withAccess)
+  .use(withMoment);

@@ -52,4 +52,5 @@ export const WITHIN_ORGANISATION: ReadonlySet<string> = new Set([
   'pdf.removeTemplate',
   'organisations.list',
   'audit.events',
+  'audit.moment',
 ]);

@@ -7,7 +7,7 @@ import { readCertificate } from '#node/crypto/x509/certificate.ts';
 import { attributeValues, type DistinguishedName } from '#node/crypto/x509/distinguished-name.ts';
 import { errorCode } from '#node/ledger/execute.ts';
 import { AdminRefusal } from '#node/web/api/admin-request.ts';
-import { metaOf, type PortParts, seen, unavailable } from '#node/web/api/port-parts.ts';
+import { clockOf, metaOf, type PortParts, seen, unavailable } from '#node/web/api/port-parts.ts';
 import type { AuthoritiesParts } from './authorities-parts.ts';
 import type { AuthoritiesPort, AuthorityRow } from './authorities-port.ts';
 import { companyRootPort } from './company-root-port.ts';
@@ -33,9 +33,10 @@ export function authoritiesPort(parts: AuthoritiesParts): AuthoritiesPort {
 const rootKeyAway = (): AdminRefusal =>
   new AdminRefusal('not-allowed', "The root's private key is in your safe. Bring it back for an hour first.");
 
-async function listAuthorities({ models, ledger }: PortParts): Promise<AuthorityRow[]> {
+async function listAuthorities(parts: PortParts): Promise<AuthorityRow[]> {
+  const { models, ledger } = parts;
   const { state } = await readIssuing({ ledger });
-  const nowMs = Date.now();
+  const nowMs = clockOf(parts);
   const inUse = new Map<string, number>();
   for (const { authorityId, status, facts } of models.certificates.all()) {
     if (authorityId === null || status !== 'known' || facts.notAfter < nowMs) continue;

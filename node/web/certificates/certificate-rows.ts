@@ -19,6 +19,8 @@ export interface RowParts {
   readonly undecided: ReadonlySet<string>;
   /** How long a row waits for the servers of its CA; then it says that it is being checked. */
   readonly patienceMs?: number;
+  /** Of a past moment: no authority is asked. */
+  readonly isPast?: boolean;
 }
 
 export function kindOf({ facts, origin }: KnownCertificate): CertificateRow['kind'] {
@@ -28,7 +30,7 @@ export function kindOf({ facts, origin }: KnownCertificate): CertificateRow['kin
 
 export async function certificateRow(
   known: KnownCertificate,
-  { judge, nowMs, isTrustedAuthority, isListed, undecided, patienceMs }: RowParts,
+  { judge, nowMs, isTrustedAuthority, isListed, undecided, patienceMs, isPast }: RowParts,
 ): Promise<CertificateRow> {
   const { facts, status, trust, origin } = known;
   const isAuthority = facts.usages.includes('ca');
@@ -58,6 +60,7 @@ export async function certificateRow(
     revoked,
     usable: !revoked && inTime && trust !== 'distrusted' && isTrusted && !undecided.has(id),
     ...(isBeingChecked ? { isBeingChecked } : {}),
+    ...(isPast && isToJudge && origin !== 'own-ca' && { isRevocationUnknown: true }),
     origin: origin === 'signed-mail' ? 'mail' : origin,
   };
 }

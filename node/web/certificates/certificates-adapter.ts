@@ -11,6 +11,7 @@ import { readIssuing } from '#node/ca/own-authority.ts';
 import type { CertificateJudge } from '#node/protect/answers/answer.ts';
 import { AdminRefusal } from '#node/web/api/admin-request.ts';
 import {
+  clockOf,
   matches,
   metaOf,
   type PortParts,
@@ -61,26 +62,33 @@ export interface CertificatesParts extends PortParts {
 export function certificatesPort(parts: CertificatesParts): CertificatesPort {
   const { models } = parts;
   const rowParts = (): RowParts => {
-    const nowMs = Date.now();
+    const nowMs = clockOf(parts);
     const undecided = new Set(undecidedKeys(models, nowMs).map(({ id }) => id));
     const isTrusted = (authority: KnownCertificate): boolean => isTrustedAuthority(models, authority);
     const isListed = ({ facts }: KnownCertificate): boolean =>
       facts.addresses.some((one) =>
         models.clientCertificates.of(one, models.directory).includes(facts.sha256),
       );
-    return { judge: parts.judge, nowMs, isTrustedAuthority: isTrusted, isListed, undecided };
+    return {
+      judge: parts.judge,
+      nowMs,
+      isTrustedAuthority: isTrusted,
+      isListed,
+      undecided,
+      isPast: parts.past !== undefined,
+    };
   };
   return {
     list: (request) => listCertificates(parts, request, { ...rowParts(), patienceMs: LIST_PATIENCE_MS }),
     get: (id) => detailOf(parts, id, rowParts()),
-    look: (request) => lookAtFile(parts, request, Date.now()),
+    look: (request) => lookAtFile(parts, request, clockOf(parts)),
     import: (request, by) => importFile(parts, request, by),
     export: (request) => exportFile(parts, request),
-    exportMany: (request) => exportMany(parts, request, Date.now()),
+    exportMany: (request) => exportMany(parts, request, clockOf(parts)),
     exportPrivate: (request, by) => exportPrivateKey(parts, request, by),
     conflicts: (request) => listConflicts(parts, request, { ...rowParts(), patienceMs: LIST_PATIENCE_MS }),
     async endings({ days, whose, search, ...request }) {
-      const nowMs = Date.now();
+      const nowMs = clockOf(parts);
       const untilMs = nowMs + days * DAY_MS;
       const rows = endingsOf(parts, nowMs, untilMs).filter(
         ({ what, name, endsAtMs }) =>

@@ -28,6 +28,8 @@ export interface CertificateRow {
   readonly usable: boolean;
   /** Servers of its CA have not answered yet whether it is revoked: ask again in a moment. */
   readonly isBeingChecked?: true;
+  /** Of a past moment: whether its own authority had revoked it then is not in the log. */
+  readonly isRevocationUnknown?: true;
   /** `ldap`, `dane`, `wkd`, `hkp`: found at a key server of this kind. */
   readonly origin: 'own-ca' | 'own-key' | 'operator' | 'mail' | 'ldap' | 'directory' | 'dane' | 'wkd' | 'hkp';
   /** It came in the header of a mail; `origin` is `mail` then, as of one that was attached. */

@@ -6,7 +6,7 @@ import { fromBase64Url, parseCanonicalJson } from '#domain/canonical-json.ts';
 import { reachStream } from '#domain/partners/reach.ts';
 import { domainKeysAddress } from '#domain/people/domain-keys.ts';
 import { certifiedKeys } from '#node/ca/certified-keys.ts';
-import type { PortParts } from '#node/web/api/port-parts.ts';
+import { clockOf, type PortParts } from '#node/web/api/port-parts.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { RecoverableKey } from './certificates-port.ts';
@@ -25,7 +25,8 @@ export async function recoverableKeys(parts: PortParts, address: string): Promis
   const found = new Map<string, FoundKey>();
   const add = async (one: Omit<FoundKey, 'row'>, reach: RecoverableKey['reach']): Promise<void> => {
     const { keyId } = one.key.facts;
-    if (!found.has(keyId)) found.set(keyId, { ...one, row: await rowOf(one, reach, address) });
+    if (!found.has(keyId))
+      found.set(keyId, { ...one, row: await rowOf(one, reach, address, clockOf(parts)) });
   };
   const addOwn = async (owner: string, reach: RecoverableKey['reach']): Promise<void> => {
     for (const one of smimeKeys(parts, owner)) await add(one, reach);
@@ -80,6 +81,7 @@ async function rowOf(
   { key, certificates }: Omit<FoundKey, 'row'>,
   reach: RecoverableKey['reach'],
   address: string,
+  nowMs: number,
 ): Promise<RecoverableKey> {
   const others = (addresses: readonly string[]): string[] =>
     [...new Set(addresses)].filter((one) => one.toLowerCase() !== address.toLowerCase());
@@ -99,7 +101,7 @@ async function rowOf(
     };
   }
   const { describeKey } = await openPgpKeys();
-  const about = await describeKey(fromBase64Url(publicKey), Date.now());
+  const about = await describeKey(fromBase64Url(publicKey), nowMs);
   return {
     keyId,
     id: `openpgp/${fingerprint}`,

@@ -65,7 +65,10 @@ export function directoriesPort(parts: Parts): DirectoriesPort {
         return {
           settings: { ...settings, user: user && { dn: user.dn, password: '' } },
           ...{ isStarted, condition, isStale: isStale(directory, nowMs()) },
-          ...{ seats: seats.get(directoryKey(name)) ?? 0, readAtMs: readings.lastMs(name) },
+          ...{
+            seats: seats.get(directoryKey(name)) ?? 0,
+            readAtMs: parts.past ? null : readings.lastMs(name),
+          },
         };
       });
     },

@@ -13,8 +13,13 @@ export interface Scope {
   hasDomain(domain: string): boolean;
 }
 
-export function scopeOf({ people }: Pick<ReadModels, 'people'>, organisation: string): Scope {
-  const has = (address: string): boolean => people.organisationOf(address) === organisation;
+type People = Pick<ReadModels, 'people'>;
+
+/** At a past moment it is what was theirs then and is still theirs `today`. */
+export function scopeOf(models: People, organisation: string, today: People = models): Scope {
+  const has = (address: string): boolean =>
+    models.people.organisationOf(address) === organisation &&
+    today.people.organisationOf(address) === organisation;
   return {
     organisation,
     has,

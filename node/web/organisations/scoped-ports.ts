@@ -24,11 +24,11 @@ export interface Reach {
 
 export function scopedReach(
   { ports }: Pick<Reach, 'ports'>,
-  { models, ledger }: Pick<PortParts, 'models' | 'ledger'>,
+  { models, ledger, past }: Pick<PortParts, 'models' | 'ledger' | 'past'>,
   ask: AskGateways,
 ): (organisation: string) => Reach {
   return (organisation) => {
-    const scope = scopeOf(models, organisation);
+    const scope = scopeOf(models, organisation, past?.today);
     const within: Partial<{ [Topic in keyof AdminPorts]: Partial<AdminPorts[Topic]> | null }> = {
       // Of these only the own password is set, by the session.
       operators: { setPassword: ports.operators.setPassword },
@@ -47,6 +47,7 @@ export function scopedReach(
         (stream) => nameOfStream(models, stream),
         (event) => isAbout(event, scope, models),
       ),
+      past: ports.past,
       mailbox: null,
     };
     const trace = allTraces(ask, mailsWithin(scope));

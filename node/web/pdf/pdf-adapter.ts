@@ -67,6 +67,7 @@ export function pdfAdminPort(parts: PortParts & { readonly nowMs: () => number }
     },
     statistics: async () => statisticsOf(rows(), allPairs(parts), parts.nowMs()),
     async policy() {
+      if (parts.past) return { policy: pdf.policy, messengerKey: '' }; // The key is in the vault, not in the log.
       const { publicKey } = await parts.keys.signOrder({ data: new Uint8Array(0) }).catch((error: Error) => {
         throw unavailable(error);
       });

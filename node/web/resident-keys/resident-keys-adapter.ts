@@ -24,8 +24,9 @@ export function residentKeysPort(
   const hasHsm = settings.hsm !== undefined;
   return {
     async read() {
-      const names = new Map((await cluster.view()).members.map(({ node, name }) => [node, name]));
-      const use = await keys.residentUse({}).catch(() => null);
+      const { members } = parts.past ? models.gateways : await cluster.view();
+      const names = new Map(members.map(({ node, name }) => [node, name]));
+      const use = parts.past ? null : await keys.residentUse({}).catch(() => null);
       const asked = use?.asked.map((one) => ({ ...one, gateway: names.get(one.gateway) ?? one.gateway }));
       return {
         residence: await readKeyResidence(parts),

@@ -38,6 +38,7 @@ import { demoIssuance } from './demo-issuance.ts';
 import { demoIssuers } from './demo-issuers.ts';
 import { demoKeySearch } from './demo-key-search.ts';
 import { demoNotices } from './demo-notices.ts';
+import { demoPast } from './demo-past.ts';
 import { demoPdf } from './demo-pdf.ts';
 import { demoEndings, demoRecoverable } from './demo-recoverable.ts';
 import { demoTimeStamps } from './demo-time-stamps.ts';
@@ -817,6 +818,7 @@ export function demoPorts(state: DemoState): AdminPorts {
         done('giveDomain', by);
       },
     },
+    past: demoPast,
     audit: {
       events: async ({ before, limit, search }) => {
         const fitting = auditRows.filter((row) => `${row.kind} ${row.reason}`.includes(search));

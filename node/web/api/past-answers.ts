@@ -1,0 +1,66 @@
+/**
+ * What a `read` procedure answers when the request names a past moment. One that is not named here is refused, like every `change`.
+ * A test asks whoever adds a `read` to put it into one of the lists.
+ */
+
+/** The request's moment: a position of the log or a time (node/audit/moment.ts). */
+export const AT_HEADER = 'x-sealgate-at';
+
+const names = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
+
+/** Answered from the log as it was. The adapter takes its time from `nowMs` or `clockOf`, and needs nothing but the log. */
+export const AS_IT_WAS = names(`
+  approvals.list approvals.policy
+  audit.events
+  authorities.list authorities.requests
+  certificates.list certificates.get certificates.export certificates.exportMany certificates.conflicts
+  certificates.endings certificates.ownerNotices certificates.recoverable
+  cloud.list cloudGuide.get cloudGuide.usualHosts
+  deputies.list
+  devices.list
+  directories.list
+  directory.lists directory.names directory.seats
+  dkim.state
+  domainKeys.list
+  door.state
+  issuance.profiles issuance.reissue issuance.countReissue
+  issuers.list
+  keySearch.state
+  notices.templates notices.preview
+  operators.list
+  organisations.list
+  pdf.pairs pdf.pair pdf.statistics pdf.policy pdf.templates pdf.preview
+  people.list people.domains
+  policy.state policy.conditions policy.checkSource policy.sourceOf
+  queue.digest
+  residentKeys.read
+  timeStamps.servers
+  webmail.servers webmail.policy webmail.accounts webmail.history
+`);
+
+/** The request's moment means nothing to them: they are about the caller, or name their moments themselves. */
+export const AT_ANY_TIME = names(`
+  audit.moment
+  session.current
+`);
+
+/** Refused: queues, traces, processes, and whatever asks a server. None of it is in the log. */
+export const ONLY_NOW = names(`
+  authorities.undecided
+  cloudGuide.find
+  cluster.status cluster.plan cluster.draining cluster.replacePlan
+  decisions.replay decisions.compare
+  directory.about directory.person directory.preview
+  dkim.look
+  door.explain door.refused
+  imports.state imports.unfinished imports.report
+  keyHome.status
+  mailbox.list mailbox.get
+  mails.list mails.get
+  policy.explain policy.explainFile
+  queue.list queue.queuedEverywhere queue.explainRoute queue.held queue.heldEverywhere queue.outline
+  status.overview
+  timeStamps.try
+  tlsOut.check tlsOut.statistics tlsOut.reported
+  webmail.statistics
+`);
