@@ -66,6 +66,10 @@ const FORMATS: readonly ReadonlySet<string>[] = [
     HeldMailDropped
     HeldMailReleased
     OperatorScopeChosen
+    OperatorOwnRolesChosen
+    RoleDefined
+    RoleRemoved
+    RuleBookDraftScheduled
     DeputyAppointed
     DeputyDismissed
     OrganisationAdded

@@ -20,9 +20,19 @@ interface RuleBookDraft {
   readonly book: RuleBook;
   readonly savedAtMs: number;
   readonly by: string;
+  /** Absent or null: it waits for an operator. */
+  readonly schedule?: Schedule | null;
+}
+
+interface Schedule {
+  readonly fromMs: number;
+  readonly by: string;
+  readonly reason: string;
 }
 
 export interface SavedRuleBook {
+  /** Where the book before the published one stands in the log; null: there was none. */
+  readonly before: bigint | null;
   readonly published: PublishedRuleBook | null;
   readonly draft: RuleBookDraft | null;
   /** Version of the stream, for expected-version checks. */
@@ -31,7 +41,7 @@ export interface SavedRuleBook {
 
 /** The common book among the others: no organisation has this name. */
 const COMMON = '';
-const NONE: SavedRuleBook = { published: null, draft: null, version: 0 };
+const NONE: SavedRuleBook = { before: null, published: null, draft: null, version: 0 };
 
 export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRuleBook>> {
   readonly #books = new Map<string, SavedRuleBook>();
@@ -39,21 +49,28 @@ export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRul
   apply(event: RecordedEvent): void {
     const owner = event.stream === RULE_BOOK_STREAM ? COMMON : streamId(event, RULE_BOOK_STREAM);
     if (owner === null) return;
-    const { published } = this.#books.get(owner) ?? NONE;
+    const { before, published, draft } = this.#books.get(owner) ?? NONE;
     const { version } = event;
     const change = decodeEvent<RuleBookEvent>(ruleBookDecider, event);
     switch (change.type) {
       case 'RuleBookDraftSaved': {
         const saved = { book: change.book, savedAtMs: event.atMs, by: event.actor };
-        this.#books.set(owner, { published, draft: saved, version });
+        this.#books.set(owner, { before, published, draft: saved, version });
         break;
       }
       case 'RuleBookDraftDiscarded':
-        this.#books.set(owner, { published, draft: null, version });
+        this.#books.set(owner, { before, published, draft: null, version });
         break;
+      case 'RuleBookDraftScheduled': {
+        const schedule =
+          change.from === null ? null : { fromMs: change.from, by: event.actor, reason: event.reason };
+        this.#books.set(owner, { before, published, draft: draft && { ...draft, schedule }, version });
+        break;
+      }
       case 'RuleBookPublished': {
         const { position, atMs, actor: by, reason } = event;
         this.#books.set(owner, {
+          before: published?.position ?? null,
           published: { book: change.book, position, atMs, by, reason },
           draft: null,
           version,
@@ -98,6 +115,13 @@ export class PolicyProjection implements Projection<ReadonlyMap<string, SavedRul
 
   *drafts(): Iterable<RuleBook> {
     for (const { draft } of this.#books.values()) if (draft) yield draft.book;
+  }
+
+  /** Drafts that wait for their time. `owner`: null for the common book. */
+  *scheduled(): Iterable<{ owner: string | null; schedule: Schedule; version: number }> {
+    for (const [owner, { draft, version }] of this.#books)
+      if (draft?.schedule)
+        yield { owner: owner === COMMON ? null : owner, schedule: draft.schedule, version };
   }
 
   /** Every book that decides about mail. */

@@ -19,6 +19,7 @@ import { NoticesProjection } from './notices.ts';
 import { OperatorsProjection } from './operators.ts';
 import { OrganisationsProjection } from './organisations.ts';
 import { OwnKeysProjection } from './own-keys.ts';
+import { OwnRolesProjection } from './own-roles.ts';
 import { PartnerKeysProjection } from './partner-keys.ts';
 import { PartnersProjection } from './partners.ts';
 import { PdfProjection } from './pdf.ts';
@@ -31,7 +32,7 @@ import { TimeStampsProjection } from './time-stamps.ts';
 import { WebmailProjection } from './webmail.ts';
 
 /** Of what `save` gives: raised with every change of a projection's rows or of a state of domain/ that they hold. */
-export const READ_MODELS_FORMAT = 29;
+export const READ_MODELS_FORMAT = 30;
 
 interface SavedModels {
   readonly position: bigint;
@@ -49,6 +50,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly authorities = new AuthoritiesProjection();
   readonly policy = new PolicyProjection();
   readonly operators = new OperatorsProjection();
+  readonly ownRoles = new OwnRolesProjection();
   readonly partners = new PartnersProjection();
   readonly reach = new ReachProjection();
   readonly gateways = new GatewaysProjection();
@@ -87,6 +89,7 @@ export class ReadModels implements Projection<SavedModels> {
       this.authorities,
       this.policy,
       this.operators,
+      this.ownRoles,
       this.partners,
       this.gateways,
       this.pdf,

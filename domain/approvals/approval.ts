@@ -5,7 +5,6 @@
  * It ends by itself at `until`, approved or not. Reasons stand in the events' envelopes.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '../decider.ts';
-import type { Role } from '../operators/role.ts';
 import { type GuardedAct, mayApprove } from './guarded-acts.ts';
 
 export const approvalStream = (approvalId: string): string => `approval/${approvalId}`;
@@ -27,8 +26,9 @@ interface RequestFacts {
 
 export type ApprovalCommand =
   | ({ readonly type: 'AskApproval'; readonly at: Instant } & Omit<RequestFacts, 'until'>)
-  | { readonly type: 'Approve'; readonly by: string; readonly roles: readonly Role[]; readonly at: Instant }
-  | { readonly type: 'Decline'; readonly by: string; readonly roles: readonly Role[]; readonly at: Instant }
+  /** `acts`: those that `by` may do himself. */
+  | { readonly type: 'Approve'; readonly by: string; readonly acts: readonly string[]; readonly at: Instant }
+  | { readonly type: 'Decline'; readonly by: string; readonly acts: readonly string[]; readonly at: Instant }
   | { readonly type: 'UseApproval'; readonly by: string; readonly digest: string; readonly at: Instant };
 
 export type ApprovalEvent =
@@ -79,11 +79,11 @@ function decide(command: ApprovalCommand, approval: Approval): Decision<Approval
       // Behind the command line can be anybody, also who asked.
       if (!by.startsWith('operator/')) return refuse('not-a-person');
       if (by === facts.by) return refuse('own-request');
-      if (!mayApprove(facts.act, command.roles)) return refuse('wrong-role');
+      if (!mayApprove(facts, command.acts)) return refuse('wrong-role');
       return status === 'approved' ? accept() : accept({ type: 'ApprovalGiven', by, at });
     case 'Decline':
       // An approval can be taken back until it is used.
-      if (by !== facts.by && !mayApprove(facts.act, command.roles)) return refuse('wrong-role');
+      if (by !== facts.by && !mayApprove(facts, command.acts)) return refuse('wrong-role');
       return accept({ type: 'ApprovalDeclined', by, at });
     case 'UseApproval':
       if (status !== 'approved' || by !== facts.by) return refuse('not-approved');

@@ -9,7 +9,7 @@ export const CONSENT_POLICY_STREAM = 'consent-policy';
 export interface DemandConsent {
   readonly type: 'DemandConsent';
   readonly acts: readonly ChosenAct[];
-  /** Enabled operators who may ask for these acts, or approve them (read model). */
+  /** Enabled operators who may approve, for the added act that has the fewest (read model). */
   readonly persons: number;
   readonly at: Instant;
 }

@@ -18,6 +18,7 @@ export type OperatorCommand =
       /** The first password was made by the machine: it is good for one sign-in that sets another. */
       readonly mustChange: boolean;
       readonly roles: readonly Role[];
+      readonly ownRoles?: readonly string[] | undefined;
       /** The one organisation that he sees; absent: all, and the gateway itself. */
       readonly organisation?: string | undefined;
       readonly at: Instant;
@@ -32,6 +33,8 @@ export type OperatorCommand =
   | {
       readonly type: 'ChangeRoles';
       readonly roles: readonly Role[];
+      /** Absent: they stay. */
+      readonly ownRoles?: readonly string[] | undefined;
       /** Enabled administrators of the whole gateway besides this one (read model). */
       readonly otherAdministrators: number;
       readonly at: Instant;
@@ -57,6 +60,7 @@ export type OperatorEvent =
     }
   | { readonly type: 'OperatorScopeChosen'; readonly organisation: string | null; readonly at: Instant }
   | { readonly type: 'OperatorRolesChanged'; readonly roles: readonly Role[]; readonly at: Instant }
+  | { readonly type: 'OperatorOwnRolesChosen'; readonly ownRoles: readonly string[]; readonly at: Instant }
   | {
       readonly type: 'OperatorPasswordChanged';
       readonly passwordHash: string;
@@ -83,6 +87,8 @@ export type Operator =
       readonly passwordHash: string;
       readonly mustChange: boolean;
       readonly roles: readonly Role[];
+      /** Names of custom roles; absent: none. */
+      readonly ownRoles?: readonly string[];
       /** Absent or null: he sees everything. */
       readonly organisation?: string | null;
     };
@@ -95,6 +101,7 @@ export const operatorDecider: Decider<OperatorCommand, OperatorEvent, Operator, 
     OperatorAdded: 1,
     OperatorScopeChosen: 1,
     OperatorRolesChanged: 1,
+    OperatorOwnRolesChosen: 1,
     OperatorPasswordChanged: 1,
     OperatorDisabled: 1,
     OperatorEnabled: 1,
@@ -111,10 +118,12 @@ function decide(command: OperatorCommand, operator: Operator): Decision<Operator
     if (!SIGN_IN_NAME.test(operatorId) || /[\x00-\x1f\x7f]/.test(name)) return refuse('malformed-name');
     if (!ARGON2ID_HASH.test(passwordHash)) return refuse('not-a-password-hash');
     const roles = sortedRoles(command.roles);
-    if (roles.length === 0) return refuse('no-role');
+    const ownRoles = sortedNames(command.ownRoles ?? []);
+    if (roles.length + ownRoles.length === 0) return refuse('no-role');
     const events: OperatorEvent[] = [
       { type: 'OperatorAdded', operatorId, name, passwordHash, mustChange, roles, at },
     ];
+    if (ownRoles.length > 0) events.push({ type: 'OperatorOwnRolesChosen', ownRoles, at });
     // In one step: there is no moment at which he sees everything.
     const { organisation } = command;
     if (organisation !== undefined) events.push({ type: 'OperatorScopeChosen', organisation, at });
@@ -129,15 +138,8 @@ function decide(command: OperatorCommand, operator: Operator): Decision<Operator
         return refuse('last-administrator');
       return accept({ type: 'OperatorScopeChosen', organisation, at });
     }
-    case 'ChangeRoles': {
-      const roles = sortedRoles(command.roles);
-      if (roles.length === 0) return refuse('no-role');
-      if (roles.join() === operator.roles.join()) return accept();
-      if (!roles.includes('administrator') && isLastAdministrator(operator, command)) {
-        return refuse('last-administrator');
-      }
-      return accept({ type: 'OperatorRolesChanged', roles, at: command.at });
-    }
+    case 'ChangeRoles':
+      return changeRoles(command, operator);
     case 'ChangePassword': {
       const { passwordHash, mustChange, at } = command;
       if (!ARGON2ID_HASH.test(passwordHash)) return refuse('not-a-password-hash');
@@ -153,6 +155,23 @@ function decide(command: OperatorCommand, operator: Operator): Decision<Operator
   }
 }
 
+function changeRoles(
+  command: Extract<OperatorCommand, { type: 'ChangeRoles' }>,
+  operator: Exclude<Operator, { status: 'absent' }>,
+): Decision<OperatorEvent, OperatorRefusal> {
+  const { at } = command;
+  const before = operator.ownRoles ?? [];
+  const roles = sortedRoles(command.roles);
+  const ownRoles = sortedNames(command.ownRoles ?? before);
+  if (roles.length + ownRoles.length === 0) return refuse('no-role');
+  if (!roles.includes('administrator') && isLastAdministrator(operator, command))
+    return refuse('last-administrator');
+  const events: OperatorEvent[] = [];
+  if (roles.join() !== operator.roles.join()) events.push({ type: 'OperatorRolesChanged', roles, at });
+  if (ownRoles.join() !== before.join()) events.push({ type: 'OperatorOwnRolesChosen', ownRoles, at });
+  return accept(...events);
+}
+
 /** Nobody can lock everybody out. */
 function isLastAdministrator(
   operator: Operator & { status: 'enabled' | 'disabled' },
@@ -166,9 +185,8 @@ function isLastAdministrator(
   );
 }
 
-function sortedRoles(roles: readonly Role[]): readonly Role[] {
-  return [...new Set(roles)].filter(isRole).sort();
-}
+const sortedNames = (names: readonly string[]): string[] => [...new Set(names)].sort();
+const sortedRoles = (roles: readonly Role[]): Role[] => sortedNames(roles).filter(isRole);
 
 function evolve(operator: Operator, event: OperatorEvent): Operator {
   if (event.type === 'OperatorAdded') {
@@ -181,6 +199,8 @@ function evolve(operator: Operator, event: OperatorEvent): Operator {
       return { ...operator, organisation: event.organisation };
     case 'OperatorRolesChanged':
       return { ...operator, roles: event.roles };
+    case 'OperatorOwnRolesChosen':
+      return { ...operator, ownRoles: event.ownRoles };
     case 'OperatorPasswordChanged':
       return { ...operator, passwordHash: event.passwordHash, mustChange: event.mustChange };
     case 'OperatorDisabled':

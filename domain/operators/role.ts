@@ -1,6 +1,6 @@
 /** The seven roles of operators; what each may do is the server's role matrix. */
 
-const ROLES = [
+export const ROLES = [
   'administrator',
   'network-operator',
   'user-operator',

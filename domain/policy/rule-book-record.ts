@@ -1,5 +1,6 @@
 /**
- * Life of the rule book: a draft is saved as a whole, and published as a whole with a reason.
+ * Life of the rule book: a draft is saved as a whole, and published as a whole with a reason: now, or at a chosen time.
+ * A draft that waits for its time cannot be changed, so what comes into force is what was looked at and approved.
  *
  * Stream `policy/rule-book`, which decides for every organisation that has no book of its own; that one is
  * `policy/rule-book/<organisation>`. A rule book that is wrong is never published, and never recorded as published by a bug:
@@ -37,18 +38,38 @@ export const RULE_BOOK_SCHEMA = Math.max(
 export type RuleBookCommand =
   | { readonly type: 'SaveRuleBookDraft'; readonly book: RuleBook; readonly at: Instant }
   | { readonly type: 'DiscardRuleBookDraft'; readonly at: Instant }
-  | { readonly type: 'PublishRuleBookDraft'; readonly at: Instant };
+  /** `seen`: when the draft that is meant was saved. */
+  | { readonly type: 'PublishRuleBookDraft'; readonly seen?: Instant | undefined; readonly at: Instant }
+  /** `from` null: it is an ordinary draft again. */
+  | {
+      readonly type: 'ScheduleRuleBookDraft';
+      readonly seen?: Instant | undefined;
+      readonly from: Instant | null;
+      readonly at: Instant;
+    }
+  | { readonly type: 'PublishRuleBookWhenDue'; readonly at: Instant }
+  /** The book before the present one is published again; a draft stays. */
+  | { readonly type: 'UndoRuleBook'; readonly at: Instant };
 
 export type RuleBookEvent =
   | { readonly type: 'RuleBookDraftSaved'; readonly book: RuleBook; readonly at: Instant }
   | { readonly type: 'RuleBookDraftDiscarded'; readonly at: Instant }
+  | { readonly type: 'RuleBookDraftScheduled'; readonly from: Instant | null; readonly at: Instant }
   | { readonly type: 'RuleBookPublished'; readonly book: RuleBook; readonly at: Instant };
 
-export type RuleBookRefusal = 'malformed' | 'no-draft';
+export type RuleBookRefusal =
+  | 'malformed'
+  | 'no-draft'
+  | 'draft-changed'
+  | 'draft-is-scheduled'
+  | 'time-is-past'
+  | 'nothing-before';
 
 export interface RuleBookRecord {
   readonly published: { readonly book: RuleBook; readonly at: Instant } | null;
-  readonly draft: { readonly book: RuleBook; readonly at: Instant } | null;
+  readonly draft: { readonly book: RuleBook; readonly at: Instant; readonly from?: Instant | null } | null;
+  /** What was in force before; absent: nothing. */
+  readonly before?: RuleBook | undefined;
 }
 
 export const ruleBookDecider: Decider<RuleBookCommand, RuleBookEvent, RuleBookRecord, RuleBookRefusal> = {
@@ -58,6 +79,7 @@ export const ruleBookDecider: Decider<RuleBookCommand, RuleBookEvent, RuleBookRe
   schemas: {
     RuleBookDraftSaved: RULE_BOOK_SCHEMA,
     RuleBookDraftDiscarded: 1,
+    RuleBookDraftScheduled: 1,
     RuleBookPublished: RULE_BOOK_SCHEMA,
   },
   // A book without the newest words can be published while a cluster is being upgraded.
@@ -90,8 +112,13 @@ function schemaOfRule({ when, passes }: Rule): number {
 }
 
 function decide(command: RuleBookCommand, record: RuleBookRecord): Decision<RuleBookEvent, RuleBookRefusal> {
+  const { draft } = record;
+  const { at } = command;
+  const from = draft?.from ?? null;
+  if (draft && 'seen' in command && (command.seen ?? draft.at) !== draft.at) return refuse('draft-changed');
   switch (command.type) {
     case 'SaveRuleBookDraft': {
+      if (from !== null) return refuse('draft-is-scheduled');
       const read = readRuleBook(command.book);
       if ('problems' in read) return refuse('malformed');
       return accept({ type: 'RuleBookDraftSaved', book: read.book, at: command.at });
@@ -101,6 +128,21 @@ function decide(command: RuleBookCommand, record: RuleBookRecord): Decision<Rule
     case 'PublishRuleBookDraft':
       if (record.draft === null) return refuse('no-draft');
       return accept({ type: 'RuleBookPublished', book: record.draft.book, at: command.at });
+    case 'ScheduleRuleBookDraft':
+      if (draft === null) return refuse('no-draft');
+      if (command.from === from) return accept();
+      if (command.from !== null && command.from <= at) return refuse('time-is-past');
+      return accept({ type: 'RuleBookDraftScheduled', from: command.from, at });
+    case 'PublishRuleBookWhenDue':
+      return draft && from !== null && from <= at
+        ? accept({ type: 'RuleBookPublished', book: draft.book, at })
+        : accept();
+    case 'UndoRuleBook': {
+      if (!record.before) return refuse('nothing-before');
+      if (from !== null) return refuse('draft-is-scheduled');
+      const kept: RuleBookEvent[] = draft ? [{ type: 'RuleBookDraftSaved', book: draft.book, at }] : [];
+      return accept({ type: 'RuleBookPublished', book: record.before, at }, ...kept);
+    }
   }
 }
 
@@ -110,7 +152,9 @@ function evolve(record: RuleBookRecord, event: RuleBookEvent): RuleBookRecord {
       return { ...record, draft: { book: event.book, at: event.at } };
     case 'RuleBookDraftDiscarded':
       return { ...record, draft: null };
+    case 'RuleBookDraftScheduled':
+      return { ...record, draft: record.draft && { ...record.draft, from: event.from } };
     case 'RuleBookPublished':
-      return { published: { book: event.book, at: event.at }, draft: null };
+      return { published: { book: event.book, at: event.at }, draft: null, before: record.published?.book };
   }
 }

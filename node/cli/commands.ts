@@ -122,9 +122,11 @@ import {
 import { peopleEnrollList } from './people-list-command.ts';
 import { peopleShow } from './person-command.ts';
 import { policyDraft, policyPublish, policyShow } from './policy-commands.ts';
+import { policySchedule, policyUndo, policyUnschedule } from './policy-time-commands.ts';
 import { publishCertificates } from './publish-certificates.ts';
 import { clusterReplace } from './replace-command.ts';
 import { hsmFindKeys, hsmKeys, hsmNewKeys } from './resident-keys-commands.ts';
+import { ROLE_COMMANDS } from './role-commands.ts';
 import { statusCommand } from './status-command.ts';
 import { timestampsList, timestampsRemove, timestampsSet, timestampsTry } from './timestamps-commands.ts';
 import { traceList } from './trace-command.ts';
@@ -203,6 +205,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'operators reset-password': operatorsReset,
   'operators disable': operatorsDisable,
   'operators enable': operatorsEnable,
+  ...ROLE_COMMANDS,
   keys: keysList,
   'keys create': keysCreate,
   'keys renew': keysRenew,
@@ -283,6 +286,9 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   policy: policyShow,
   'policy draft': policyDraft,
   'policy publish': policyPublish,
+  'policy schedule': policySchedule,
+  'policy unschedule': policyUnschedule,
+  'policy undo': policyUndo,
   'policy explain': policyExplain,
   'policy compare': policyCompare,
   ...MAIL_FLOW_COMMANDS,

@@ -4,6 +4,7 @@ import type { OperatorRow } from '#node/web/operators/operators-port.ts';
 import type { MailDomainRow, PersonRow } from '#node/web/people/people-port.ts';
 import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';
 import { doubtsAbout } from './organisation-commands.ts';
+import { rolesGiven } from './role-commands.ts';
 
 const ROWS = 200; // A screen of people; `--search` narrows.
 
@@ -160,7 +161,7 @@ export const operatorsList: Command = {
     const cells = rows.map((r) => [
       r.id,
       r.name,
-      r.roles.join(' '),
+      [...r.roles, ...(r.ownRoles ?? [])].join(' '),
       r.enabled ? (r.mustChange ? 'must set a password' : 'enabled') : 'disabled',
     ]);
     print(rows, table(['id', 'name', 'roles', 'state'], cells));
@@ -177,7 +178,7 @@ export const operatorsAdd: Command = {
     const { password } = await context.admin.change<{ password: string }>('operators.create', {
       id,
       name: needed(context, 'name'),
-      roles: needed(context, 'roles').split(','),
+      ...rolesGiven(context),
       organisation: context.options.organisation,
       reason: reasonOf(context),
     });

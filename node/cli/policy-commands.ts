@@ -13,7 +13,9 @@ interface ShownBook {
 }
 interface PolicyState {
   readonly published: (ShownBook & { position: string; atMs: number; by: string; reason: string }) | null;
-  readonly draft: (ShownBook & { savedAtMs: number; by: string }) | null;
+  readonly draft:
+    | (ShownBook & { savedAtMs: number; by: string; schedule?: { fromMs: number } | null })
+    | null;
   readonly version: number;
   readonly isCommon?: boolean;
 }
@@ -45,6 +47,8 @@ export const policyShow: Command = {
       'position' in shown
         ? [`# published ${timeText(shown.atMs)} by ${shown.by}: ${printable(shown.reason)}`]
         : [];
+    const due = state.draft?.schedule;
+    if (due) head.push(`# the draft comes into force at ${timeText(due.fromMs)} UTC`);
     const wrong = shown.problems.map(({ path, message }) => `# wrong: ${path}: ${printable(message)}`);
     const common =
       state.isCommon && !options.draft ? ['# the common rules: this organisation has none of its own'] : [];

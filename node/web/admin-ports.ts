@@ -54,9 +54,11 @@ import { peoplePort } from '#node/web/people/people-adapter.ts';
 import { dryRuns } from '#node/web/policy/dry-runs.ts';
 import { policyPort } from '#node/web/policy/policy-adapter.ts';
 import { trialAnswers } from '#node/web/policy/trial-answers.ts';
+import { guardedRelease } from '#node/web/queue/guarded-release.ts';
 import { digestPort } from '#node/web/queue/held-digest.ts';
 import type { recordReader } from '#node/web/records/record-reader.ts';
 import { residentKeysPort } from '#node/web/resident-keys/resident-keys-adapter.ts';
+import { rolesPort } from '#node/web/roles/roles-adapter.ts';
 import { statusPort } from '#node/web/status/status-adapter.ts';
 import { timeStampsPort } from '#node/web/time-stamps/time-stamps-adapter.ts';
 import { tlsOutPort } from '#node/web/tls-out/tls-out-adapter.ts';
@@ -112,7 +114,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     deputies: deputiesPort({ ...parts, nowMs }),
     policy: policyPort(parts, trials),
     decisions: decisionsPort({ ...parts, ask: askTraces, traces: trace, reader, journal, nowMs }),
-    queue: { ...queue, ...digestPort(parts) },
+    queue: guardedRelease({ ...queue, ...digestPort(parts) }, parts),
     tlsOut: tlsOutPort({ ...parts, fetch }),
     pdf: pdfAdminPort({ ...parts, nowMs }),
     webmail: webmailPort({ ...parts, traces: trace }),
@@ -123,6 +125,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     dkim: dkimPort({ ...parts, fetch }),
     door: doorPort(parts),
     operators: operatorsPort(parts),
+    roles: rolesPort(parts),
     organisations: organisationsPort(parts),
     audit: auditReader(ledger, (stream) => nameOfStream(models, stream)),
     past,

@@ -34,6 +34,7 @@ import { peopleProcedures } from '#node/web/people/people-procedures.ts';
 import { policyProcedures } from '#node/web/policy/policy-procedures.ts';
 import { queueProcedures } from '#node/web/queue/queue-procedures.ts';
 import { residentKeysProcedures } from '#node/web/resident-keys/resident-keys-procedures.ts';
+import { rolesProcedures } from '#node/web/roles/roles-procedures.ts';
 import { statusProcedures } from '#node/web/status/status-procedures.ts';
 import { timeStampsProcedures } from '#node/web/time-stamps/time-stamps-procedures.ts';
 import { tlsOutProcedures } from '#node/web/tls-out/tls-out-procedures.ts';
@@ -66,6 +67,7 @@ export const adminRouter = router({
   dkim: dkimProcedures,
   door: doorProcedures,
   operators: operatorsProcedures,
+  roles: rolesProcedures,
   organisations: organisationsProcedures,
   audit: auditProcedures,
   cloud: cloudProcedures,

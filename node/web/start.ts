@@ -26,6 +26,7 @@ import { askingGateways } from '#node/web/mails/ask-gateways.ts';
 import { heldTraces } from '#node/web/mails/held-traces.ts';
 import { serveTraces } from '#node/web/mails/serve-traces.ts';
 import { ensureFirstOperator } from '#node/web/operators/first-operator.ts';
+import { watchSchedules } from '#node/web/policy/publish-when-due.ts';
 import { allWaiting } from '#node/web/queue/all-waiting.ts';
 import { answerWaiting } from '#node/web/queue/answer-waiting.ts';
 import { watchDigest } from '#node/web/queue/held-digest.ts';
@@ -78,11 +79,13 @@ export const start: StartProcess = async (context) => {
   const first = await ensureFirstOperator(ledger, { mustChange: !settings.tryOut });
   if (first) console.log(`First sign-in: name ${first.name}, password ${first.password} (shown only now)`);
   const stopHandles = watchHandles(parts);
+  const stopSchedules = watchSchedules({ ...parts, nowMs });
   const stopDigest = watchDigest({ ...parts, queue, nowMs });
   const stopReading = keepSynchronised({ ...reading, leads: () => cluster.leads('directories') });
   return {
     async stop() {
       stopHandles();
+      stopSchedules();
       stopDigest();
       await stopReading();
       await Promise.all([server.stop(), lists?.stop(), published?.close()]);

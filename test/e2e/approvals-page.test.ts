@@ -17,7 +17,7 @@ describe('the page of approvals', () => {
   after(() => stage?.dispose());
 
   it('shows what waits, and approves it with a reason', async () => {
-    await page.goto(`${web.url}/certificates/approvals`);
+    await page.goto(`${web.url}/approvals`);
     await page.getByText('Anna has a new laptop').waitFor();
     await stage.accessible('approvals');
     await stage.shot('approvals');

@@ -88,8 +88,8 @@ const recovery = createRoute({
 });
 const approvals = createRoute({
   getParentRoute: () => root,
-  path: '/certificates/approvals',
-  component: lazyRouteComponent(() => import('../pages/certificates/approvals-page.tsx'), 'ApprovalsPage'),
+  path: '/approvals',
+  component: lazyRouteComponent(() => import('../pages/approvals/approvals-page.tsx'), 'ApprovalsPage'),
 });
 const keyServers = createRoute({
   getParentRoute: () => root,
@@ -175,6 +175,11 @@ const operators = createRoute({
   path: '/operators',
   component: lazyRouteComponent(() => import('../pages/operators/operators-page.tsx'), 'OperatorsPage'),
 });
+const roles = createRoute({
+  getParentRoute: () => root,
+  path: '/operators/roles',
+  component: lazyRouteComponent(() => import('../pages/operators/roles-page.tsx'), 'RolesPage'),
+});
 const cluster = createRoute({
   getParentRoute: () => root,
   path: '/cluster',
@@ -227,6 +232,7 @@ export const router = createRouter({
     cloudServer,
     log,
     operators,
+    roles,
     cluster,
     system,
     mailbox,

@@ -4,6 +4,7 @@ import { useDisclosure } from '@mantine/hooks';
 import {
   IconBook2,
   IconCertificate,
+  IconChecks,
   IconFileText,
   IconHeartbeat,
   IconInbox,
@@ -34,6 +35,7 @@ const PLACES = [
   { to: '/rules', name: 'rules', icon: IconListDetails, needs: 'policy.state' },
   { to: '/pdf', name: 'pdf', icon: IconFileText, needs: ['pdf.statistics', 'pdf.pairs'] },
   { to: '/webmail', name: 'webmail', icon: IconMailbox, needs: 'webmail.statistics' },
+  { to: '/approvals', name: 'approvals', icon: IconChecks, needs: 'approvals.list' },
   { to: '/log', name: 'log', icon: IconBook2, needs: 'audit.events' },
   { to: '/cluster', name: 'cluster', icon: IconServer2, needs: 'cluster.status' },
   { to: '/system', name: 'system', icon: IconSettings, needs: SYSTEM_TABS.map(({ needs }) => needs) },
@@ -98,7 +100,11 @@ export function Shell({ children }: { children: ReactNode }) {
                 {session.name}
               </Link>
               <Text size="xs" c="dimmed" truncate>
-                {[session.organisation ?? [], session.roles.map((role) => t(`role.${role}`))]
+                {[
+                  session.organisation ?? [],
+                  session.roles.map((role) => t(`role.${role}`)),
+                  session.ownRoles,
+                ]
                   .flat()
                   .join(', ')}
               </Text>

@@ -13,6 +13,7 @@ export interface Caller {
   readonly actor: string;
   readonly name: string;
   readonly roles: readonly Role[];
+  readonly ownRoles?: readonly string[] | undefined;
   /** All that he may call: what his roles allow within his organisation. */
   readonly procedures: ReadonlySet<string>;
   /** The one that he sees and changes; null: all, and the gateway itself. */

@@ -85,6 +85,15 @@ const REFUSALS: Readonly<Record<string, [RefusalCode, string]>> = {
   ],
   'none-is-under-way': ['unknown', 'No certificates are being issued anew.'],
   'no-draft': ['unknown', 'There is no draft.'],
+  'built-in-role': ['already-known', 'One of the seven roles has this name. Choose another.'],
+  'role-is-held': ['not-allowed', 'Operators have this role. Give them other roles first.'],
+  'draft-changed': ['conflict', 'Somebody else has changed the draft meanwhile. Look at it again.'],
+  'draft-is-scheduled': [
+    'not-allowed',
+    'The draft waits for its time. Call that off first: sealgate policy unschedule.',
+  ],
+  'time-is-past': ['malformed', 'This time is over. Choose one in the future, or publish now.'],
+  'nothing-before': ['unknown', 'No other rules were in force before these.'],
   'no-role': ['malformed', 'At least one role is needed.'],
   'last-administrator': ['last-administrator', 'This is the last administrator.'],
   'no-address': ['malformed', 'It contains no mail address, so no mail can be encrypted with it.'],
@@ -123,7 +132,7 @@ const REFUSALS: Readonly<Record<string, [RefusalCode, string]>> = {
   ],
   'no-second-person': [
     'not-allowed',
-    'There is no second operator who could approve. Add one with the role ca-operator or administrator first.',
+    'There is no second operator who could approve. Add one who may do the same first.',
   ],
 };
 

@@ -84,10 +84,12 @@ export const PROCEDURE_ACCESS: Readonly<Record<string, Access>> = {
   'imports.unfinished': [CERTIFICATES, AUDITOR],
   'imports.report': [CERTIFICATES, AUDITOR],
 
-  'approvals.list': [CERTIFICATES, AUDITOR],
-  'approvals.decide': [CERTIFICATES],
-  'approvals.policy': [CERTIFICATES, AUDITOR],
-  'approvals.setPolicy': [CERTIFICATES],
+  // Each for the acts of his own role only (guarded-procedures.ts).
+  'approvals.list': [NETWORK, USERS, CERTIFICATES, POLICY, SYSTEM, AUDITOR],
+  'approvals.decide': [NETWORK, USERS, CERTIFICATES, POLICY, SYSTEM],
+  'approvals.policy': [NETWORK, USERS, CERTIFICATES, POLICY, SYSTEM, AUDITOR],
+  'approvals.setPolicy': [NETWORK, USERS, CERTIFICATES, POLICY, SYSTEM],
+
   'authorities.list': [CERTIFICATES, AUDITOR],
   'authorities.createIssuing': [CERTIFICATES],
   'authorities.saveKey': [CERTIFICATES],
@@ -206,6 +208,9 @@ export const PROCEDURE_ACCESS: Readonly<Record<string, Access>> = {
   'policy.saveDraft': [POLICY],
   'policy.discardDraft': [POLICY],
   'policy.publish': [POLICY],
+  'policy.schedule': [POLICY],
+  'policy.before': [POLICY, AUDITOR],
+  'policy.undo': [POLICY],
   'decisions.replay': [POLICY, AUDITOR],
   'decisions.compare': [POLICY, AUDITOR],
 
@@ -250,6 +255,10 @@ export const PROCEDURE_ACCESS: Readonly<Record<string, Access>> = {
   'operators.setScope': [],
   'operators.resetPassword': [],
   'operators.setEnabled': [],
+
+  'roles.list': [AUDITOR],
+  'roles.set': [],
+  'roles.remove': [],
 
   'audit.events': [AUDITOR],
   'audit.moment': [AUDITOR],

@@ -2,6 +2,8 @@
 import { approvalDecider, approvalStream, isOpen } from '#domain/approvals/approval.ts';
 import { CONSENT_POLICY_STREAM, consentPolicyDecider } from '#domain/approvals/consent-policy.ts';
 import { CHOSEN_ACTS, mayApprove } from '#domain/approvals/guarded-acts.ts';
+import { actsOf } from '#node/web/api/guarded-procedures.ts';
+import { proceduresOf } from '#node/web/api/may-call.ts';
 import { type PortParts, perform, seen } from '#node/web/api/port-parts.ts';
 import { meantBy } from '#node/web/api/short-id.ts';
 import type { KnownApproval } from '#projections/approvals.ts';
@@ -11,34 +13,39 @@ import { withConsent } from './with-consent.ts';
 const PAST_ROWS = 50; // What was decided lately; the log has them all.
 
 export function approvalsPort(parts: PortParts & { readonly nowMs: () => number }): ApprovalsPort {
-  const { approvals, operators } = parts.models;
-  const persons = (): number =>
-    [...operators.all()].filter(
-      ({ status, roles }) => status === 'enabled' && CHOSEN_ACTS.every((act) => mayApprove(act, roles)),
-    ).length;
+  const { approvals, operators, ownRoles } = parts.models;
+  const persons = (): Record<string, number> => {
+    const all = [...operators.all()]
+      .filter(({ status }) => status === 'enabled')
+      .flatMap(({ roles, ownRoles: names = [], organisation = null }) =>
+        actsOf(proceduresOf({ roles, permissions: ownRoles.permissionsOf(names), organisation })),
+      );
+    return Object.fromEntries(CHOSEN_ACTS.map((act) => [act, all.filter((one) => one === act).length]));
+  };
   return {
     async list(viewer) {
       const nowMs = parts.nowMs();
-      const open = approvals.open(nowMs);
-      const past = [...approvals.all()].filter((approval) => !isOpen(approval, nowMs)).slice(-PAST_ROWS);
+      const isHis = ({ facts }: KnownApproval): boolean =>
+        viewer.seesAll || facts.by === viewer.actor || mayApprove(facts, viewer.acts);
+      const open = approvals.open(nowMs).filter(isHis);
+      const past = [...approvals.all()].filter((one) => !isOpen(one, nowMs) && isHis(one)).slice(-PAST_ROWS);
       return [...open.reverse(), ...past.reverse()].map((approval) => {
-        const { by, act } = approval.facts;
-        const isOwn = by === viewer.actor;
+        const isOwn = approval.facts.by === viewer.actor;
         const isPerson = viewer.actor.startsWith('operator/');
         return {
           ...rowOf(approval, nowMs),
-          mayApprove: isPerson && !isOwn && mayApprove(act, viewer.roles),
+          mayApprove: isPerson && !isOwn && mayApprove(approval.facts, viewer.acts),
           isOwn,
         };
       });
     },
-    async decide({ id, decision, roles }, by) {
+    async decide({ id, decision, acts }, by) {
       const candidates = approvals
         .open(by.atMs)
         .map(({ facts }) => ({ id: facts.approvalId, recipients: [] }));
       const meant = meantBy(id, candidates, 'No open request has this id.');
       const type = decision === 'approve' ? ('Approve' as const) : ('Decline' as const);
-      const command = { type, by: by.actor, roles, at: by.atMs };
+      const command = { type, by: by.actor, acts, at: by.atMs };
       await perform(parts, approvalDecider, approvalStream(meant.id), command, by);
     },
     async policy() {
@@ -46,7 +53,11 @@ export function approvalsPort(parts: PortParts & { readonly nowMs: () => number 
     },
     async setPolicy({ acts }, by) {
       await seen(parts); // What another gateway recorded just now counts.
-      const command = { type: 'DemandConsent' as const, acts, persons: persons(), at: by.atMs };
+      const counts = persons();
+      const fewest = Math.min(
+        ...acts.filter((act) => !approvals.isDemandedFor(act)).map((act) => counts[act] ?? 0),
+      );
+      const command = { type: 'DemandConsent' as const, acts, persons: fewest, at: by.atMs };
       const set = async (): Promise<void> => {
         await perform(parts, consentPolicyDecider, CONSENT_POLICY_STREAM, command, by);
       };

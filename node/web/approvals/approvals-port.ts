@@ -1,6 +1,5 @@
 /** Requests for a second person's consent, and for which acts it is demanded. */
 import type { ChosenAct, GuardedAct } from '#domain/approvals/guarded-acts.ts';
-import type { Role } from '#domain/operators/role.ts';
 import type { Actor } from '#node/web/api/admin-request.ts';
 
 export interface ApprovalRow {
@@ -24,20 +23,23 @@ export interface ConsentPolicy {
   readonly demandedFor: readonly ChosenAct[];
   /** All that it can be demanded for. */
   readonly acts: readonly ChosenAct[];
-  /** Operators who may ask for these acts and approve them; with fewer than two, consent cannot be demanded. */
-  readonly persons: number;
+  /** Of each, the operators who may ask for it and approve it; with fewer than two, consent cannot be demanded. */
+  readonly persons: Readonly<Record<string, number>>;
 }
 
 interface Viewer {
   readonly actor: string;
-  readonly roles: readonly Role[];
+  /** Those that he may do himself. */
+  readonly acts: readonly ChosenAct[];
+  /** Else he sees only the requests that he made or could approve. */
+  readonly seesAll: boolean;
 }
 
 export interface ApprovalsPort {
   /** Open ones first, then the latest of the others. */
   list(viewer: Viewer): Promise<readonly ApprovalRow[]>;
   decide(
-    request: { id: string; decision: 'approve' | 'decline'; roles: readonly Role[] },
+    request: { id: string; decision: 'approve' | 'decline'; acts: readonly ChosenAct[] },
     by: Actor,
   ): Promise<void>;
   policy(): Promise<ConsentPolicy>;

@@ -1,6 +1,7 @@
 /** Procedures about the cluster: who belongs to it, how it is, and who may join. */
 import { z } from 'zod';
 import { actorOf, change, optionalReason, read, reason, router } from '#node/web/api/trpc.ts';
+import { agreedReason } from '#node/web/approvals/second-person.ts';
 import type { ClusterAdminPort } from './cluster-port.ts';
 
 declare module '#node/web/api/context.ts' {
@@ -71,13 +72,15 @@ export const clusterProcedures = router({
       z.strictObject({
         confirmDead: z.array(z.string().min(1).max(80)).max(100),
         cancel: z.boolean().default(false),
+        /** Where two persons have to agree. */
+        second: z
+          .strictObject({ name: z.string().trim().max(64), password: z.string().max(1024) })
+          .optional(),
         reason,
       }),
     )
-    .mutation(({ ctx, input }) =>
-      ctx.ports.cluster.recover(
-        { dead: input.confirmDead, cancel: input.cancel },
-        actorOf(ctx, input.reason),
-      ),
-    ),
+    .mutation(async ({ ctx, input }) => {
+      const why = input.cancel ? input.reason : await agreedReason(ctx, 'recover-cluster', input);
+      return ctx.ports.cluster.recover({ dead: input.confirmDead, cancel: input.cancel }, actorOf(ctx, why));
+    }),
 });

@@ -1,9 +1,6 @@
 /** Replays of decisions, and the draft tried on old mail: from the records of all gateways, and the rule books in the log. */
-import { decodeEvent } from '#domain/decider.ts';
 import { decisionIn } from '#domain/policy/decision-record.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import { RULE_BOOK_STREAM, type RuleBookEvent, ruleBookDecider } from '#domain/policy/rule-book-record.ts';
-import type { LedgerPort } from '#node/ledger/port.ts';
 import type { Journal } from '#node/trace/journal.ts';
 import { AdminRefusal } from '#node/web/api/admin-request.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
@@ -11,6 +8,7 @@ import type { AllTraces, AskGateways } from '#node/web/mails/all-traces.ts';
 import type { MailTrace } from '#node/web/mails/trace-model.ts';
 import { MOMENTS_MAX } from '#node/web/mails/trace-question.ts';
 import type { LookRecord } from '#node/web/mails/trace-records.ts';
+import { ruleBookAt } from '#node/web/policy/rule-book-at.ts';
 import type { RecordReader } from '#node/web/records/record-reader.ts';
 import { allTrials } from './all-trials.ts';
 import type { DecisionsPort } from './decisions-port.ts';
@@ -117,13 +115,4 @@ function latest(found: readonly FoundRecord[]): FoundRecord[] {
       for (const recipient of recipients) taken.add(recipient);
       return { ...one, recipients };
     });
-}
-
-/** The rules that were published at this position of the log. */
-async function ruleBookAt(ledger: Pick<LedgerPort, 'read'>, position: string): Promise<RuleBook> {
-  const [event] = await ledger.read(BigInt(position), 1);
-  const isRules = event?.stream === RULE_BOOK_STREAM || event?.stream.startsWith(`${RULE_BOOK_STREAM}/`);
-  const change = event && isRules ? decodeEvent<RuleBookEvent>(ruleBookDecider, event) : null;
-  if (change?.type === 'RuleBookPublished') return change.book;
-  throw new AdminRefusal('unavailable', `No rules were published at position ${position} of the log.`);
 }

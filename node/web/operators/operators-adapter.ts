@@ -1,12 +1,32 @@
 /** Operators of the management; the password hash leaves here only for the sign-in. */
 import { operatorDecider, operatorStream } from '#domain/operators/operator.ts';
+import { ROLES } from '#domain/operators/role.ts';
+import { AdminRefusal } from '#node/web/api/admin-request.ts';
 import { knownOrganisation } from '#node/web/api/known-organisation.ts';
 import { type PortParts, perform } from '#node/web/api/port-parts.ts';
 import type { KnownOperator } from '#projections/operators.ts';
 import type { OperatorRow, OperatorsPort } from './operators-port.ts';
 
 export function operatorsPort(parts: PortParts): OperatorsPort {
-  const { operators } = parts.models;
+  const { operators, ownRoles: roles } = parts.models;
+  const rowOf = (operator: KnownOperator): OperatorRow => {
+    const { operatorId, name, ownRoles = [], status, mustChange, organisation = null } = operator;
+    const rights = {
+      roles: operator.roles,
+      ownRoles,
+      permissions: roles.permissionsOf(ownRoles),
+      organisation,
+    };
+    return { id: operatorId, name, ...rights, enabled: status === 'enabled', mustChange };
+  };
+  const checkKnown = (names: readonly string[] = []): void => {
+    const unknown = names.find((name) => !roles.all.has(name));
+    if (unknown === undefined) return;
+    throw new AdminRefusal(
+      'unknown',
+      `There is no role ${unknown}. There are: ${[...ROLES, ...roles.all.keys()].join(', ')}.`,
+    );
+  };
   const otherAdministrators = (id: string): number =>
     [...operators.all()].filter(
       (o) =>
@@ -24,6 +44,7 @@ export function operatorsPort(parts: PortParts): OperatorsPort {
       return found ? { ...rowOf(found), passwordHash: found.passwordHash } : null;
     },
     async create({ id, ...given }, by) {
+      checkKnown(given.ownRoles);
       if (given.organisation !== undefined) knownOrganisation(parts.models, given.organisation);
       const command = { type: 'AddOperator' as const, operatorId: id, ...given, at: by.atMs };
       await perform(parts, operatorDecider, operatorStream(id), command, by);
@@ -37,10 +58,11 @@ export function operatorsPort(parts: PortParts): OperatorsPort {
       };
       await perform(parts, operatorDecider, operatorStream(id), command, by);
     },
-    async setRoles({ id, roles }, by) {
+    async setRoles({ id, ...chosen }, by) {
+      checkKnown(chosen.ownRoles);
       const command = {
         type: 'ChangeRoles' as const,
-        roles,
+        ...chosen,
         otherAdministrators: otherAdministrators(id),
         at: by.atMs,
       };
@@ -57,9 +79,4 @@ export function operatorsPort(parts: PortParts): OperatorsPort {
       await perform(parts, operatorDecider, operatorStream(id), command, by);
     },
   };
-}
-
-function rowOf(operator: KnownOperator): OperatorRow {
-  const { operatorId, name, roles, status, mustChange, organisation = null } = operator;
-  return { id: operatorId, name, roles, organisation, enabled: status === 'enabled', mustChange };
 }

@@ -8,6 +8,9 @@ export interface OperatorRow {
   /** For display. */
   readonly name: string;
   readonly roles: readonly Role[];
+  /** Custom roles, and the permissions of all of them; absent: none. */
+  readonly ownRoles?: readonly string[] | undefined;
+  readonly permissions?: readonly string[];
   /** The one whose mail, people and rules he sees; null: all, and the gateway itself. */
   readonly organisation: string | null;
   readonly enabled: boolean;
@@ -24,6 +27,7 @@ export interface OperatorsPort {
       id: string;
       name: string;
       roles: readonly Role[];
+      ownRoles?: readonly string[] | undefined;
       organisation?: string | undefined;
       passwordHash: string;
       mustChange: boolean;
@@ -31,7 +35,11 @@ export interface OperatorsPort {
     by: Actor,
   ): Promise<void>;
   setScope(request: { id: string; organisation: string | null }, by: Actor): Promise<void>;
-  setRoles(request: { id: string; roles: readonly Role[] }, by: Actor): Promise<void>;
+  /** Without `ownRoles` the custom ones stay. */
+  setRoles(
+    request: { id: string; roles: readonly Role[]; ownRoles?: readonly string[] | undefined },
+    by: Actor,
+  ): Promise<void>;
   setPassword(request: { id: string; passwordHash: string; mustChange: boolean }, by: Actor): Promise<void>;
   setEnabled(request: { id: string; enabled: boolean }, by: Actor): Promise<void>;
 }

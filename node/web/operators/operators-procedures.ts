@@ -1,6 +1,6 @@
 /** Procedures about the operators of the gateway themselves. */
 import { z } from 'zod';
-import { isRole, type Role } from '#domain/operators/role.ts';
+import { ROLES } from '#domain/operators/role.ts';
 import {
   actorOf,
   change,
@@ -24,10 +24,9 @@ const id = z
   .string()
   .trim()
   .regex(/^[a-z0-9][a-z0-9._-]{0,63}$/, 'lower-case letters, digits, dots, hyphens');
-const roles = z
-  .array(z.custom<Role>((value) => typeof value === 'string' && isRole(value), 'a role'))
-  .min(1)
-  .max(7);
+const roles = z.array(z.enum(ROLES)).max(ROLES.length);
+const OWN_ROLES_MAX = 20; // More than there are areas to permit.
+const ownRoles = z.array(line(40)).max(OWN_ROLES_MAX).optional();
 
 export const operatorsProcedures = router({
   list: read.query(({ ctx }) => ctx.ports.operators.list()),
@@ -39,6 +38,7 @@ export const operatorsProcedures = router({
         id,
         name: line(200),
         roles,
+        ownRoles,
         organisation: organisationName.optional(),
         reason: optionalReason,
       }),
@@ -48,7 +48,7 @@ export const operatorsProcedures = router({
       const passwordHash = await hashPassword(password);
       await ctx.ports.operators.create(
         {
-          ...{ id: input.id, name: input.name, roles: input.roles },
+          ...{ id: input.id, name: input.name, roles: input.roles, ownRoles: input.ownRoles },
           organisation: input.organisation,
           passwordHash,
           mustChange: true,
@@ -66,9 +66,9 @@ export const operatorsProcedures = router({
     ),
 
   setRoles: change
-    .input(z.strictObject({ id, roles, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.operators.setRoles({ id: input.id, roles: input.roles }, actorOf(ctx, input.reason)),
+    .input(z.strictObject({ id, roles, ownRoles, reason }))
+    .mutation(({ ctx, input: { reason: why, ...chosen } }) =>
+      ctx.ports.operators.setRoles(chosen, actorOf(ctx, why)),
     ),
 
   resetPassword: change.input(z.strictObject({ id, reason })).mutation(async ({ ctx, input }) => {

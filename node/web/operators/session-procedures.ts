@@ -22,6 +22,7 @@ export const sessionProcedures = router({
     return {
       name: ctx.caller.name,
       roles: ctx.caller.roles,
+      ownRoles: ctx.caller.ownRoles ?? [],
       organisation: ctx.caller.organisation,
       mustChange: ctx.caller.mustChange,
       allowed: [...ctx.caller.procedures],

@@ -35,6 +35,7 @@ const callerFrom = (operator: OperatorRow): Caller => ({
   actor: `operator/${operator.id}`,
   name: operator.id,
   roles: operator.roles,
+  ownRoles: operator.ownRoles,
   procedures: proceduresOf(operator),
   organisation: operator.organisation,
   mustChange: operator.mustChange,

@@ -2,9 +2,7 @@
 import type { PolicyPort } from '#node/web/policy/policy-port.ts';
 import { notFound, type Scope } from './scope.ts';
 
-type ScopedPolicy = Pick<PolicyPort, 'state' | 'saveDraft' | 'discardDraft' | 'publish' | 'explain'>;
-
-export function scopedPolicy(policy: PolicyPort, { organisation }: Scope): ScopedPolicy {
+export function scopedPolicy(policy: PolicyPort, { organisation }: Scope): PolicyPort {
   const theirs = <R extends { readonly organisation?: string | undefined }>(request: R) => {
     if (request.organisation !== undefined && request.organisation !== organisation)
       throw notFound('There is no organisation of this name.');
@@ -15,6 +13,9 @@ export function scopedPolicy(policy: PolicyPort, { organisation }: Scope): Scope
     saveDraft: async (request, by) => policy.saveDraft(theirs(request), by),
     discardDraft: async (request, by) => policy.discardDraft(theirs(request), by),
     publish: async (request, by) => policy.publish(theirs(request), by),
+    schedule: async (request, by) => policy.schedule(theirs(request), by),
+    before: async (request) => policy.before(theirs(request)),
+    undo: async (request, by) => policy.undo(theirs(request), by),
     explain: async (request) => policy.explain({ ...theirs(request), isScoped: true }),
   };
 }

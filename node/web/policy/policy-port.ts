@@ -18,7 +18,11 @@ export interface RuleBookState {
     readonly book: RuleBook;
     readonly savedAtMs: number;
     readonly by: string;
+    /** When it comes into force by itself, and who chose that. */
+    readonly schedule?: { readonly fromMs: number; readonly by: string; readonly reason: string } | null;
   } | null;
+  /** Other rules were in force before the published ones. */
+  readonly canUndo: boolean;
   /** Version of the rule book's stream: a command names the one it was made for, and is refused when it has changed. */
   readonly version: number;
 }
@@ -110,6 +114,11 @@ export interface PolicyPort {
   saveDraft(request: Whose & { book: RuleBook; version: number }, by: Actor): Promise<void>;
   discardDraft(request: Whose & { version: number }, by: Actor): Promise<void>;
   publish(request: Whose & { version: number }, by: Actor): Promise<void>;
+  /** `fromMs` null calls it off. */
+  schedule(request: Whose & { version: number; fromMs: number | null }, by: Actor): Promise<void>;
+  /** What was in force before the published rules; null: nothing. */
+  before(request: Whose): Promise<RuleBook | null>;
+  undo(request: Whose & { version: number }, by: Actor): Promise<void>;
   /** Tells what the mail line would decide; nothing is sent, kept or learnt. */
   explain(
     request: Whose & {

@@ -28,6 +28,7 @@ declare module '#node/web/api/context.ts' {
 
 const SOURCE_CHARS_MAX = 2 * 1024 * 1024; // 5,000 rules of 400 characters.
 const RECIPIENTS_MAX = 50; // A dry run is looked at by a person.
+const TIME_MS_MAX = Date.UTC(2200, 0); // Later is a slip of the finger.
 
 /** Whose rule book; left out: the common one, or that of the operator's own organisation. */
 const organisation = organisationName.optional();
@@ -147,6 +148,32 @@ export const policyProcedures = router({
         { organisation: input.organisation, version: input.version },
         actorOf(ctx, input.reason),
       ),
+    ),
+
+  /** The draft comes into force by itself at `fromMs`; null calls that off. */
+  schedule: change
+    .input(
+      z.strictObject({
+        organisation,
+        version,
+        fromMs: z.number().int().positive().max(TIME_MS_MAX).nullable(),
+        reason,
+      }),
+    )
+    .mutation(({ ctx, input: { reason: why, ...request } }) =>
+      ctx.ports.policy.schedule(request, actorOf(ctx, why)),
+    ),
+
+  /** What `undo` would put into force, as YAML; null: nothing. */
+  before: read.input(z.strictObject({ organisation })).query(async ({ ctx, input }) => {
+    const book = await ctx.ports.policy.before(input);
+    return book && ruleSourceOf(book);
+  }),
+
+  undo: change
+    .input(z.strictObject({ organisation, version, reason }))
+    .mutation(({ ctx, input: { reason: why, ...request } }) =>
+      ctx.ports.policy.undo(request, actorOf(ctx, why)),
     ),
 
   explain: read

@@ -1,6 +1,7 @@
 /** One request for consent: who may approve it, for how long, and what it is good for. */
 import { describe, it } from 'node:test';
 import { type ApprovalEvent, approvalDecider, REQUEST_LASTS_MS } from '#domain/approvals/approval.ts';
+import { CHOSEN_ACTS } from '#domain/approvals/guarded-acts.ts';
 import { specification } from '../specification.ts';
 
 const { given } = specification(approvalDecider);
@@ -15,8 +16,7 @@ const asked: ApprovalEvent = { type: 'ApprovalAsked', ...facts, until: REQUEST_L
 const approved: ApprovalEvent = { type: 'ApprovalGiven', by: 'operator/otto', at: 2 };
 const used: ApprovalEvent = { type: 'ApprovalUsed', by: 'operator/anna', at: 3 };
 const declined: ApprovalEvent = { type: 'ApprovalDeclined', by: 'operator/otto', at: 3 };
-const approve = (by: string, roles: readonly ('ca-operator' | 'auditor' | 'administrator')[], at = 2) =>
-  ({ type: 'Approve', by, roles, at }) as const;
+const approve = (by: string, acts: readonly string[], at = 2) => ({ type: 'Approve', by, acts, at }) as const;
 const use = { type: 'UseApproval', by: 'operator/anna', digest: 'd1', at: 3 } as const;
 
 describe('a request for consent', () => {
@@ -29,28 +29,22 @@ describe('a request for consent', () => {
       .refuses('already-exists');
   });
 
-  it('is approved by another operator with the right role, once', () => {
+  it('is approved by another operator who may do it himself, once', () => {
     given(asked)
-      .when(approve('operator/otto', ['ca-operator']))
+      .when(approve('operator/otto', ['export-private-key']))
       .records(approved);
-    given(asked)
-      .when(approve('operator/otto', ['administrator']))
-      .records(approved);
+    given(asked).when(approve('operator/otto', CHOSEN_ACTS)).records(approved);
     given(asked, approved)
-      .when(approve('operator/otto', ['ca-operator']))
+      .when(approve('operator/otto', ['export-private-key']))
       .recordsNothing();
     given(asked)
-      .when(approve('operator/otto', ['auditor']))
+      .when(approve('operator/otto', ['publish-rules']))
       .refuses('wrong-role');
   });
 
   it('is never approved by who asked, nor by somebody without a name', () => {
-    given(asked)
-      .when(approve('operator/anna', ['administrator']))
-      .refuses('own-request');
-    given(asked)
-      .when(approve('cli', ['administrator']))
-      .refuses('not-a-person');
+    given(asked).when(approve('operator/anna', CHOSEN_ACTS)).refuses('own-request');
+    given(asked).when(approve('cli', CHOSEN_ACTS)).refuses('not-a-person');
   });
 
   it('is good for what was asked, once, and for who asked', () => {
@@ -66,17 +60,17 @@ describe('a request for consent', () => {
   });
 
   it('can be declined, by who asked too, until it is used', () => {
-    const decline = { type: 'Decline', by: 'operator/otto', roles: ['ca-operator'], at: 3 } as const;
+    const decline = { type: 'Decline', by: 'operator/otto', acts: ['export-private-key'], at: 3 } as const;
     given(asked).when(decline).records(declined);
     given(asked, approved).when(decline).records(declined);
     given(asked)
-      .when({ ...decline, by: 'operator/anna', roles: [] })
+      .when({ ...decline, by: 'operator/anna', acts: [] })
       .records({ ...declined, by: 'operator/anna' });
     given(asked)
-      .when({ ...decline, roles: ['auditor'] })
+      .when({ ...decline, acts: ['publish-rules'] })
       .refuses('wrong-role');
     given(asked, declined)
-      .when(approve('operator/otto', ['ca-operator']))
+      .when(approve('operator/otto', ['export-private-key']))
       .refuses('request-ended');
     given(asked, approved, used).when(decline).refuses('request-ended');
   });
@@ -84,7 +78,7 @@ describe('a request for consent', () => {
   it('ends by itself, approved or not', () => {
     const late = REQUEST_LASTS_MS + 1;
     given(asked)
-      .when(approve('operator/otto', ['ca-operator'], late))
+      .when(approve('operator/otto', ['export-private-key'], late))
       .refuses('request-ended');
     given(asked, approved)
       .when({ ...use, at: late })

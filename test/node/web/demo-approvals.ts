@@ -56,7 +56,11 @@ export function demoApprovalsPort(
       );
       done(`${decision} request`, by);
     },
-    policy: async () => ({ demandedFor: state.demandedFor, acts: CHOSEN_ACTS, persons: 2 }),
+    policy: async () => ({
+      demandedFor: state.demandedFor,
+      acts: CHOSEN_ACTS,
+      persons: Object.fromEntries(CHOSEN_ACTS.map((act) => [act, 2])),
+    }),
     async setPolicy({ acts }, by) {
       state.demandedFor = acts;
       done('set consent policy', by);

@@ -706,7 +706,11 @@ export function demoPorts(state: DemoState): AdminPorts {
         },
         draft: state.draft && { book: state.draft, savedAtMs: NOW, by: 'operator/admin' },
         version: state.version,
+        canUndo: false,
       }),
+      schedule: async (_, by) => done('schedule', by),
+      before: async () => null,
+      undo: async (_, by) => done('undo', by),
       saveDraft: async ({ book, version }, by) => {
         fitsVersion(version);
         state.draft = book;
@@ -795,6 +799,11 @@ export function demoPorts(state: DemoState): AdminPorts {
         state.operators.set(id, { ...known(state.operators.get(id)), enabled });
         done('setEnabled', by);
       },
+    },
+    roles: {
+      list: async () => [{ name: 'help-desk', permissions: ['change-partners', 'see-mails'], operators: [] }],
+      set: async (_, by) => done('setRole', by),
+      remove: async (_, by) => done('removeRole', by),
     },
     organisations: {
       list: async () => [...state.organisations.values()],

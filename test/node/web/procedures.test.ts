@@ -39,7 +39,9 @@ describe('roles', () => {
   });
 
   it('gives each change to one role beside the administrator at most', () => {
-    for (const name of names.filter((n) => !n.startsWith('session.') && procedureOf(n)._def.meta!.changes)) {
+    // Each role is the second person for its own acts only.
+    const own = names.filter((n) => !/^(session|approvals)\./.test(n));
+    for (const name of own.filter((n) => procedureOf(n)._def.meta!.changes)) {
       const able = ROLES.filter((role) => mayCall(name, [role]));
       assert.ok(able.includes('administrator'), name);
       assert.ok(able.length <= 2, `${name}: ${able}`);

@@ -7,7 +7,6 @@ const PAGES = [
   { to: '/certificates', name: 'all', needs: 'certificates.list' },
   { to: '/certificates/conflicts', name: 'conflicts', needs: 'certificates.conflicts' },
   { to: '/certificates/ending', name: 'ending', needs: 'certificates.endings' },
-  { to: '/certificates/approvals', name: 'approvals', needs: 'approvals.list' },
   { to: '/certificates/servers', name: 'servers', needs: 'keySearch.state' },
   { to: '/certificates/authorities', name: 'authorities', needs: 'authorities.list' },
   { to: '/certificates/time-stamps', name: 'timeStamps', needs: 'timeStamps.servers' },

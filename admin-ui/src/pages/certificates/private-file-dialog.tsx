@@ -58,7 +58,7 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
     } catch (error) {
       if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
       toast(t('approvals.asked'));
-      void navigate({ to: '/certificates/approvals' });
+      void navigate({ to: '/approvals' });
     } finally {
       await client.invalidateQueries({ queryKey: ['approvals'] });
     }
@@ -78,7 +78,7 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
       {consent === 'to-ask' && <Notice tone="calm">{t('approvals.needed')}</Notice>}
       {consent === 'waiting' && (
         <Notice tone="warn" title={t('approvals.stillWaiting')}>
-          <Anchor renderRoot={(anchor) => <Link to="/certificates/approvals" {...anchor} />}>
+          <Anchor renderRoot={(anchor) => <Link to="/approvals" {...anchor} />}>
             {t('approvals.toRequests')}
           </Anchor>
         </Notice>

@@ -48,7 +48,7 @@ export function ReissueDialog({ authorities, onClose, onBegun }: ReissueDialogPr
     } catch (error) {
       if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
       toast(t('approvals.asked'));
-      void navigate({ to: '/certificates/approvals' });
+      void navigate({ to: '/approvals' });
     }
     await onBegun();
   };

@@ -30,7 +30,7 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
     } catch (error) {
       if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
       toast(t('approvals.asked'));
-      void navigate({ to: '/certificates/approvals' });
+      void navigate({ to: '/approvals' });
     }
     setPassword('');
   };

@@ -1,5 +1,6 @@
 /** Begins a new generation on this gateway, after most voters are lost for good: who is off, and that it is sure. */
-import { Checkbox, Stack, Text } from '@mantine/core';
+import { Checkbox, Stack, Text, TextInput } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
@@ -16,8 +17,11 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
   /** A database of the operator's own can have lost what it held, with all gateways there. */
   const isExternal = status.external !== '';
   const self = status.members.find(({ isSelf }) => isSelf)?.name ?? '';
+  const [second, setSecond] = useState({ name: '', password: '' });
+  const policy = useQuery({ queryKey: ['approvals', 'policy'], queryFn: () => api.approvals.policy.query() });
+  const needsTwo = policy.data?.demandedFor.includes('recover-cluster') ?? false;
   const recover = async (reason: string): Promise<void> => {
-    await api.cluster.recover.mutate({ confirmDead: [...dead], reason });
+    await api.cluster.recover.mutate({ confirmDead: [...dead], ...(needsTwo && { second }), reason });
     await changed(t('cluster.recover.done'));
   };
   return (
@@ -48,6 +52,26 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
           </Stack>
         </Checkbox.Group>
         <Text size="sm">{t(isExternal ? 'cluster.recover.external' : 'cluster.recover.follow')}</Text>
+        {needsTwo && (
+          <>
+            <TextInput
+              label={t('cluster.recover.second')}
+              description={t('cluster.recover.secondText')}
+              value={second.name}
+              onChange={({ currentTarget: { value } }) => setSecond({ ...second, name: value })}
+              autoComplete="off"
+              required
+            />
+            <TextInput
+              type="password"
+              label={t('cluster.recover.secondPassword')}
+              value={second.password}
+              onChange={({ currentTarget: { value } }) => setSecond({ ...second, password: value })}
+              autoComplete="off"
+              required
+            />
+          </>
+        )}
       </Stack>
     </ReasonDialog>
   );

@@ -4,11 +4,10 @@ import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { Role } from '../../api/types.ts';
 import { Dialog } from '../../parts/dialog.tsx';
 import { ErrorNotice } from '../../parts/notice.tsx';
 import { OrganisationChoice } from '../../parts/organisation-choice.tsx';
-import { RoleChoice } from './role-choice.tsx';
+import { RoleChoice, splitRoles } from './role-choice.tsx';
 import { ShownOnce } from './shown-once.tsx';
 
 interface CreateOperatorDialogProps {
@@ -21,12 +20,12 @@ export function CreateOperatorDialog({ opened, onClose, onCreated }: CreateOpera
   const { t } = useTranslation();
   const [id, setId] = useState('');
   const [name, setName] = useState('');
-  const [roles, setRoles] = useState<readonly Role[]>([]);
+  const [roles, setRoles] = useState<readonly string[]>([]);
   const [organisation, setOrganisation] = useState('');
   const create = useMutation({
     mutationFn: () =>
       api.operators.create.mutate({
-        ...{ id, name, roles: [...roles] },
+        ...{ id, name, ...splitRoles(roles) },
         ...(organisation !== '' && { organisation }),
       }),
     onSuccess: onCreated,

@@ -3,10 +3,10 @@ import { Button, Stack } from '@mantine/core';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { OperatorRow, Role } from '../../api/types.ts';
+import type { OperatorRow } from '../../api/types.ts';
 import { Dialog } from '../../parts/dialog.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { RoleChoice } from './role-choice.tsx';
+import { RoleChoice, splitRoles } from './role-choice.tsx';
 import { ShownOnce } from './shown-once.tsx';
 
 export interface OperatorChange {
@@ -22,14 +22,14 @@ interface OperatorDialogProps {
 
 export function OperatorDialog({ change, onClose, onChanged }: OperatorDialogProps) {
   const { t } = useTranslation();
-  const [roles, setRoles] = useState<readonly Role[]>([]);
+  const [roles, setRoles] = useState<readonly string[]>([]);
   const [shown, setShown] = useState<{ id: string; password: string } | null>(null);
   useEffect(() => {
-    if (change) setRoles(change.operator.roles);
+    if (change) setRoles([...change.operator.roles, ...(change.operator.ownRoles ?? [])]);
   }, [change]);
   const id = change?.operator.id ?? '';
   const perform = async (reason: string): Promise<void> => {
-    if (change?.kind === 'roles') await api.operators.setRoles.mutate({ id, roles: [...roles], reason });
+    if (change?.kind === 'roles') await api.operators.setRoles.mutate({ id, ...splitRoles(roles), reason });
     else if (change?.kind === 'enabled') {
       await api.operators.setEnabled.mutate({ id, enabled: !change.operator.enabled, reason });
     } else if (change?.kind === 'password') {

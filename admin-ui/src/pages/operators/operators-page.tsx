@@ -2,18 +2,23 @@
 import { Button, Group, Menu, Text } from '@mantine/core';
 import { IconDots, IconUserShield } from '@tabler/icons-react';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { OperatorRow } from '../../api/types.ts';
 import { Mark } from '../../parts/mark.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useMay } from '../../session/use-session.ts';
 import { CreateOperatorDialog } from './create-operator-dialog.tsx';
 import { type OperatorChange, OperatorDialog } from './operator-dialog.tsx';
 import { OperatorTabs } from './operator-tabs.tsx';
+
+const rolesText = ({ roles, ownRoles = [] }: OperatorRow, t: TFunction): string =>
+  [...roles.map((role) => t(`role.${role}`)), ...ownRoles].join(', ');
 
 export function OperatorsPage() {
   const { t } = useTranslation();
@@ -40,13 +45,27 @@ export function OperatorsPage() {
       <Waiting query={query}>
         {(operators) => (
           <Surface flush>
-            {operators.map((operator) => (
-              <OperatorLine
-                key={operator.id}
-                operator={operator}
-                onChange={may('operators.setRoles') ? setChange : null}
-              />
-            ))}
+            <RowList
+              name={t('operators.title')}
+              rows={operators}
+              columns={[
+                { label: t('operators.id'), value: (one) => one.id },
+                { label: t('list.name'), value: (one) => one.name },
+                { label: t('operators.roles'), value: (one) => rolesText(one, t), filter: true },
+                {
+                  label: t('list.state'),
+                  value: (one) => t(one.enabled ? 'operators.enabled' : 'operators.disabled'),
+                  filter: true,
+                },
+              ]}
+              line={(operator) => (
+                <OperatorLine
+                  key={operator.id}
+                  operator={operator}
+                  onChange={may('operators.setRoles') ? setChange : null}
+                />
+              )}
+            />
           </Surface>
         )}
       </Waiting>
@@ -71,7 +90,7 @@ function OperatorLine({ operator, onChange }: OperatorLineProps) {
           {operator.name !== '' && ` (${operator.name})`}
         </Text>
         <Text size="xs" c="dimmed">
-          {operator.roles.map((role) => t(`role.${role}`)).join(', ')}
+          {rolesText(operator, t)}
           {operator.organisation !== null && ` · ${t('organisation.only', { name: operator.organisation })}`}
         </Text>
       </div>

@@ -1,29 +1,37 @@
-/** The seven roles, each with what it may do. */
+/** The seven roles and the custom ones, each with what it may do. */
 import { Checkbox, Stack } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import type { Role } from '../../api/types.ts';
+import { permissionText, ROLES, rolesQuery } from './own-roles.ts';
 
-const ROLES: readonly Role[] = [
-  'administrator',
-  'network-operator',
-  'user-operator',
-  'ca-operator',
-  'policy-operator',
-  'system-operator',
-  'auditor',
-];
+/** As the procedures take them. */
+export const splitRoles = (names: readonly string[]) => ({
+  roles: ROLES.filter((role) => names.includes(role)),
+  ownRoles: names.filter((name) => !ROLES.some((role) => role === name)),
+});
 
-export function RoleChoice({ value, onChange }: { value: readonly Role[]; onChange(roles: Role[]): void }) {
+export function RoleChoice({
+  value,
+  onChange,
+}: {
+  value: readonly string[];
+  onChange(roles: string[]): void;
+}) {
   const { t } = useTranslation();
+  const { data } = useQuery(rolesQuery);
   return (
-    <Checkbox.Group
-      label={t('operators.roles')}
-      value={[...value]}
-      onChange={(roles) => onChange(ROLES.filter((role) => roles.includes(role)))}
-    >
+    <Checkbox.Group label={t('operators.roles')} value={[...value]} onChange={onChange}>
       <Stack gap={8} mt={6}>
         {ROLES.map((role) => (
           <Checkbox key={role} value={role} label={t(`role.${role}`)} description={t(`roleDoes.${role}`)} />
+        ))}
+        {data?.roles.map(({ name, permissions }) => (
+          <Checkbox
+            key={name}
+            value={name}
+            label={name}
+            description={permissions.map((one) => permissionText(one, t)).join('; ')}
+          />
         ))}
       </Stack>
     </Checkbox.Group>

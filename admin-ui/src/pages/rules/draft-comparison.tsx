@@ -14,6 +14,7 @@ import { useMay } from '../../session/use-session.ts';
 import { resultWords } from './result-words.ts';
 
 const COUNTS = ['100', '1000', '10000'] as const;
+const DAYS = ['1', '7', '30', '90'] as const;
 type ComparedGroup = Comparison['groups'][number];
 const TONES: Readonly<Partial<Record<ComparedGroup['effect'], Tone>>> = {
   'in-clear': 'bad',
@@ -26,8 +27,9 @@ export function DraftComparison() {
   const { t } = useTranslation();
   const may = useMay();
   const [count, setCount] = useState<string>('1000');
+  const [days, setDays] = useState<string>('90');
   const compare = useMutation({
-    mutationFn: () => api.decisions.compare.mutate({ mailsMax: Number(count) }),
+    mutationFn: () => api.decisions.compare.mutate({ mailsMax: Number(count), days: Number(days) }),
   });
   if (!may('decisions.compare')) return null;
   return (
@@ -41,6 +43,13 @@ export function DraftComparison() {
             value={count}
             allowDeselect={false}
             onChange={(value) => setCount(value ?? count)}
+          />
+          <Select
+            label={t('compare.days')}
+            data={[...DAYS]}
+            value={days}
+            allowDeselect={false}
+            onChange={(value) => setDays(value ?? days)}
           />
           <Button loading={compare.isPending} onClick={() => compare.mutate()}>
             {t('compare.action')}

@@ -1,7 +1,7 @@
 /** The rule book: what holds now, the draft of what will, the difference between both, and a dry run. */
 import { Button, Group, Stack, Tabs, Text } from '@mantine/core';
 import { IconListDetails, IconPencil } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
@@ -9,21 +9,21 @@ import type { PolicyState, RuleBook } from '../../api/types.ts';
 import { Notice } from '../../parts/notice.tsx';
 import { OrganisationChoice } from '../../parts/organisation-choice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
 import { fullTime } from '../../parts/time.tsx';
-import { useToast } from '../../parts/toast.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useMay } from '../../session/use-session.ts';
 import { BookNotes } from './book-notes.tsx';
 import { DraftComparison } from './draft-comparison.tsx';
 import { DraftDifference } from './draft-difference.tsx';
+import { DraftNotice } from './draft-notice.tsx';
 import { DryRun } from './dry-run.tsx';
 import { conditionKindsQuery } from './editor/condition-kinds.ts';
 import { DraftEditor } from './editor/draft-editor.tsx';
 import { RuleCards } from './editor/rule-card.tsx';
-import { useWhoseRules, WhoseRules } from './editor/whose-rules.ts';
+import { WhoseRules } from './editor/whose-rules.ts';
 import { NoticesTab } from './notices/notices-tab.tsx';
+import { UndoButton } from './undo-button.tsx';
 import './rules.css';
 
 export function RulesPage() {
@@ -91,7 +91,12 @@ function RuleBookView({ state }: { state: PolicyState }) {
             <Tabs.Tab value="try">{t('rules.try')}</Tabs.Tab>
             <Tabs.Tab value="notices">{t('notices.tab')}</Tabs.Tab>
           </Tabs.List>
-          {edit}
+          {!state.draft?.schedule && (
+            <Group gap="sm">
+              <UndoButton state={state} />
+              {edit}
+            </Group>
+          )}
         </Group>
         <Tabs.Panel value="published" pt="md">
           <Published state={state} />
@@ -153,52 +158,4 @@ function WeakCiphersNotice({ book }: { book: RuleBook }) {
   const ciphers = book.weakCiphers ?? [];
   if (ciphers.length === 0) return null;
   return <Notice tone="warn" title={t('weakCiphers.on', { ciphers: ciphers.join(', ').toUpperCase() })} />;
-}
-
-/** The draft is not in force: who saved it, and the two ways on. */
-function DraftNotice({ state }: { state: PolicyState }) {
-  const { t, i18n } = useTranslation();
-  const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
-  const [dialog, setDialog] = useState<'publish' | 'discard' | null>(null);
-  const whose = useWhoseRules();
-  const { draft, version } = state;
-  if (draft === null) return null;
-  const perform = async (reason: string): Promise<void> => {
-    if (dialog === 'publish') await api.policy.publish.mutate({ ...whose, version, reason });
-    else await api.policy.discardDraft.mutate({ ...whose, version, reason });
-    toast(t(`rules.${dialog}Done`));
-    await client.invalidateQueries({ queryKey: ['policy'] });
-  };
-  return (
-    <Notice tone="calm" title={t('rules.draftTitle')}>
-      <Stack gap="sm">
-        <span>{t('rules.draftBy', { time: fullTime(draft.savedAtMs, i18n.language), by: draft.by })}</span>
-        <BookNotes told={draft} />
-        {may('policy.publish') && (
-          <Group gap="sm">
-            <Button size="xs" onClick={() => setDialog('publish')}>
-              {t('rules.publish')}
-            </Button>
-            <Button size="xs" variant="default" onClick={() => setDialog('discard')}>
-              {t('rules.discard')}
-            </Button>
-          </Group>
-        )}
-      </Stack>
-      <ReasonDialog
-        opened={dialog !== null}
-        title={t(`rules.${dialog ?? 'publish'}`)}
-        explanation={t(`rules.${dialog ?? 'publish'}Text`)}
-        action={t(`rules.${dialog ?? 'publish'}`)}
-        needed={dialog === 'publish'}
-        dangerous={dialog === 'discard'}
-        onClose={() => setDialog(null)}
-        onConfirm={perform}
-      >
-        {dialog === 'publish' && <BookNotes told={draft} />}
-      </ReasonDialog>
-    </Notice>
-  );
 }

@@ -13,7 +13,7 @@ import type { CertificatesPort, ExportedFile } from '#node/web/certificates/cert
 import { type RealParts, realParts } from '../real-parts.ts';
 
 const PASSWORD = 'export password';
-const OFFICER = ['ca-operator'] as const;
+const OFFICER = ['export-private-key', 'take-root-key', 'reissue-certificates'] as const;
 let stage: RealParts;
 let certificates: CertificatesPort;
 let approvals: ApprovalsPort;
@@ -33,9 +33,9 @@ after(() => stage?.stop());
 
 const exportBy = (who: string, id = smime): Promise<ExportedFile> =>
   certificates.exportPrivate({ id, password: PASSWORD }, stage.by(who, 'new mail program'));
-const listFor = (who: string) => approvals.list({ actor: `operator/${who}`, roles: OFFICER });
+const listFor = (who: string) => approvals.list({ actor: `operator/${who}`, acts: OFFICER, seesAll: false });
 const decide = (who: string, id: string, decision: 'approve' | 'decline') =>
-  approvals.decide({ id, decision, roles: OFFICER }, stage.by(who, 'spoke with Alice'));
+  approvals.decide({ id, decision, acts: OFFICER }, stage.by(who, 'spoke with Alice'));
 const NEEDED = { code: 'needs-consent' };
 
 describe('without a demand for consent', () => {
@@ -74,7 +74,10 @@ describe('without a demand for consent', () => {
 
   it('is where a company begins; consent cannot be demanded while nobody could give it', async () => {
     const { demandedFor, persons } = await approvals.policy();
-    assert.deepEqual({ demandedFor, persons }, { demandedFor: [], persons: 1 });
+    assert.deepEqual(
+      { demandedFor, persons: persons['export-private-key'] },
+      { demandedFor: [], persons: 1 },
+    );
     const demand = approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
     await assert.rejects(demand, /no second operator/);
   });

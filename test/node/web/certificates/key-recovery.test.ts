@@ -125,9 +125,9 @@ describe('keys that opened the mail of somebody', () => {
     await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
     const ids = (await found()).map(({ keyId }) => keyId);
     await assert.rejects(recover(ids), { code: 'needs-consent' });
-    const roles = ['ca-operator'] as const;
-    const [request] = await approvals.list({ actor: 'operator/otto', roles });
-    await approvals.decide({ id: request?.id ?? '', decision: 'approve', roles }, stage.by('otto'));
+    const acts = ['export-private-key'] as const;
+    const [request] = await approvals.list({ actor: 'operator/otto', acts, seesAll: false });
+    await approvals.decide({ id: request?.id ?? '', decision: 'approve', acts }, stage.by('otto'));
     await assert.rejects(recover(ids.slice(1)), { code: 'needs-consent' });
     assert.ok((await recover(ids.toReversed())).bytes.length > 0, 'in any order');
   });

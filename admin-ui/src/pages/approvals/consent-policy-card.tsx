@@ -31,11 +31,11 @@ function Policy({ policy }: { policy: ConsentPolicy }) {
   const client = useQueryClient();
   const toast = useToast();
   const [wanted, setWanted] = useState<ConsentPolicy['demandedFor'] | null>(null);
-  const { demandedFor, acts, persons } = policy;
+  const { demandedFor, acts, ownActs, persons } = policy;
   const shown = wanted ?? demandedFor;
   const isChanged = acts.some((act) => shown.includes(act) !== demandedFor.includes(act));
   const [saving, setSaving] = useState(false);
-  const canDemand = persons > 1;
+  const canDemand = (act: string): boolean => (persons[act] ?? 0) > 1;
 
   const perform = async (reason: string): Promise<void> => {
     try {
@@ -51,13 +51,18 @@ function Policy({ policy }: { policy: ConsentPolicy }) {
   return (
     <Stack gap="sm">
       <Text size="sm">{t('consentPolicy.text')}</Text>
-      {!canDemand && <Notice tone="calm">{t('consentPolicy.alone')}</Notice>}
+      {!acts.some(canDemand) && <Notice tone="calm">{t('consentPolicy.alone')}</Notice>}
       {acts.map((act) => (
         <Checkbox
           key={act}
           label={t(`guardedAct.${act}`)}
           checked={shown.includes(act)}
-          disabled={!may('approvals.setPolicy') || (!canDemand && !demandedFor.includes(act))}
+          description={!canDemand(act) && acts.some(canDemand) && t('consentPolicy.noSecond')}
+          disabled={
+            !may('approvals.setPolicy') ||
+            !ownActs.includes(act) ||
+            (!canDemand(act) && !demandedFor.includes(act))
+          }
           onChange={({ currentTarget: { checked } }) =>
             setWanted(checked ? [...shown, act] : shown.filter((one) => one !== act))
           }

@@ -21,6 +21,13 @@ const TONES: Record<ApprovalRow['state'], Tone> = {
   ended: 'none',
 };
 
+const PAGES: Readonly<Record<string, '/rules' | '/mails/held'>> = {
+  draft: '/rules',
+  rulesBefore: '/rules',
+  mails: '/mails/held',
+  pastRule: '/mails/held',
+};
+
 const nameOf = (actor: string): string => actor.replace('operator/', '');
 
 export function ApprovalLine({ row, onDecide }: { row: ApprovalRow; onDecide(one: ApprovalDecision): void }) {
@@ -44,7 +51,7 @@ export function ApprovalLine({ row, onDecide }: { row: ApprovalRow; onDecide(one
             {value.split(', ').map((one, index) => (
               <Fragment key={one}>
                 {index > 0 && ', '}
-                <AboutValue value={one} />
+                <AboutValue name={name} value={one} />
               </Fragment>
             ))}
           </Text>
@@ -89,9 +96,18 @@ export function ApprovalLine({ row, onDecide }: { row: ApprovalRow; onDecide(one
   );
 }
 
-/** The id of a key leads to its page. */
-function AboutValue({ value }: { value: string }) {
-  const { t } = useTranslation();
+/** What can be looked at leads to its page. */
+function AboutValue({ name, value }: { name: string; value: string }) {
+  const { t, i18n } = useTranslation();
+  if (name === 'from') return fullTime(Date.parse(value), i18n.language);
+  const page = PAGES[name];
+  if (page) {
+    return (
+      <Anchor size="sm" renderRoot={(props) => <Link to={page} {...props} />}>
+        {value}
+      </Anchor>
+    );
+  }
   const [, technology, fingerprint] = /^(smime|openpgp)\/([0-9a-f]+)$/.exec(value) ?? [];
   if (!technology || !fingerprint) return t(`guardedAct.${value}`, value);
   return (

@@ -8,13 +8,13 @@ import { api } from '../../api/client.ts';
 import type { ApprovalRow } from '../../api/types.ts';
 import { PageHead } from '../../parts/page-head.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
 import { useToast } from '../../parts/toast.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { type ApprovalDecision, ApprovalLine } from './approval-line.tsx';
 import { ConsentPolicyCard } from './consent-policy-card.tsx';
-import { KeyPages } from './key-pages.tsx';
 
 const REFRESH_MS = 10_000; // Who asked waits for the other one on this page.
 
@@ -27,17 +27,29 @@ export function ApprovalsPage() {
     refetchInterval: REFRESH_MS,
   });
   const isOpen = ({ state }: ApprovalRow): boolean => state === 'waiting' || state === 'approved';
-  const lines = (rows: readonly ApprovalRow[]) =>
-    rows.map((row) => <ApprovalLine key={row.id} row={row} onDecide={setDeciding} />);
+  const list = (name: string, rows: readonly ApprovalRow[]) => (
+    <RowList
+      name={name}
+      rows={rows}
+      columns={[
+        { label: t('list.time'), value: (row) => row.askedAtMs, isTime: true },
+        { label: t('list.what'), value: (row) => t(`guardedAct.${row.act}`, row.act), filter: true },
+        { label: t('list.details'), value: (row) => Object.values(row.about).join(' ') },
+        { label: t('list.who'), value: (row) => row.askedBy, filter: true },
+        { label: t('reason.label'), value: (row) => row.reason },
+        { label: t('list.state'), value: (row) => t(`approvals.state.${row.state}`), filter: true },
+      ]}
+      line={(row) => <ApprovalLine key={row.id} row={row} onDecide={setDeciding} />}
+    />
+  );
   return (
     <>
       <PageHead title={t('approvals.title')} lead={t('approvals.lead')} />
-      <KeyPages />
       <Waiting query={query}>
         {(rows) => (
           <Stack gap="lg">
             <Surface title={t('approvals.open')} flush>
-              {lines(rows.filter(isOpen))}
+              {list(t('approvals.open'), rows.filter(isOpen))}
               {!rows.some(isOpen) && (
                 <Teaching icon={<IconUsers />} title={t('approvals.none.title')}>
                   {t('approvals.none.text')}
@@ -47,7 +59,10 @@ export function ApprovalsPage() {
             <ConsentPolicyCard />
             {rows.some((row) => !isOpen(row)) && (
               <Surface title={t('approvals.past')} flush>
-                {lines(rows.filter((row) => !isOpen(row)))}
+                {list(
+                  t('approvals.past'),
+                  rows.filter((row) => !isOpen(row)),
+                )}
               </Surface>
             )}
           </Stack>

@@ -1,0 +1,24 @@
+/** Roles and permissions as the pages about operators ask for them and name them. */
+import type { TFunction } from 'i18next';
+import { api } from '../../api/client.ts';
+import type { Role } from '../../api/types.ts';
+
+export const ROLES: readonly Role[] = [
+  'administrator',
+  'network-operator',
+  'user-operator',
+  'ca-operator',
+  'policy-operator',
+  'system-operator',
+  'auditor',
+];
+
+export const rolesQuery = { queryKey: ['operators', 'roles'], queryFn: () => api.roles.list.query() };
+
+export type AllRoles = Awaited<ReturnType<typeof rolesQuery.queryFn>>;
+export type OwnRole = AllRoles['roles'][number];
+
+export function permissionText(name: string, t: TFunction): string {
+  const [, level, area] = /^(see|change)-(.*)$/.exec(name) ?? [];
+  return area === undefined ? name : `${t(`roles.area.${area}`, area)}: ${t(`roles.level.${level}`)}`;
+}

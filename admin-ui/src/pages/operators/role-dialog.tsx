@@ -1,0 +1,60 @@
+/** A custom role: its name, and for each area whether it is hidden, seen or changed. */
+import { NativeSelect, SimpleGrid, TextInput } from '@mantine/core';
+import { useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { type AllRoles, type OwnRole, rolesQuery } from './own-roles.ts';
+
+export function RoleDialog({ role, all, onClose }: { role: OwnRole; all: AllRoles; onClose(): void }) {
+  const { t } = useTranslation();
+  const client = useQueryClient();
+  const isNew = role.name === '';
+  const [name, setName] = useState(role.name);
+  const [chosen, setChosen] = useState(role.permissions);
+  const isTaken = isNew && all.roles.some((one) => one.name === name);
+  const areas = [...new Set(all.permissions.map(({ area }) => area))];
+  return (
+    <ReasonDialog
+      opened
+      title={t(isNew ? 'roles.add' : 'roles.change')}
+      explanation={t('roles.setText')}
+      action={t('consentPolicy.save')}
+      blocked={name === '' || isTaken || chosen.length === 0}
+      onClose={onClose}
+      onConfirm={(reason) => api.roles.set.mutate({ name, permissions: [...chosen], reason })}
+      onDone={() => void client.invalidateQueries(rolesQuery)}
+    >
+      <TextInput
+        label={t('roles.name')}
+        value={name}
+        onChange={(event) => setName(event.currentTarget.value.toLowerCase().replace(/\s/g, '-'))}
+        error={isTaken && t('roles.taken')}
+        readOnly={!isNew}
+        maxLength={40}
+        required
+        data-autofocus={isNew || undefined}
+      />
+      <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="xs">
+        {areas.map((area) => {
+          const names = all.permissions.filter((one) => one.area === area).map((one) => one.name);
+          return (
+            <NativeSelect
+              key={area}
+              label={t(`roles.area.${area}`)}
+              data={['', ...names].map((value) => ({
+                value,
+                label: t(`roles.level.${value.split('-')[0] || 'none'}`),
+              }))}
+              value={names.findLast((one) => chosen.includes(one)) ?? ''}
+              onChange={({ currentTarget: { value } }) =>
+                setChosen([...chosen.filter((one) => !names.includes(one)), value].filter(Boolean))
+              }
+            />
+          );
+        })}
+      </SimpleGrid>
+    </ReasonDialog>
+  );
+}

@@ -1,0 +1,113 @@
+/** The seven roles, and those that the company makes from the same permissions. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { IconPlus, IconUserShield } from '@tabler/icons-react';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { PageHead } from '../../parts/page-head.tsx';
+import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { RowList } from '../../parts/row-list.tsx';
+import { Surface } from '../../parts/surface.tsx';
+import { Teaching } from '../../parts/teaching.tsx';
+import { Waiting } from '../../parts/waiting.tsx';
+import { useMay } from '../../session/use-session.ts';
+import { OperatorTabs } from './operator-tabs.tsx';
+import { type OwnRole, permissionText, ROLES, rolesQuery } from './own-roles.ts';
+import { RoleDialog } from './role-dialog.tsx';
+
+const NEW: OwnRole = { name: '', permissions: [], operators: [] };
+
+export function RolesPage() {
+  const { t } = useTranslation();
+  const mayChange = useMay()('roles.set');
+  const client = useQueryClient();
+  const query = useQuery(rolesQuery);
+  const [editing, setEditing] = useState<OwnRole | null>(null);
+  const [removing, setRemoving] = useState<string | null>(null);
+  const permitted = (role: OwnRole): string =>
+    role.permissions.map((name) => permissionText(name, t)).join('; ');
+  const line = (role: OwnRole) => (
+    <Group key={role.name} className="sg-row" justify="space-between" gap="sm">
+      <Stack gap={2} flex="1 1 240px">
+        <Text size="sm" fw={600}>
+          {role.name}
+        </Text>
+        <Text size="sm">{permitted(role)}</Text>
+        <Text size="xs" c="dimmed">
+          {role.operators.join(', ') || t('roles.nobody')}
+        </Text>
+      </Stack>
+      {mayChange && (
+        <Group gap="xs">
+          <Button size="compact-sm" variant="default" onClick={() => setEditing(role)}>
+            {t('roles.change')}
+          </Button>
+          <Button size="compact-sm" variant="default" onClick={() => setRemoving(role.name)}>
+            {t('roles.remove')}
+          </Button>
+        </Group>
+      )}
+    </Group>
+  );
+  const add = (
+    <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setEditing(NEW)}>
+      {t('roles.add')}
+    </Button>
+  );
+  return (
+    <>
+      <PageHead title={t('operators.roles')} lead={t('roles.lead')} actions={mayChange && add} />
+      <OperatorTabs />
+      <Waiting query={query}>
+        {(all) => (
+          <Surface title={t('roles.own')} flush>
+            <RowList
+              name={t('roles.own')}
+              rows={all.roles}
+              columns={[
+                { label: t('roles.name'), value: (role) => role.name },
+                { label: t('roles.permissions'), value: permitted },
+                { label: t('operators.title'), value: (role) => role.operators.join(', ') },
+              ]}
+              line={line}
+              empty={
+                <Teaching icon={<IconUserShield />} title={t('roles.none.title')}>
+                  {t('roles.none.text')}
+                </Teaching>
+              }
+            />
+            {editing && <RoleDialog role={editing} all={all} onClose={() => setEditing(null)} />}
+          </Surface>
+        )}
+      </Waiting>
+      <SevenRoles />
+      <ReasonDialog
+        opened={removing !== null}
+        title={t('roles.remove')}
+        explanation={t('roles.removeText', { name: removing })}
+        action={t('roles.remove')}
+        dangerous
+        onClose={() => setRemoving(null)}
+        onConfirm={(reason) => api.roles.remove.mutate({ name: removing ?? '', reason })}
+        onDone={() => void client.invalidateQueries(rolesQuery)}
+      />
+    </>
+  );
+}
+
+function SevenRoles() {
+  const { t } = useTranslation();
+  return (
+    <Surface title={t('roles.seven')} flush>
+      {ROLES.map((role) => (
+        <div key={role} className="sg-row">
+          <Text size="sm" fw={600}>
+            {t(`role.${role}`)}
+          </Text>
+          <Text size="sm">{t(`roleDoes.${role}`)}</Text>
+        </div>
+      ))}
+    </Surface>
+  );
+}

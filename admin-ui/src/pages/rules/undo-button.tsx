@@ -1,0 +1,53 @@
+/** Back to the rules that were in force before, after a look at what that changes. */
+import { Button } from '@mantine/core';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { PolicyState } from '../../api/types.ts';
+import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { useToast } from '../../parts/toast.tsx';
+import { Waiting } from '../../parts/waiting.tsx';
+import { useMay } from '../../session/use-session.ts';
+import { DraftDifference } from './draft-difference.tsx';
+import { useWhoseRules } from './editor/whose-rules.ts';
+
+export function UndoButton({ state: { canUndo, version, published } }: { state: PolicyState }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const toast = useToast();
+  const whose = useWhoseRules();
+  const [opened, setOpened] = useState(false);
+  const before = useQuery({
+    queryKey: ['policy', 'before', whose, version],
+    queryFn: () => api.policy.before.query(whose),
+    enabled: opened,
+  });
+  if (!canUndo || !may('policy.undo')) return null;
+  const undo = async (reason: string): Promise<void> => {
+    await api.policy.undo.mutate({ ...whose, version, reason });
+    toast(t('rules.undoDone'));
+    await client.invalidateQueries({ queryKey: ['policy'] });
+  };
+  return (
+    <>
+      <Button variant="default" onClick={() => setOpened(true)}>
+        {t('rules.undo')}
+      </Button>
+      <ReasonDialog
+        opened={opened}
+        title={t('rules.undo')}
+        explanation={t('rules.undoText')}
+        action={t('rules.undo')}
+        blocked={!before.data}
+        onClose={() => setOpened(false)}
+        onConfirm={undo}
+      >
+        <Waiting query={before}>
+          {(source) => <DraftDifference before={published?.source ?? ''} after={source ?? ''} />}
+        </Waiting>
+      </ReasonDialog>
+    </>
+  );
+}

@@ -1,0 +1,34 @@
+/**
+ * Consent where nothing can be recorded first: the second operator gives name and password in the same request.
+ *
+ * The command line on the machine needs none: whoever has it has the data folder, and may be the only one left.
+ */
+import type { ChosenAct } from '#domain/approvals/guarded-acts.ts';
+import { AdminRefusal } from '#node/web/api/admin-request.ts';
+import type { AdminContext } from '#node/web/api/context.ts';
+import { actsOf } from '#node/web/api/guarded-procedures.ts';
+
+interface SecondPerson {
+  readonly name: string;
+  readonly password: string;
+}
+
+/** The reason as it is recorded: with who agreed. */
+export async function agreedReason(
+  ctx: AdminContext,
+  act: ChosenAct,
+  { second, reason }: { readonly second?: SecondPerson | undefined; readonly reason: string },
+): Promise<string> {
+  const { demandedFor } = await ctx.ports.approvals.policy();
+  if (!demandedFor.includes(act) || ctx.caller?.actor === 'cli') return reason;
+  if (!second)
+    throw new AdminRefusal('needs-consent', 'A second operator has to give name and password here.');
+  const other = await ctx.signIn.callerBy(second.name, second.password, ctx.address);
+  if (!other || other.mustChange) {
+    throw new AdminRefusal('not-allowed', 'The name or the password of the second operator is wrong.');
+  }
+  if (other.name === ctx.caller?.name || !actsOf(other.procedures).includes(act)) {
+    throw new AdminRefusal('not-allowed', 'The second one has to be another operator who may do this, too.');
+  }
+  return `${reason} (agreed by ${other.actor})`;
+}
