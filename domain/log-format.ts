@@ -41,6 +41,10 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'PdfPolicySet PdfReplySent PdfTemplateRemoved PdfTemplateSet ',
   ),
   forms(`
+    ApiRequestBegun
+    ApiRequestEnded
+    ApiTokenMade
+    ApiTokenRevoked
     ApprovalAsked
     ApprovalDeclined
     ApprovalGiven

@@ -1,6 +1,7 @@
 /**
  * All read models of one process, fed together, so that every answer is of one log position.
  */
+import { ApiTokensProjection } from './api-tokens.ts';
 import { ApprovalsProjection } from './approvals.ts';
 import { AuthoritiesProjection } from './authorities.ts';
 import { CertificatesProjection } from './certificates.ts';
@@ -56,6 +57,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly gateways = new GatewaysProjection();
   readonly pdf = new PdfProjection();
   readonly approvals = new ApprovalsProjection();
+  readonly apiTokens = new ApiTokensProjection();
   readonly keySearch = new KeySearchProjection();
   readonly timeStamps = new TimeStampsProjection();
   readonly externalIssuing = new ExternalIssuingProjection();
@@ -95,6 +97,7 @@ export class ReadModels implements Projection<SavedModels> {
       this.pdf,
       this.reach,
       this.approvals,
+      this.apiTokens,
       this.keySearch,
       this.timeStamps,
       this.externalIssuing,

@@ -5,6 +5,7 @@
  * It ends by itself at `until`, approved or not. Reasons stand in the events' envelopes.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '../decider.ts';
+import { personBehind } from '../machines/token-actor.ts';
 import { type GuardedAct, mayApprove } from './guarded-acts.ts';
 
 export const approvalStream = (approvalId: string): string => `approval/${approvalId}`;
@@ -19,7 +20,7 @@ interface RequestFacts {
   readonly about: Readonly<Record<string, string>>;
   /** Hex SHA-256 of all that decides what is done. */
   readonly digest: string;
-  /** `operator/<id>` */
+  /** `operator/<id>`, or a token of one. */
   readonly by: string;
   readonly until: Instant;
 }
@@ -78,12 +79,12 @@ function decide(command: ApprovalCommand, approval: Approval): Decision<Approval
     case 'Approve':
       // Behind the command line can be anybody, also who asked.
       if (!by.startsWith('operator/')) return refuse('not-a-person');
-      if (by === facts.by) return refuse('own-request');
+      if (by === personBehind(facts.by)) return refuse('own-request');
       if (!mayApprove(facts, command.acts)) return refuse('wrong-role');
       return status === 'approved' ? accept() : accept({ type: 'ApprovalGiven', by, at });
     case 'Decline':
       // An approval can be taken back until it is used.
-      if (by !== facts.by && !mayApprove(facts, command.acts)) return refuse('wrong-role');
+      if (by !== personBehind(facts.by) && !mayApprove(facts, command.acts)) return refuse('wrong-role');
       return accept({ type: 'ApprovalDeclined', by, at });
     case 'UseApproval':
       if (status !== 'approved' || by !== facts.by) return refuse('not-approved');

@@ -129,6 +129,7 @@ import { hsmFindKeys, hsmKeys, hsmNewKeys } from './resident-keys-commands.ts';
 import { ROLE_COMMANDS } from './role-commands.ts';
 import { statusCommand } from './status-command.ts';
 import { timestampsList, timestampsRemove, timestampsSet, timestampsTry } from './timestamps-commands.ts';
+import { TOKEN_COMMANDS } from './token-commands.ts';
 import { traceList } from './trace-command.ts';
 import {
   webmailAccounts,
@@ -206,6 +207,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'operators disable': operatorsDisable,
   'operators enable': operatorsEnable,
   ...ROLE_COMMANDS,
+  ...TOKEN_COMMANDS,
   keys: keysList,
   'keys create': keysCreate,
   'keys renew': keysRenew,

@@ -41,6 +41,7 @@ import { doorPort } from '#node/web/door/door-adapter.ts';
 import { importsPort } from '#node/web/imports/imports-adapter.ts';
 import { keyHomePort } from '#node/web/key-home/key-home-adapter.ts';
 import { keySearchPort } from '#node/web/key-search/key-search-adapter.ts';
+import { tokensPort } from '#node/web/machines/tokens-adapter.ts';
 import { mailboxPort } from '#node/web/mailbox/mailbox-adapter.ts';
 import { allTraces } from '#node/web/mails/all-traces.ts';
 import type { askingGateways } from '#node/web/mails/ask-gateways.ts';
@@ -126,6 +127,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     door: doorPort(parts),
     operators: operatorsPort(parts),
     roles: rolesPort(parts),
+    tokens: tokensPort(parts),
     organisations: organisationsPort(parts),
     audit: auditReader(ledger, (stream) => nameOfStream(models, stream)),
     past,

@@ -22,6 +22,8 @@ import { doorProcedures } from '#node/web/door/door-procedures.ts';
 import { importsProcedures } from '#node/web/imports/imports-procedures.ts';
 import { keyHomeProcedures } from '#node/web/key-home/key-home-procedures.ts';
 import { keySearchProcedures } from '#node/web/key-search/key-search-procedures.ts';
+import { type ListedProcedure, procedureList } from '#node/web/machines/procedure-list.ts';
+import { tokensProcedures } from '#node/web/machines/tokens-procedures.ts';
 import { mailboxProcedures } from '#node/web/mailbox/mailbox-procedures.ts';
 import { mailsProcedures } from '#node/web/mails/mails-procedures.ts';
 import { noticesProcedures } from '#node/web/notices/notices-procedures.ts';
@@ -68,6 +70,7 @@ export const adminRouter = router({
   door: doorProcedures,
   operators: operatorsProcedures,
   roles: rolesProcedures,
+  tokens: tokensProcedures((): readonly ListedProcedure[] => ADMIN_PROCEDURES),
   organisations: organisationsProcedures,
   audit: auditProcedures,
   cloud: cloudProcedures,
@@ -78,5 +81,7 @@ export const adminRouter = router({
   mailbox: mailboxProcedures,
   webmail: webmailProcedures,
 });
+
+export const ADMIN_PROCEDURES: readonly ListedProcedure[] = procedureList(adminRouter);
 
 export type AdminRouter = typeof adminRouter;

@@ -22,10 +22,12 @@ import {
   refuseForged,
 } from '#node/web/api/request-guard.ts';
 import { securityHeaders } from '#node/web/api/security-headers.ts';
+import { serveMachines } from '#node/web/machines/serve-machines.ts';
+import { mayReadMetrics } from '#node/web/machines/token-caller.ts';
 import type { AllTraces } from '#node/web/mails/all-traces.ts';
 import { type SignIn, signInOf } from '#node/web/operators/sign-in.ts';
 import type { Reach } from '#node/web/organisations/scoped-ports.ts';
-import { adminRouter } from './admin-router.ts';
+import { ADMIN_PROCEDURES, adminRouter } from './admin-router.ts';
 import { serveHealth } from './health.ts';
 import { servePage } from './page.ts';
 
@@ -77,7 +79,9 @@ export async function startWebServer(context: ProcessContext, parts: WebParts): 
   const certificate = await listenerCertificate(context, 'web');
   const https = certificate.first && { ...certificate.first, minVersion: 'TLSv1.2' as const };
   const page = newApp(https, trustedProxies);
-  serveApi(page, cookieEntrance(signIn, https !== null), signIn, context, parts);
+  const cookies = cookieEntrance(signIn, https !== null);
+  serveApi(page, cookies, signIn, context, parts);
+  serveTokenApi(page, cookies, signIn, context, parts);
   servePublications(page, '/crl/*', parts.publications);
   await servePage(page, parts.pageRoot ?? PAGE_ROOT, https !== null);
 
@@ -151,7 +155,9 @@ function serveApi(
   serveHealth(app, {
     status: ports.status,
     signIn,
-    isSignedIn: async (request) => (await entrance.callerOf(request)) !== null,
+    isSignedIn: async (request) =>
+      (await mayReadMetrics(ports, request.headers.authorization)) ||
+      (await entrance.callerOf(request)) !== null,
   });
   app.register(async (api) => {
     // They belong to the routes, however a request writes their path.
@@ -201,6 +207,25 @@ function serveApi(
         },
       },
     });
+  });
+}
+
+function serveTokenApi(
+  app: FastifyInstance,
+  entrance: Entrance,
+  signIn: SignIn,
+  { log }: ProcessContext,
+  { ports, trace, within }: WebParts,
+): void {
+  serveMachines(app, {
+    ...{ procedures: ADMIN_PROCEDURES, ports, log },
+    answers: async () => (await import('./described-answers.ts')).DESCRIBED_ANSWERS,
+    isSignedIn: async (request) => (await entrance.callerOf(request)) !== null,
+    contextOf: (caller, { ip, headers }) => ({
+      ...(caller.organisation === null ? { ports, trace } : within(caller.organisation)),
+      ...{ signIn, log, caller, address: ip, token: null, setToken: () => {} },
+      at: headers[AT_HEADER]?.toString(),
+    }),
   });
 }
 

@@ -102,6 +102,7 @@ export type DoorChanged = Awaited<ReturnType<typeof api.door.setRules.mutate>>;
 export type DoorAnswer = Awaited<ReturnType<typeof api.door.explain.mutate>>[number];
 export type DkimState = Answer<typeof api.dkim.state>;
 export type OperatorRow = Answer<typeof api.operators.list>[number];
+export type TokenRow = Answer<typeof api.tokens.list>[number];
 export type AuditRow = Answer<typeof api.audit.events>['rows'][number];
 export type MailboxRow = Answer<typeof api.mailbox.list>[number];
 export type MailboxMail = Answer<typeof api.mailbox.get>;

@@ -170,6 +170,11 @@ const log = createRoute({
   validateSearch: (search: Record<string, unknown>) => ({ search: text(search.search) || undefined }),
   component: lazyRouteComponent(() => import('../pages/log/log-page.tsx'), 'LogPage'),
 });
+const tokens = createRoute({
+  getParentRoute: () => root,
+  path: '/operators/tokens',
+  component: lazyRouteComponent(() => import('../pages/tokens/tokens-page.tsx'), 'TokensPage'),
+});
 const operators = createRoute({
   getParentRoute: () => root,
   path: '/operators',
@@ -231,6 +236,7 @@ export const router = createRouter({
     cloudServers,
     cloudServer,
     log,
+    tokens,
     operators,
     roles,
     cluster,

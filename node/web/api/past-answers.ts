@@ -35,6 +35,7 @@ export const AS_IT_WAS = names(`
   queue.digest
   residentKeys.read
   timeStamps.servers
+  tokens.list tokens.scopes
   webmail.servers webmail.policy webmail.accounts webmail.history
 `);
 

@@ -259,6 +259,10 @@ export const PROCEDURE_ACCESS: Readonly<Record<string, Access>> = {
   'roles.list': [AUDITOR],
   'roles.set': [],
   'roles.remove': [],
+  'tokens.list': [AUDITOR],
+  'tokens.scopes': [AUDITOR],
+  'tokens.make': [],
+  'tokens.revoke': [],
 
   'audit.events': [AUDITOR],
   'audit.moment': [AUDITOR],

@@ -54,6 +54,10 @@ export const WITHIN_ORGANISATION: ReadonlySet<string> = new Set([
   'pdf.setTemplate',
   'pdf.removeTemplate',
   'organisations.list',
+  'tokens.list',
+  'tokens.scopes',
+  'tokens.make',
+  'tokens.revoke',
   'audit.events',
   'audit.moment',
 ]);

@@ -2,6 +2,7 @@
 import { approvalDecider, approvalStream, isOpen } from '#domain/approvals/approval.ts';
 import { CONSENT_POLICY_STREAM, consentPolicyDecider } from '#domain/approvals/consent-policy.ts';
 import { CHOSEN_ACTS, mayApprove } from '#domain/approvals/guarded-acts.ts';
+import { personBehind } from '#domain/machines/token-actor.ts';
 import { actsOf } from '#node/web/api/guarded-procedures.ts';
 import { proceduresOf } from '#node/web/api/may-call.ts';
 import { type PortParts, perform, seen } from '#node/web/api/port-parts.ts';
@@ -26,11 +27,13 @@ export function approvalsPort(parts: PortParts & { readonly nowMs: () => number 
     async list(viewer) {
       const nowMs = parts.nowMs();
       const isHis = ({ facts }: KnownApproval): boolean =>
-        viewer.seesAll || facts.by === viewer.actor || mayApprove(facts, viewer.acts);
+        viewer.seesAll ||
+        [facts.by, personBehind(facts.by)].includes(viewer.actor) ||
+        mayApprove(facts, viewer.acts);
       const open = approvals.open(nowMs).filter(isHis);
       const past = [...approvals.all()].filter((one) => !isOpen(one, nowMs) && isHis(one)).slice(-PAST_ROWS);
       return [...open.reverse(), ...past.reverse()].map((approval) => {
-        const isOwn = approval.facts.by === viewer.actor;
+        const isOwn = personBehind(approval.facts.by) === personBehind(viewer.actor);
         const isPerson = viewer.actor.startsWith('operator/');
         return {
           ...rowOf(approval, nowMs),

@@ -13,6 +13,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { approvalDecider, approvalStream } from '#domain/approvals/approval.ts';
 import type { GuardedAct } from '#domain/approvals/guarded-acts.ts';
 import { canonicalJson } from '#domain/canonical-json.ts';
+import { personBehind } from '#domain/machines/token-actor.ts';
 import { type Actor, AdminRefusal } from '#node/web/api/admin-request.ts';
 import { type PortParts, perform, seen, unavailable } from '#node/web/api/port-parts.ts';
 
@@ -50,7 +51,12 @@ export async function askConsent(parts: PortParts, deed: GuardedDeed, by: Actor)
   const { approvals } = parts.models;
   const { act, about } = deed;
   if (!approvals.isDemandedFor(act)) return null;
-  if (!by.actor.startsWith('operator/')) {
+  if (by.actor.startsWith('token/') && personBehind(by.actor) === 'cli')
+    throw new AdminRefusal(
+      'not-allowed',
+      'Two persons have to agree to this. Use a token that an operator made.',
+    );
+  if (!personBehind(by.actor).startsWith('operator/')) {
     throw new AdminRefusal(
       'needs-consent',
       'Two persons have to agree to this. Say who you are: --operator NAME --operator-password-file FILE',

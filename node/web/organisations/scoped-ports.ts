@@ -35,6 +35,7 @@ export function scopedReach(
       organisations: {
         list: async () => (await ports.organisations.list()).filter(({ name }) => name === organisation),
       },
+      tokens: ports.tokens, // Its procedures look at the caller's organisation.
       queue: scopedQueue(ports.queue, scope),
       directory: { names: async () => namesWithin(models, scope) },
       people: scopedPeople(ports.people, scope),
@@ -83,6 +84,10 @@ function isAbout({ stream }: Pick<StoredEvent, 'stream'>, scope: Scope, models: 
         facts.addresses.every(scope.has)
       );
     }
+    case 'api-token':
+      return [...models.apiTokens.all()].some(
+        ({ facts }) => facts.tokenId === id && facts.organisation === scope.organisation,
+      );
     case 'operator':
       return models.operators.get(id)?.organisation === scope.organisation;
     default:

@@ -43,6 +43,7 @@ import { demoPdf } from './demo-pdf.ts';
 import { demoEndings, demoRecoverable } from './demo-recoverable.ts';
 import { demoTimeStamps } from './demo-time-stamps.ts';
 import { demoTlsOut } from './demo-tls-out.ts';
+import { demoTokens } from './demo-tokens.ts';
 import { demoWebmail } from './demo-webmail.ts';
 
 const NOW = Date.now();
@@ -479,6 +480,7 @@ export function demoPorts(state: DemoState): AdminPorts {
       find: async () => ({ added: 0, lacking: 0, withdrawn: 0 }),
       choose: async (_, by) => done('chooseResidence', by),
     },
+    tokens: demoTokens(NOW, done),
     timeStamps: demoTimeStamps(NOW, done),
     dkim: demoDkim(NOW, done),
     door: demoDoor(NOW, done),

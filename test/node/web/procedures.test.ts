@@ -116,6 +116,7 @@ describe('the running management', () => {
       'people',
       'policy',
       'queue',
+      'tokens',
     ];
     assert.deepEqual([...new Set(open)].sort(), topics);
     assert.equal(mayCall('people.addDomain', ['administrator'], 'town'), false);

@@ -6,6 +6,7 @@ import pino from 'pino';
 import type { Role } from '#domain/operators/role.ts';
 import { type Layout, layoutOf } from '#node/config/layout.ts';
 import { settingsSchema } from '#node/config/settings.ts';
+import type { AdminPorts } from '#node/web/api/context.ts';
 import { type AskGateways, allTraces } from '#node/web/mails/all-traces.ts';
 import { heldTraces } from '#node/web/mails/held-traces.ts';
 import { hashPassword } from '#node/web/operators/password.ts';
@@ -33,9 +34,15 @@ interface RunningWebOptions {
   readonly pageRoot?: string;
   /** Called before the journals are first read. */
   readonly prepare?: (layout: Layout) => void;
+  /** In place of those in memory. */
+  readonly realPorts?: Partial<AdminPorts>;
 }
 
-export async function runningWeb({ pageRoot, prepare }: RunningWebOptions = {}): Promise<RunningWeb> {
+export async function runningWeb({
+  pageRoot,
+  prepare,
+  realPorts,
+}: RunningWebOptions = {}): Promise<RunningWeb> {
   const root = await mkdtemp(join(tmpdir(), 'sealgate-web-'));
   const layout = layoutOf(root);
   const settings = settingsSchema.parse({ data: root, web: { port: 0 }, tryOut: true });
@@ -49,7 +56,7 @@ export async function runningWeb({ pageRoot, prepare }: RunningWebOptions = {}):
   const trace = allTraces((question) => (state.askTraces ?? alone)(question));
   let clockMs = Date.now(); // It stands: how long a test takes decides nothing.
   const now = (): number => clockMs;
-  const ports = demoPorts(state);
+  const ports = { ...demoPorts(state), ...realPorts };
   const server = await startWebServer(
     { settings, layout, log },
     {

@@ -5,6 +5,7 @@ const TABS: readonly PageTab[] = [
   // One line for each page.
   { to: '/operators', name: 'operators', needs: 'operators.list' },
   { to: '/operators/roles', name: 'roles', needs: 'roles.list' },
+  { to: '/operators/tokens', name: 'tokens', needs: 'tokens.list' },
 ];
 
 export const OperatorTabs = () => <PageTabs topic="operators" tabs={TABS} />;
