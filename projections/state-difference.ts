@@ -1,7 +1,8 @@
 /**
  * What differs between two states of the gateway: rows that came, went or changed, and in what.
  */
-import { type GatewayState, STATE_SECTIONS, type StateSection } from './gateway-state.ts';
+import type { StateSection } from './gateway-state.ts';
+import type { StateRow } from './section-rows.ts';
 
 export interface RowDifference {
   readonly section: StateSection;
@@ -11,16 +12,10 @@ export interface RowDifference {
   readonly fields: readonly { readonly name: string; readonly before: unknown; readonly after: unknown }[];
 }
 
-export function stateDifference(before: GatewayState, after: GatewayState): RowDifference[] {
-  return STATE_SECTIONS.flatMap((section) => sectionDifference(section, before[section], after[section]));
-}
-
-type Row = GatewayState[StateSection][number];
-
-function sectionDifference(
+export function sectionDifference(
   section: StateSection,
-  before: readonly Row[],
-  after: readonly Row[],
+  before: readonly StateRow[],
+  after: readonly StateRow[],
 ): RowDifference[] {
   const earlier = new Map(before.map((row) => [row.id, row]));
   const later = new Map(after.map((row) => [row.id, row]));
@@ -34,8 +29,9 @@ function sectionDifference(
       differences.push({ section, id: row.id, kind: 'added', fields: [] });
       continue;
     }
-    const fields = Object.keys(row)
-      .filter((name) => JSON.stringify(old[name]) !== JSON.stringify(row[name]))
+    if (old === row) continue;
+    const fields = Object.keys({ ...old, ...row })
+      .filter((name) => old[name] !== row[name] && JSON.stringify(old[name]) !== JSON.stringify(row[name]))
       .map((name) => ({ name, before: old[name], after: row[name] }));
     if (fields.length > 0) differences.push({ section, id: row.id, kind: 'changed', fields });
   }

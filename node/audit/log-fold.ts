@@ -4,28 +4,36 @@
  *
  * Errors: `MomentError` when the log does not reach that far; EventFormatError when a newer program wrote the log.
  */
+
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { LedgerPort } from '#node/ledger/port.ts';
 import { ReadModels } from '#projections/read-models.ts';
+import { SettingStreams } from '#projections/setting-streams.ts';
 import type { TextStore } from '#projections/text-store.ts';
 import { type Moment, MomentError } from './moment.ts';
 import { readUntil } from './read-until.ts';
 
-export type ReadableLog = Pick<LedgerPort, 'read' | 'head'>;
+type ReadableLog = Pick<LedgerPort, 'read' | 'head'>;
+
+/** After each event: how many are folded, and how many there are at most. What it throws ends the fold. */
+type Tell = (progress: { readonly done: number; readonly total: number }) => void;
 
 export class LogFold {
   readonly models: ReadModels;
+  readonly settings = new SettingStreams();
   /** Of the last event that counts; null before the first. */
   atMs: number | null = null;
   readonly #ledger: ReadableLog;
+  readonly #tell: Tell;
 
-  constructor(ledger: ReadableLog, texts?: TextStore) {
+  constructor(ledger: ReadableLog, texts?: TextStore, tell: Tell = () => {}) {
+    this.#tell = tell;
     this.#ledger = ledger;
     this.models = new ReadModels(texts);
   }
 
-  /** `on` is told each event after the models have it, and how far the fold goes at most. What it throws ends the fold. */
-  async goOn(moment: Moment, on: (event: StoredEvent, end: bigint) => void): Promise<void> {
+  /** `on` is told each event after the models have it. */
+  async goOn(moment: Moment, on?: (event: StoredEvent) => void): Promise<void> {
     const head = (await this.#ledger.head()).position;
     const limit = moment ?? { position: head };
     const end = 'position' in limit ? limit.position : head;
@@ -35,7 +43,9 @@ export class LogFold {
     for await (const event of readUntil(this.#ledger, { ...limit, from: this.models.position + 1n })) {
       this.models.apply(event);
       this.atMs = event.atMs;
-      on(event, end);
+      this.settings.apply(event);
+      on?.(event);
+      this.#tell({ done: Number(event.position), total: Number(end) });
     }
   }
 }

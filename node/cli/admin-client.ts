@@ -5,8 +5,10 @@
  * password, acts as that one: where two persons have to agree. Errors: `CommandFailed` with the
  * refusal's text for people; `CommandFailed` that says so when no gateway runs here.
  */
+
 import { request } from 'node:http';
 import type { Layout } from '#node/config/layout.ts';
+import { AT_HEADER } from '#node/web/api/past-answers.ts';
 import { REQUEST_HEADER } from '#node/web/api/request-guard.ts';
 
 /** Ends the command with exit code 1 and this text. */
@@ -35,12 +37,18 @@ export interface OperatorPassword {
   readonly password: string;
 }
 
-export function adminClient(layout: Layout, operator: OperatorPassword | null = null): AdminClient {
+/** `at`: the past moment that every call asks about. */
+export function adminClient(
+  layout: Layout,
+  operator: OperatorPassword | null = null,
+  at: string | null = null,
+): AdminClient {
   const account = operator && Buffer.from(`${operator.name}:${operator.password}`, 'utf8').toString('base64');
   const call = <T>(method: 'GET' | 'POST', path: string, body: string | null): Promise<T> =>
     new Promise((resolve, reject) => {
       const headers = {
         [REQUEST_HEADER]: 'cli',
+        ...(at === null ? {} : { [AT_HEADER]: at }),
         ...(account === null ? {} : { authorization: `Basic ${account}` }),
         ...(body === null ? {} : { 'content-type': 'application/json' }),
       };

@@ -1,32 +1,40 @@
 /** `sealgate audit …`: export the log, verify an export without any gateway, read it as an auditor. */
+
 import { createHash } from 'node:crypto';
 import { exportLog } from '#node/audit/export-log.ts';
 import { type AuditReport, verifyExport } from '#node/audit/verify-export.ts';
-import type { AuditRow } from '#node/web/audit/audit-port.ts';
+import type { AuditPort, AuditRow } from '#node/web/audit/audit-port.ts';
 import { withLedger } from './audit-history.ts';
 import { type Command, table, timeText, UsageError } from './command.ts';
+import { momentOrAge } from './written-time.ts';
 
 const ROWS = 100;
 
+type EventsPage = Awaited<ReturnType<AuditPort['events']>>;
+
 export const auditList: Command = {
-  usage: 'audit [--search TEXT] [--actor TEXT]',
+  usage: 'audit [--search TEXT] [--actor TEXT] [--kind EVENT] [--from TIME] [--to TIME]',
   does: 'the newest events: who changed what, when and why',
-  options: ['search', 'actor'],
+  options: ['search', 'actor', 'kind', 'from', 'to'],
   async run({ admin, print, options }) {
-    const page = await admin.query<{ rows: AuditRow[] }>('audit.events', {
-      search: String(options.search ?? ''),
-      actor: String(options.actor ?? ''),
-      limit: ROWS,
-    });
-    const cells = page.rows.map((r) => [
-      r.position,
-      timeText(r.atMs),
-      r.kind,
-      aboutText(r),
-      r.actor,
-      r.reason,
-    ]);
-    print(page.rows, table(['position', 'at', 'event', 'about', 'who', 'why'], cells));
+    const timeOf = (name: string): number | null =>
+      options[name] === undefined ? null : momentOrAge(name, String(options[name]), Date.now());
+    const { search, actor, kind } = options;
+    const asked = { search, actor, kind, fromMs: timeOf('from'), toMs: timeOf('to') };
+    const rows: AuditRow[] = [];
+    let before: string | null = null;
+    do {
+      // One answer looks at a part of a long log only.
+      const page: EventsPage = await admin.query('audit.events', {
+        ...asked,
+        before,
+        limit: ROWS - rows.length,
+      });
+      rows.push(...page.rows);
+      before = page.next;
+    } while (before !== null && rows.length < ROWS);
+    const cells = rows.map((r) => [r.position, timeText(r.atMs), r.kind, aboutText(r), r.actor, r.reason]);
+    print(rows, table(['position', 'at', 'event', 'about', 'who', 'why'], cells));
     return true;
   },
 };

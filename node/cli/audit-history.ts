@@ -1,19 +1,16 @@
 /** `sealgate audit state` and `sealgate audit diff`: the gateway at a past moment, and what changed between two. */
+
 import { lineDifference } from '#node/audit/line-difference.ts';
-import {
-  type Changes,
-  changesBetween,
-  type Moment,
-  MomentError,
-  type PastState,
-  stateAt,
-} from '#node/audit/past-state.ts';
+import { LogFold } from '#node/audit/log-fold.ts';
+import { MomentError } from '#node/audit/moment.ts';
+import { type Changes, changesBetween, type PastState, stateAt } from '#node/audit/past-state.ts';
+import type { ChangeRow } from '#node/audit/row-causes.ts';
 import { type LedgerClient, ledgerClient } from '#node/ledger/client.ts';
 import { ruleSourceOf } from '#node/web/policy/rule-source.ts';
 import { STATE_SECTIONS, type StateSection } from '#projections/gateway-state.ts';
 import { CommandFailed, noGateway } from './admin-client.ts';
 import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';
-import { writtenTime } from './written-time.ts';
+import { momentOf } from './past-moment.ts';
 
 const LEDGER_WAIT_MS = 1000; // A person waits; a ledger that starts again is back in that time.
 
@@ -32,16 +29,6 @@ export async function withLedger<T>(
   } finally {
     ledger.close();
   }
-}
-
-/** A position, or a time; UTC where no zone is said, as everywhere in the answers. */
-function momentOf(text: string): Moment {
-  if (text === 'now') return null;
-  if (/^[1-9]\d{0,18}$/.test(text)) return { position: BigInt(text) };
-  const atMs = writtenTime(text);
-  if (atMs === null)
-    throw new UsageError(`${text} is neither a position nor a time such as 2026-11-23T20:00:00Z`);
-  return { atMs };
 }
 
 const NAMES: Readonly<Record<StateSection, string>> = {
@@ -73,10 +60,16 @@ const NAMES: Readonly<Record<StateSection, string>> = {
   dkim: 'DKIM keys, and what is checked of mail from outside',
   connectionRules: 'connection rules',
   receiveLimits: 'limits for all connections',
+  rules: 'single rules',
+  ruleBooks: 'lists, commands and drafts of rule books',
+  approvals: 'requests for approval',
+  keyServers: 'key servers',
+  gateways: 'gateways of the cluster',
+  settings: 'other settings',
 };
 
 /** The columns that people look for; `--json` has all. */
-const COLUMNS: Readonly<Record<StateSection, readonly string[]>> = {
+const COLUMNS: Readonly<Record<Exclude<StateSection, 'settings'>, readonly string[]>> = {
   organisations: ['id', 'rulesPosition'],
   mailDomains: [
     'id',
@@ -114,6 +107,11 @@ const COLUMNS: Readonly<Record<StateSection, readonly string[]>> = {
   dkim: ['id', 'state', 'sinceMs', 'listeners', 'seals', 'sealer'],
   connectionRules: ['place', 'id', 'peers', 'listeners', 'connect'],
   receiveLimits: ['id', 'value'],
+  rules: ['id'],
+  ruleBooks: ['id', 'draftSavedAtMs'],
+  approvals: ['id', 'act', 'by', 'state'],
+  keyServers: ['id', 'place', 'kind', 'server'],
+  gateways: ['id', 'role', 'site'],
 };
 
 const CELL_CHARS_MAX = 40;
@@ -131,6 +129,11 @@ const momentText = ({ position, atMs }: PastState): string =>
 function stateLines(state: PastState): string[] {
   const lines = [`state at ${momentText(state)}`];
   for (const section of STATE_SECTIONS) {
+    if (section === 'settings') {
+      const rows = state.settings.map(({ id, ...fields }) => `${id}  ${JSON.stringify(fields)}`);
+      lines.push('', `${NAMES.settings}: ${rows.length}`, ...rows);
+      continue;
+    }
     const rows = state[section].map((row) => COLUMNS[section].map((name) => cellOf(name, row[name])));
     const head = COLUMNS[section].map((name) => name.replace(/Ms$/, ''));
     lines.push('', `${NAMES[section]}: ${rows.length}`, ...(rows.length > 0 ? table(head, rows) : []));
@@ -148,7 +151,7 @@ export const auditState: Command = {
   options: ['at'],
   async run(context) {
     const moment = momentOf(String(context.options.at ?? 'now'));
-    const state = await withLedger(context, (ledger) => stateAt(ledger, moment));
+    const state = await withLedger(context, (ledger) => stateAt(new LogFold(ledger), moment));
     context.print(state, stateLines(state));
     return true;
   },
@@ -162,11 +165,17 @@ function ruleBookChanges({ from, to }: Changes): string[] {
 
 const MARKS = { added: '+', removed: '-', changed: '~' };
 
+const causeText = ({ actor, atMs, position, reason }: ChangeRow): string =>
+  `by ${actor}, ${timeText(atMs)}, position ${position}${reason === '' ? '' : `: ${reason}`}`;
+
 function changeLines(changes: Changes, ruleBook: readonly string[]): string[] {
   const lines = [`from ${momentText(changes.from)}`, `to   ${momentText(changes.to)}`, ''];
-  for (const { section, id, kind, fields } of changes.differences) {
+  for (const { section, id, kind, fields, events } of changes.differences) {
     const what = fields.map((f) => `${f.name}: ${JSON.stringify(f.before)} → ${JSON.stringify(f.after)}`);
-    lines.push(`${MARKS[kind]} ${NAMES[section]}: ${id}`, ...what.map((text) => `    ${text}`));
+    lines.push(
+      `${MARKS[kind]} ${NAMES[section]}: ${id}`,
+      ...[...what, ...events.map(causeText)].map((text) => `    ${text}`),
+    );
   }
   if (ruleBook.length > 0) lines.push('~ rules', ...ruleBook.map((line) => `    ${line}`));
   if (changes.differences.length + ruleBook.length === 0) lines.push('nothing differs');
@@ -184,9 +193,8 @@ export const auditDiff: Command = {
   async run(context) {
     const from = momentOf(needed(context, 'from'));
     const to = momentOf(String(context.options.to ?? 'now'));
-    if (from && to && 'atMs' in from && 'atMs' in to && to.atMs < from.atMs)
-      throw new UsageError('--to is before --from');
-    const changes = await withLedger(context, (ledger) => changesBetween(ledger, from, to));
+    if ((to?.atMs ?? Infinity) < (from?.atMs ?? 0)) throw new UsageError('--to is before --from');
+    const changes = await withLedger(context, (ledger) => changesBetween(new LogFold(ledger), from, to));
     const ruleBook = ruleBookChanges(changes);
     context.print({ ...changes, ruleBook }, changeLines(changes, ruleBook));
     return true;

@@ -49,7 +49,7 @@ function passwordOf(context: CommandContext): string {
 }
 
 function listOf(kind: 'own' | null): Command['run'] {
-  return async ({ admin, print, options }) => {
+  return async ({ admin, print, options, pastMs }) => {
     const search = typeof options.search === 'string' ? options.search : '';
     const page = await admin.query<Page<CertificateRow>>('certificates.list', {
       search,
@@ -64,7 +64,7 @@ function listOf(kind: 'own' | null): Command['run'] {
       r.usage.join('+'),
       r.algorithm,
       timeText(r.notAfterMs).slice(0, 10),
-      stateText(r, Date.now()),
+      stateText(r, pastMs ?? Date.now()),
     ]);
     print(page, [
       ...table(['id', 'kind', 'for', 'usage', 'algorithm', 'until', 'state'], rows),

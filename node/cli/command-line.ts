@@ -3,7 +3,9 @@
  *
  * Exit codes: 0 done, 1 refused or something is wrong, 2 wrong use. `--json` prints the answer for programs.
  */
+
 import { parseArgs } from 'node:util';
+import { type Moment, momentText } from '#node/audit/moment.ts';
 import { layoutOf } from '#node/config/layout.ts';
 import { loadSettings } from '#node/config/load-settings.ts';
 import { readPasswordFile, TextFileError } from '#node/config/read-text-file.ts';
@@ -12,6 +14,7 @@ import { adminClient, CommandFailed, type OperatorPassword } from './admin-clien
 import { type Command, printable, UsageError } from './command.ts';
 import { COMMANDS } from './commands.ts';
 import { fileErrorText } from './file-error.ts';
+import { COMMANDS_AT, momentOf, reachMoment } from './past-moment.ts';
 
 const HELP = [
   'sealgate start                     runs the gateway',
@@ -24,6 +27,8 @@ const HELP = [
   '  --data FOLDER   where the gateway keeps its data',
   '  --config FILE   its settings (default: sealgate.yaml in this folder)',
   '  --json          the answer for programs',
+  '  --at TIME|POSITION',
+  '                  lists and settings as they were then; refused by commands that cannot tell',
   '  --operator NAME --operator-password-file FILE',
   '                  acts as this operator, where two persons have to agree',
 ];
@@ -84,7 +89,7 @@ export async function commandLine(words: readonly string[]): Promise<number> {
 }
 
 async function perform(command: Command, name: string, args: readonly string[]): Promise<boolean> {
-  const strings = ['config', 'data', 'operator', 'operator-password-file', ...(command.options ?? [])];
+  const strings = ['config', 'data', 'operator', 'operator-password-file', 'at', ...(command.options ?? [])];
   const switches = ['json', ...(command.switches ?? [])];
   const { values: given, positionals } = parseArgs({
     args: [...args],
@@ -99,10 +104,14 @@ async function perform(command: Command, name: string, args: readonly string[]):
   const values = given as Record<string, string | boolean | undefined>;
   const settings = loadSettings(values.config as string | undefined, values.data as string | undefined);
   const layout = layoutOf(settings.data);
+  const moment = pastMomentOf(command, name, values.at);
+  const admin = adminClient(layout, operatorOf(values), moment && momentText(moment));
+  const past = moment && (await reachMoment(admin, moment));
   return command.run({
     layout,
     settings,
-    admin: adminClient(layout, operatorOf(values)),
+    admin,
+    ...(past && { pastMs: past.atMs }),
     words: positionals,
     options: values,
     print: (value, lines) =>
@@ -115,6 +124,14 @@ async function perform(command: Command, name: string, args: readonly string[]):
               .join('\n'),
       ),
   });
+}
+
+/** Some commands have an `--at` of their own, with another meaning. */
+function pastMomentOf({ options = [] }: Command, name: string, at: unknown): Moment {
+  if (typeof at !== 'string' || options.includes('at')) return null;
+  if (!COMMANDS_AT.has(name))
+    throw new UsageError('--at: this command changes something, or shows what is not in the log');
+  return momentOf(at);
 }
 
 function operatorOf(options: Record<string, string | boolean | undefined>): OperatorPassword | null {

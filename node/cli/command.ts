@@ -11,6 +11,8 @@ export interface CommandContext {
   readonly layout: Layout;
   readonly settings: Settings;
   readonly admin: AdminClient;
+  /** With `--at`: the time of the past moment that `admin` answers for. */
+  readonly pastMs?: number;
   /** Positional words behind the command's own. */
   readonly words: readonly string[];
   readonly options: Readonly<Record<string, string | boolean | undefined>>;

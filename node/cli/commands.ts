@@ -54,6 +54,7 @@ import { directoriesAdd, directoriesChange } from './directory-settings-commands
 import { directoriesPreview, directoriesSync } from './directory-sync-commands.ts';
 import { domainsKeys, domainsRenewKeys, domainsRetireKeys } from './domain-keys-commands.ts';
 import { policyExplain } from './explain-command.ts';
+import { auditHistory } from './history-command.ts';
 import { hsmBuild, hsmCheck, hsmStatus, hsmUnlock } from './hsm-commands.ts';
 import { hsmDistrust, hsmKey, hsmTrust, hsmTrusted } from './hsm-trust-commands.ts';
 import {
@@ -321,4 +322,5 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'audit key': auditKey,
   'audit state': auditState,
   'audit diff': auditDiff,
+  'audit history': auditHistory,
 };

@@ -5,13 +5,20 @@ import { type Command, needed, table, timeText, UsageError } from './command.ts'
 
 const GIGABYTE = 1024 ** 3;
 
-function serverLines(rows: readonly WebmailServerRow[]): string[] {
+function serverLines(rows: readonly WebmailServerRow[], isPast = false): string[] {
   if (rows.length === 0) return ['There is no webmail server yet. See: sealgate webmail add'];
   const cells = rows.map(({ name, host, port, health }) => {
     const free = health?.counts ? `${(health.counts.freeBytes / GIGABYTE).toFixed(1)} GB` : '-';
     // Its time is written down when it stops answering.
     const last = health?.problem === null ? 'now' : timeText(health?.seenAtMs ?? null);
-    return [name, `${host}:${port}`, stateText(health), last, String(health?.counts?.items ?? '-'), free];
+    return [
+      name,
+      `${host}:${port}`,
+      isPast ? '-' : stateText(health),
+      last,
+      String(health?.counts?.items ?? '-'),
+      free,
+    ];
   });
   return [
     ...table(['name', 'address', 'state', 'last answer', 'mails', 'free'], cells),
@@ -31,9 +38,9 @@ function stateText(health: WebmailServerRow['health']): string {
 export const webmailServers: Command = {
   usage: 'webmail servers',
   does: 'the webmail servers that the gateways know, and how each of them is',
-  async run({ admin, print }) {
+  async run({ admin, print, pastMs }) {
     const rows = await admin.query<WebmailServerRow[]>('webmail.servers');
-    print(rows, serverLines(rows));
+    print(rows, serverLines(rows, pastMs !== undefined));
     return true;
   },
 };

@@ -19,7 +19,6 @@ import type { AdminPorts } from '#node/web/api/context.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
 import { approvalsPort } from '#node/web/approvals/approvals-adapter.ts';
 import { auditReader } from '#node/web/audit/audit-adapter.ts';
-import { nameOfStream } from '#node/web/audit/named-stream.ts';
 import { pastPort } from '#node/web/audit/past-adapter.ts';
 import { pastSources } from '#node/web/audit/past-sources.ts';
 import { authoritiesPort } from '#node/web/authorities/authorities-adapter.ts';
@@ -129,7 +128,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     roles: rolesPort(parts),
     tokens: tokensPort(parts),
     organisations: organisationsPort(parts),
-    audit: auditReader(ledger, (stream) => nameOfStream(models, stream)),
+    audit: auditReader(ledger, models),
     past,
     cloud,
     cloudGuide: cloudGuidePort({ ...parts, traces: trace, wordsOf: (name) => cloud.words({ name }) }),

@@ -10,9 +10,9 @@ import { EMPTY_TEMPLATE } from '#domain/pdf/template-record.ts';
 import { directorySchema } from '#domain/people/directories.ts';
 import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/webmail/webmail-policy.ts';
-import { type GatewayState, gatewayState } from '#projections/gateway-state.ts';
+import { type GatewayState, gatewayState, STATE_SECTIONS } from '#projections/gateway-state.ts';
 import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
-import { stateDifference } from '#projections/state-difference.ts';
+import { sectionDifference } from '#projections/state-difference.ts';
 import { certificateArrives, type Happening, recorded } from './history.ts';
 
 function modelsAfter(...happenings: Happening[]): ReadModels {
@@ -21,6 +21,8 @@ function modelsAfter(...happenings: Happening[]): ReadModels {
   return models;
 }
 const stateAfter = (...happenings: Happening[]): GatewayState => gatewayState(modelsAfter(...happenings));
+const stateDifference = (before: GatewayState, after: GatewayState) =>
+  STATE_SECTIONS.flatMap((section) => sectionDifference(section, before[section], after[section]));
 
 const operator: Happening = {
   operator: 'otto',

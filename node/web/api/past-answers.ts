@@ -11,7 +11,7 @@ const names = (text: string): ReadonlySet<string> => new Set(text.trim().split(/
 /** Answered from the log as it was. The adapter takes its time from `nowMs` or `clockOf`, and needs nothing but the log. */
 export const AS_IT_WAS = names(`
   approvals.list approvals.policy
-  audit.events
+  audit.events audit.history
   authorities.list authorities.requests
   certificates.list certificates.get certificates.export certificates.exportMany certificates.conflicts
   certificates.endings certificates.ownerNotices certificates.recoverable
@@ -41,7 +41,7 @@ export const AS_IT_WAS = names(`
 
 /** The request's moment means nothing to them: they are about the caller, or name their moments themselves. */
 export const AT_ANY_TIME = names(`
-  audit.moment
+  audit.moment audit.difference
   session.current
 `);
 

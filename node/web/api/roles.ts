@@ -266,6 +266,8 @@ export const PROCEDURE_ACCESS: Readonly<Record<string, Access>> = {
 
   'audit.events': [AUDITOR],
   'audit.moment': [AUDITOR],
+  'audit.difference': [AUDITOR],
+  'audit.history': [AUDITOR],
 
   'keyHome.status': 'anyone',
   'keyHome.move': [SYSTEM],

@@ -60,4 +60,5 @@ export const WITHIN_ORGANISATION: ReadonlySet<string> = new Set([
   'tokens.revoke',
   'audit.events',
   'audit.moment',
+  'audit.history',
 ]);

@@ -4,9 +4,13 @@
  * There is no index: a request looks at SCAN_EVENTS_MAX events and gives a cursor to go on with, so a search through
  * years of changes shows its progress instead of waiting.
  */
+
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { LedgerPort } from '#node/ledger/port.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import type { AuditPort, AuditRow } from './audit-port.ts';
+import { nameOfStream } from './named-stream.ts';
+import { historyOf } from './thing-history.ts';
 
 const CHUNK_EVENTS = 500n;
 const SCAN_EVENTS_MAX = 10_000n; // About 100 ms of reading.
@@ -49,12 +53,21 @@ function rowOf(event: StoredEvent, name: string): AuditRow {
 }
 
 export function auditReader(
-  ledger: Pick<LedgerPort, 'head' | 'read'>,
-  nameOf: (stream: string) => string,
+  ledger: Pick<LedgerPort, 'head' | 'read' | 'readStream'>,
+  models: ReadModels,
   /** What the reader may see. */
   isOpen: (event: StoredEvent) => boolean = () => true,
 ): AuditPort {
+  const nameOf = (stream: string): string => nameOfStream(models, stream);
   return {
+    async history(thing) {
+      const open = (await historyOf(ledger, models, thing)).filter(({ event }) => isOpen(event));
+      // A whole rule book says little about one rule.
+      return open.map(({ event, rule }) => ({
+        ...rowOf(rule ? { ...event, payload: new Uint8Array() } : event, nameOf(event.stream)),
+        rule,
+      }));
+    },
     async events(request) {
       const search = request.search.toLowerCase();
       const actor = request.actor.toLowerCase();
@@ -63,7 +76,11 @@ export function auditReader(
         (request.fromMs === null || e.atMs >= request.fromMs) &&
         (request.toMs === null || e.atMs <= request.toMs) &&
         e.actor.toLowerCase().includes(actor) &&
-        `${e.stream} ${nameOf(e.stream)} ${e.kind} ${e.actor} ${e.reason}`.toLowerCase().includes(search);
+        (!request.kind || e.kind === request.kind) &&
+        (search === '' ||
+          request.orKinds?.includes(e.kind) ||
+          `#${e.position}` === search ||
+          `${e.stream} ${nameOf(e.stream)} ${e.kind} ${e.actor} ${e.reason}`.toLowerCase().includes(search));
       const head = await ledger.head();
       let before = request.before === null ? head.position + 1n : BigInt(request.before);
       if (before > head.position + 1n) before = head.position + 1n;

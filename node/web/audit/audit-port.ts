@@ -16,19 +16,47 @@ export interface AuditRow {
   readonly payload: string;
 }
 
+export const THINGS = ['certificate', 'key', 'person', 'rule', 'operator'] as const;
+
+export interface Thing {
+  readonly of: (typeof THINGS)[number];
+  /** Of a certificate or key as the lists give it; the address of a person; the name of a rule or an operator. */
+  readonly id: string;
+  /** Of a rule: whose book it is in; absent: the common one. */
+  readonly organisation?: string | undefined;
+}
+
+/** What one published book did to one rule. */
+export interface RuleChange {
+  readonly kind: 'added' | 'changed' | 'moved' | 'removed';
+  /** From 1; 0 when it was removed. */
+  readonly place: number;
+  /** As YAML; empty where it is not there. */
+  readonly before: string;
+  readonly after: string;
+}
+
+export interface HistoryRow extends AuditRow {
+  readonly rule: RuleChange | null;
+}
+
 export interface AuditPort {
+  /** Oldest first. */
+  history(thing: Thing): Promise<readonly HistoryRow[]>;
   /**
    * Newest first, before position `before` (null = from the head). `search` is looked for in stream, name, kind, actor
-   * and reason; `from`/`to` bound the time. `next` continues the search, null at the log's beginning.
+   * and reason; an event of one of `orKinds` fits it, too.
+   * `kind`, unless empty, is the only one that is wanted; `from`/`to` bound the time.
+   * `next` continues the search, null at the log's beginning.
    */
   events(request: {
     before: string | null;
     limit: number;
     search: string;
+    orKinds?: readonly string[];
+    kind?: string;
     actor: string;
     fromMs: number | null;
     toMs: number | null;
   }): Promise<{ rows: readonly AuditRow[]; next: string | null }>;
 }
-
-// ── Cluster ─────────────────────────────────────────────────────────────────────────────────────────────────────────

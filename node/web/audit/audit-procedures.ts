@@ -2,8 +2,8 @@
 
 import { z } from 'zod';
 import { AS_IT_WAS, AT_ANY_TIME } from '#node/web/api/past-answers.ts';
-import { read, router } from '#node/web/api/trpc.ts';
-import type { AuditPort } from './audit-port.ts';
+import { organisationName, read, router } from '#node/web/api/trpc.ts';
+import { type AuditPort, THINGS } from './audit-port.ts';
 import type { PastPort } from './past-port.ts';
 
 declare module '#node/web/api/context.ts' {
@@ -14,6 +14,7 @@ declare module '#node/web/api/context.ts' {
 }
 
 const instant = z.number().int().nonnegative().nullable().default(null);
+const kind = z.string().trim().max(80);
 const moment = z.string().trim().min(1).max(60);
 
 export const auditProcedures = router({
@@ -22,6 +23,20 @@ export const auditProcedures = router({
     const found = await ctx.ports.past.moment(input.at);
     return found.state === 'ready' ? { ...found, answers: [...AS_IT_WAS, ...AT_ANY_TIME] } : found;
   }),
+
+  difference: read
+    .input(z.strictObject({ from: moment, to: moment.default('now') }))
+    .query(({ ctx, input }) => ctx.ports.past.difference(input.from, input.to)),
+
+  history: read
+    .input(
+      z.strictObject({
+        of: z.enum(THINGS),
+        id: z.string().trim().min(1).max(320),
+        organisation: organisationName.optional(),
+      }),
+    )
+    .query(({ ctx, input }) => ctx.ports.audit.history(input)),
 
   events: read
     .input(
@@ -33,6 +48,8 @@ export const auditProcedures = router({
           .default(null),
         limit: z.number().int().min(1).max(200).default(50),
         search: z.string().trim().max(200).default(''),
+        orKinds: z.array(kind).max(200).default([]),
+        kind: kind.default(''),
         actor: z.string().trim().max(200).default(''),
         fromMs: instant,
         toMs: instant,

@@ -1,14 +1,18 @@
 /** Time travel: the ports of the management, built a second time over the log as it was (docs/adr/0020-time-travel.md). */
+
 import { LogFold } from '#node/audit/log-fold.ts';
 import { type Moment, MomentError, momentText, readMoment } from '#node/audit/moment.ts';
+import { changesBetween } from '#node/audit/past-state.ts';
 import { textFile } from '#node/ledger/text-file.ts';
 import { AdminRefusal } from '#node/web/api/admin-request.ts';
 import { type PortParts, unavailable } from '#node/web/api/port-parts.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { type Folding, KeptFolds } from './kept-folds.ts';
-import type { PastMoment, PastPort, PastReach } from './past-port.ts';
+import { type Folded, type Folding, KeptFolds } from './kept-folds.ts';
+import type { Difference, PastMoment, PastPort, PastReach } from './past-port.ts';
+import { shownDifference } from './shown-difference.ts';
 
 const MOMENTS_MAX = 3; // Each takes as much memory as the read models of the present.
+const DIFFERENCES_MAX = 3; // Only the answer is kept: some megabytes at most.
 const PATIENCE_MS = 1000; // Then the page shows how far the fold is.
 
 interface BuiltPorts extends PastReach {
@@ -18,52 +22,82 @@ interface BuiltPorts extends PastReach {
 
 type Visited = PastMoment & { readonly built: BuiltPorts };
 
+type PastParts = Pick<PortParts, 'ledger' | 'layout'> & { readonly nowMs: () => number };
+
 export function pastPort(
-  parts: Pick<PortParts, 'ledger' | 'layout'> & { readonly nowMs: () => number },
+  parts: PastParts,
   build: (models: ReadModels, atMs: number) => BuiltPorts,
 ): PastPort & { stop(): Promise<void> } {
   const moments = new KeptFolds<Visited>(MOMENTS_MAX);
+  const differences = new KeptFolds<Difference>(DIFFERENCES_MAX);
+  /** What is not over could still change. */
+  const isOver = (moment: Moment): moment is NonNullable<Moment> =>
+    moment !== null && (moment.atMs ?? 0) < parts.nowMs();
 
-  function folding(at: string): [key: string, Folding<Visited>] {
+  function visiting(at: string): [key: string, Folding<Visited>] {
     const moment = readMoment(at);
-    // What is not over could still change.
-    if (moment === null || (moment.atMs ?? 0) > parts.nowMs()) throw new MomentError('it is not in the past');
-    return [momentText(moment), (tell) => foldUntil(moment, tell)];
-  }
-
-  async function foldUntil(moment: NonNullable<Moment>, tell: Parameters<Folding<Visited>>[0]) {
-    const texts = textFile(parts.layout.modelTexts, { keeps: false });
-    try {
-      const fold = new LogFold(parts.ledger, texts);
-      await fold.goOn(moment, ({ position }, end) => tell({ done: Number(position), total: Number(end) }));
+    if (!isOver(moment)) throw new MomentError('it is not in the past');
+    const visit = folding(parts, async (fold, dropTexts) => {
+      await fold.goOn(moment);
       if (fold.atMs === null) throw new MomentError('the log begins later');
       const atMs = moment.atMs ?? fold.atMs;
       const built = build(fold.models, atMs);
-      const drop = async (): Promise<void> => {
-        texts.restore(null);
-        await built.stop();
-      };
+      const drop = (): Promise<void> => built.stop().finally(dropTexts);
       return { value: { position: String(fold.models.position), atMs, built }, drop };
-    } catch (error) {
-      texts.restore(null);
-      throw error;
-    }
+    });
+    return [momentText(moment), visit];
+  }
+
+  async function fixed(text: string): Promise<Moment> {
+    const moment = readMoment(text);
+    return isOver(moment) ? moment : { position: (await parts.ledger.head()).position };
   }
 
   return {
     moment: (at) =>
       refusing(async () => {
-        const found = await moments.peek(...folding(at), PATIENCE_MS);
+        const found = await moments.peek(...visiting(at), PATIENCE_MS);
         if ('progress' in found) return { state: 'reading', ...found.progress };
         return { state: 'ready', position: found.value.position, atMs: found.value.atMs };
       }),
     visit: (at, organisation, use) =>
       refusing(() =>
-        moments.use(...folding(at), ({ built }) =>
+        moments.use(...visiting(at), ({ built }) =>
           use(organisation === null ? built : built.within(organisation)),
         ),
       ),
-    stop: () => moments.stop(),
+    difference: (first, second) =>
+      refusing(async () => {
+        const [from, to] = [await fixed(first), await fixed(second)];
+        const compare = folding(parts, async (fold, dropTexts) => {
+          const value = shownDifference(await changesBetween(fold, from, to));
+          dropTexts();
+          return { value, drop: async () => {} };
+        });
+        const until = momentText(to);
+        const found = await differences.peek(`${momentText(from)} ${until}`, compare, PATIENCE_MS);
+        return 'progress' in found
+          ? { state: 'reading', ...found.progress, until }
+          : { state: 'ready', ...found.value, until };
+      }),
+    async stop() {
+      await Promise.all([moments.stop(), differences.stop()]);
+    },
+  };
+}
+
+/** With a new fold, whose certificates lie in a file without a name until `dropTexts`. */
+function folding<T>(
+  { ledger, layout }: PastParts,
+  use: (fold: LogFold, dropTexts: () => void) => Promise<Folded<T>>,
+): Folding<T> {
+  return (tell) => {
+    const texts = textFile(layout.modelTexts, { keeps: false });
+    const dropTexts = (): void => texts.restore(null);
+    return use(new LogFold(ledger, texts, tell), dropTexts).catch((error: Error) => {
+      dropTexts();
+      throw error;
+    });
   };
 }
 

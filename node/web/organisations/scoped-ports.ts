@@ -6,7 +6,6 @@ import type { StoredEvent } from '#consensus/event-log.ts';
 import type { AdminPorts } from '#node/web/api/context.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
 import { auditReader } from '#node/web/audit/audit-adapter.ts';
-import { nameOfStream } from '#node/web/audit/named-stream.ts';
 import { type AllTraces, type AskGateways, allTraces } from '#node/web/mails/all-traces.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type Scope, scopeOf } from './scope.ts';
@@ -43,11 +42,7 @@ export function scopedReach(
       certificates: scopedCertificates(ports.certificates, scope),
       policy: scopedPolicy(ports.policy, scope),
       pdf: scopedPdf(ports.pdf, scope),
-      audit: auditReader(
-        ledger,
-        (stream) => nameOfStream(models, stream),
-        (event) => isAbout(event, scope, models),
-      ),
+      audit: auditReader(ledger, models, (event) => isAbout(event, scope, models)),
       past: ports.past,
       mailbox: null,
     };

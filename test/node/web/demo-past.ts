@@ -6,4 +6,4 @@ const none = async (): Promise<never> => {
   throw new AdminRefusal('no-such-moment', 'There is no such moment: the log begins later.');
 };
 
-export const demoPast: PastPort = { moment: none, visit: none };
+export const demoPast: PastPort = { moment: none, difference: none, visit: none };

@@ -831,6 +831,7 @@ export function demoPorts(state: DemoState): AdminPorts {
     },
     past: demoPast,
     audit: {
+      history: async () => [],
       events: async ({ before, limit, search }) => {
         const fitting = auditRows.filter((row) => `${row.kind} ${row.reason}`.includes(search));
         const from = before === null ? 0 : fitting.findIndex((row) => BigInt(row.position) < BigInt(before));

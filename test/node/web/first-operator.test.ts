@@ -1,4 +1,5 @@
 /** The first operator and the auditor's view, on a real ledger. */
+
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
@@ -9,6 +10,7 @@ import type { LedgerClient } from '#node/ledger/client.ts';
 import { auditReader } from '#node/web/audit/audit-adapter.ts';
 import { ensureFirstOperator } from '#node/web/operators/first-operator.ts';
 import { passwordMatches } from '#node/web/operators/password.ts';
+import { ReadModels } from '#projections/read-models.ts';
 import { type RunningLedger, runningLedger } from '../ledger/running-ledger.ts';
 
 describe('a new gateway', () => {
@@ -45,7 +47,7 @@ describe('a new gateway', () => {
       payload: canonicalJson({ at: 1_000 + i, blob: 'A'.repeat(5_000) }),
     }));
     await ledger.append(drafts, 'any');
-    const audit = auditReader(ledger, () => '');
+    const audit = auditReader(ledger, new ReadModels());
     const ask = { before: null, limit: 10, search: '', actor: '', fromMs: null, toMs: null };
     const newest = await audit.events(ask);
     assert.equal(newest.rows[0]?.stream, 'person/p29@example.org');

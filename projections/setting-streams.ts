@@ -1,0 +1,74 @@
+/** Settings that no read model holds, because whoever needs one reads its stream: folded here for the state of a past moment. */
+import { certificateProfileDecider } from '#domain/certificates/certificate-profile.ts';
+import { ISSUING_STREAM, issuingDecider } from '#domain/certificates/issuing.ts';
+import { OWNER_NOTICE_STREAM, ownerNoticeDecider } from '#domain/certificates/owner-notice.ts';
+import { REISSUE_STREAM, reissueDecider } from '#domain/certificates/reissue.ts';
+import { KEY_HOME_STREAM, keyHomeDecider } from '#domain/cluster/key-home.ts';
+import { type Decider, decodeEvent } from '#domain/decider.ts';
+import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/keys/key-residence.ts';
+import { HELD_DIGEST_STREAM, heldDigestDecider } from '#domain/mail/held-digest.ts';
+import { SEATS_STREAM, seatsDecider } from '#domain/people/seats.ts';
+import type { RecordedEvent } from './recorded-event.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+interface Setting {
+  /** Also those below it: `certificate-profile/example.org`. */
+  readonly stream: string;
+  readonly zero: unknown;
+  evolve(state: unknown, event: RecordedEvent): unknown;
+  fieldsOf(state: unknown): Fields | null;
+}
+
+/** `fieldsOf` picks what an auditor sees, never a secret; null: there is no such setting now. */
+function setting<Command, Event extends { readonly type: string }, State, Refusal extends string>(
+  stream: string,
+  decider: Decider<Command, Event, State, Refusal>,
+  fieldsOf: (state: State) => Fields | null,
+): Setting {
+  const evolve = (state: State, event: RecordedEvent): State =>
+    decider.evolve(state, decodeEvent<Event>(decider, event));
+  return { stream, zero: decider.zero, evolve, fieldsOf };
+}
+
+const SETTINGS: readonly Setting[] = [
+  setting('certificate-profile/', certificateProfileDecider, (profile) => profile && { ...profile }),
+  setting(ISSUING_STREAM, issuingDecider, ({ people, servers, requests }) => ({
+    people,
+    servers,
+    requests: requests.map(({ authorityId }) => authorityId),
+  })),
+  setting(OWNER_NOTICE_STREAM, ownerNoticeDecider, ({ wanted }) => ({ wanted })),
+  setting(REISSUE_STREAM, reissueDecider, (reissue) =>
+    reissue.status === 'none' ? null : { state: reissue.status, plan: reissue.plan, people: reissue.people },
+  ),
+  setting(KEY_HOME_STREAM, keyHomeDecider, ({ home }) => ({ home })),
+  setting(KEY_RESIDENCE_STREAM, keyResidenceDecider, (residence) => ({ ...residence })),
+  setting(HELD_DIGEST_STREAM, heldDigestDecider, ({ settings }) => settings && { ...settings }),
+  setting(SEATS_STREAM, seatsDecider, (limit) => ({ limit })),
+];
+
+const isFamily = ({ stream }: Setting): boolean => stream.endsWith('/');
+
+export class SettingStreams {
+  readonly #all = new Map(
+    SETTINGS.filter((one) => !isFamily(one)).map((one) => [one.stream, { setting: one, state: one.zero }]),
+  );
+
+  apply(event: RecordedEvent): void {
+    const found = SETTINGS.find((one) =>
+      isFamily(one) ? event.stream.startsWith(one.stream) : event.stream === one.stream,
+    );
+    if (!found) return;
+    const { state } = this.#all.get(event.stream) ?? { state: found.zero };
+    this.#all.set(event.stream, { setting: found, state: found.evolve(state, event) });
+  }
+
+  /** Each is named by its stream. */
+  rows(): (Fields & { readonly id: string })[] {
+    return [...this.#all].flatMap(([id, { setting: of, state }]) => {
+      const fields = of.fieldsOf(state);
+      return fields ? [{ ...fields, id }] : [];
+    });
+  }
+}
