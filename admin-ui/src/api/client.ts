@@ -1,8 +1,10 @@
 /**
  * Calls to the gateway: typed by the server's router, the only thing of the server that the page imports.
  */
+
 import { createTRPCClient, httpBatchLink, TRPCClientError } from '@trpc/client';
 import type { AdminRouter } from '../../../node/web/admin-router.ts';
+import { AT } from './past.ts';
 
 const IDLE_AFTER_MS = 60_000; // Nobody touched the page: its own refreshing does not keep the session alive.
 const BATCH_CALLS_MAX = 20; // The server takes no more.
@@ -22,8 +24,12 @@ export const api = createTRPCClient<AdminRouter>({
       url: '/trpc',
       maxItems: BATCH_CALLS_MAX,
       maxURLLength: URL_CHARS_MAX,
-      headers: () => ({
+      headers: ({ opList }) => ({
         'x-sealgate-request': 'page',
+        // Signing in and out happens now, whatever moment is shown.
+        ...(AT === null || opList.every(({ path }) => path.startsWith('session.'))
+          ? {}
+          : { 'x-sealgate-at': AT }),
         ...(Date.now() - lastInputMs > IDLE_AFTER_MS ? { 'x-sealgate-idle': '1' } : {}),
       }),
     }),

@@ -1,12 +1,17 @@
 /** Nothing before the sign-in; then a password of one's own; then the pages. */
+
 import { Center, Loader, Stack } from '@mantine/core';
 import { Outlet } from '@tanstack/react-router';
+import { lazy, Suspense } from 'react';
 import { useTranslation } from 'react-i18next';
+import { AT } from '../api/past.ts';
 import { ErrorNotice } from '../parts/notice.tsx';
 import { NewPasswordPage } from '../session/new-password-page.tsx';
 import { SignInPage } from '../session/sign-in-page.tsx';
 import { SessionContext, useSessionQuery } from '../session/use-session.ts';
 import { Shell } from './shell.tsx';
+
+const PastPages = lazy(() => import('./past-pages.tsx'));
 
 export function Gate() {
   const { t } = useTranslation();
@@ -29,9 +34,15 @@ export function Gate() {
   if (session.data.mustChange) return <NewPasswordPage />;
   return (
     <SessionContext value={session.data}>
-      <Shell>
-        <Outlet />
-      </Shell>
+      {AT === null ? (
+        <Shell>
+          <Outlet />
+        </Shell>
+      ) : (
+        <Suspense>
+          <PastPages at={AT} />
+        </Suspense>
+      )}
     </SessionContext>
   );
 }

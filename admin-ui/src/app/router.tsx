@@ -1,5 +1,7 @@
 /** The addresses of the page; each page is a file of its own that is fetched when it is first opened. */
+
 import { createRootRoute, createRoute, createRouter, lazyRouteComponent } from '@tanstack/react-router';
+import { AT } from '../api/past.ts';
 import { Gate } from './gate.tsx';
 import { NotFound } from './not-found.tsx';
 import { Unexpected } from './unexpected.tsx';
@@ -13,7 +15,24 @@ type MailFilters = Partial<Record<(typeof FILTERS)[number], string>>;
 const mailFilters = (search: Record<string, unknown>): MailFilters =>
   Object.fromEntries(FILTERS.flatMap((name) => (text(search[name]) ? [[name, text(search[name])]] : [])));
 
-const root = createRootRoute({ component: Gate, notFoundComponent: NotFound });
+/** Of these names, those that are set. The router reads digits as a number. */
+const given =
+  <Name extends string>(...names: Name[]) =>
+  (search: Record<string, unknown>): { [One in Name]?: string | undefined } =>
+    Object.fromEntries(
+      names.flatMap((name) => (search[name] ? [[name, text(String(search[name]))]] : [])),
+    ) as never;
+
+const root = createRootRoute({
+  component: Gate,
+  notFoundComponent: NotFound,
+  // Every link keeps the past moment that is shown. As a text, a position would get quotes.
+  search: {
+    middlewares: [
+      ({ search, next }) => ({ ...next(search), ...(AT && { at: /^\d+$/.test(AT) ? Number(AT) : AT }) }),
+    ],
+  },
+});
 
 const overview = createRoute({
   getParentRoute: () => root,
@@ -167,8 +186,20 @@ const cloudServer = createRoute({
 const log = createRoute({
   getParentRoute: () => root,
   path: '/log',
-  validateSearch: (search: Record<string, unknown>) => ({ search: text(search.search) || undefined }),
+  validateSearch: given('search', 'actor', 'kind', 'from', 'to'),
   component: lazyRouteComponent(() => import('../pages/log/log-page.tsx'), 'LogPage'),
+});
+const logDifference = createRoute({
+  getParentRoute: () => root,
+  path: '/log/difference',
+  validateSearch: given('from', 'to'),
+  component: lazyRouteComponent(() => import('../pages/log/difference-page.tsx'), 'DifferencePage'),
+});
+const logHistory = createRoute({
+  getParentRoute: () => root,
+  path: '/log/history',
+  validateSearch: given('of', 'id', 'organisation'),
+  component: lazyRouteComponent(() => import('../pages/log/history-page.tsx'), 'HistoryPage'),
 });
 const tokens = createRoute({
   getParentRoute: () => root,
@@ -236,6 +267,8 @@ export const router = createRouter({
     cloudServers,
     cloudServer,
     log,
+    logDifference,
+    logHistory,
     tokens,
     operators,
     roles,

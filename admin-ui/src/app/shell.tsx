@@ -1,4 +1,5 @@
 /** The frame around every page: where one is, where one can go, who one is. */
+
 import { AppShell, Box, Burger, Button, Group, ScrollArea, Stack, Text } from '@mantine/core';
 import { useDisclosure } from '@mantine/hooks';
 import {
@@ -25,6 +26,7 @@ import { SYSTEM_TABS } from '../pages/system/system-tabs.tsx';
 import { Logo } from '../parts/logo.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../parts/preferences.tsx';
 import { useSession, useSignOut } from '../session/use-session.ts';
+import { PastButton } from './past-button.tsx';
 
 const PLACES = [
   { to: '/', name: 'overview', icon: IconHeartbeat, needs: 'status.overview' },
@@ -34,7 +36,7 @@ const PLACES = [
   { to: '/people', name: 'people', icon: IconUsers, needs: 'people.domains' },
   { to: '/rules', name: 'rules', icon: IconListDetails, needs: 'policy.state' },
   { to: '/pdf', name: 'pdf', icon: IconFileText, needs: ['pdf.statistics', 'pdf.pairs'] },
-  { to: '/webmail', name: 'webmail', icon: IconMailbox, needs: 'webmail.statistics' },
+  { to: '/webmail', name: 'webmail', icon: IconMailbox, needs: ['webmail.statistics', 'webmail.servers'] },
   { to: '/approvals', name: 'approvals', icon: IconChecks, needs: 'approvals.list' },
   { to: '/log', name: 'log', icon: IconBook2, needs: 'audit.events' },
   { to: '/cluster', name: 'cluster', icon: IconServer2, needs: 'cluster.status' },
@@ -88,6 +90,7 @@ export function Shell({ children }: { children: ReactNode }) {
           </Stack>
         </AppShell.Section>
         <Stack gap="xs" pt="md">
+          <PastButton />
           <Group gap="xs" wrap="nowrap">
             <Box flex={1}>
               <ColourSchemeSwitch />

@@ -1,8 +1,10 @@
 /** A message beside the content: what happened and what to do. Errors are read out at once. */
+
 import { Text } from '@mantine/core';
 import { IconAlertTriangle, IconCircleCheck, IconInfoCircle } from '@tabler/icons-react';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
+import { isApiError } from '../api/client.ts';
 import { errorText } from '../api/error-text.ts';
 import type { Tone } from './mark.tsx';
 
@@ -41,6 +43,8 @@ export function Notice({ tone, title, children }: NoticeProps) {
 export function ErrorNotice({ error }: { error: unknown }) {
   const { t } = useTranslation();
   if (error === null || error === undefined) return null;
+  if (isApiError(error) && error.data?.refusal === 'only-now')
+    return <Notice tone="calm">{errorText(error, t)}</Notice>;
   return (
     <Notice tone="bad" title={t('error.title')}>
       {errorText(error, t)}

@@ -1,7 +1,9 @@
 /** Times and sizes in the reader's language. */
+
 import { Tooltip } from '@mantine/core';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { AT } from '../api/past.ts';
 
 const STEPS: readonly [Intl.RelativeTimeFormatUnit, number][] = [
   ['day', 86_400_000],
@@ -30,7 +32,7 @@ function relative(atMs: number, nowMs: number, language: string): string {
   return format.format(0, 'second');
 }
 
-/** "3 minutes ago", the exact time on hover and for screen readers. */
+/** "3 minutes ago", the exact time on hover and for screen readers. At a past moment "ago" could be read in two ways. */
 export function Ago({ atMs }: { atMs: number }) {
   const { i18n } = useTranslation();
   const [nowMs, setNowMs] = useState(Date.now);
@@ -41,7 +43,7 @@ export function Ago({ atMs }: { atMs: number }) {
   return (
     <Tooltip label={fullTime(atMs, i18n.language)}>
       <time dateTime={new Date(atMs).toISOString()}>
-        {relative(atMs, Math.max(nowMs, atMs), i18n.language)}
+        {AT === null ? relative(atMs, Math.max(nowMs, atMs), i18n.language) : fullTime(atMs, i18n.language)}
       </time>
     </Tooltip>
   );

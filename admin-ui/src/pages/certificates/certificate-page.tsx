@@ -1,10 +1,12 @@
 /** One certificate or key: whose, by whom, until when, whether it is used and why not, and what was done with it. */
+
 import { Anchor, DataList, Group, List, SimpleGrid, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi, Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { CertificateDetail } from '../../api/types.ts';
+import { HistoryLink } from '../../parts/history-link.tsx';
 import { Notice } from '../../parts/notice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
 import { Surface } from '../../parts/surface.tsx';
@@ -166,7 +168,16 @@ function Chain({ certificate }: { certificate: CertificateDetail }) {
 function History({ certificate }: { certificate: CertificateDetail }) {
   const { t, i18n } = useTranslation();
   return (
-    <Surface title={t('certificate.history')}>
+    <Surface
+      title={t('certificate.history')}
+      aside={
+        <HistoryLink
+          of={certificate.technology === 'smime' ? 'certificate' : 'key'}
+          id={certificate.id}
+          name={certificate.name}
+        />
+      }
+    >
       <Stack gap="xs">
         {certificate.history.map((event) => (
           <div key={event.position}>

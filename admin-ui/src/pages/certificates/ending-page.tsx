@@ -1,10 +1,12 @@
 /** What ends when: what goes on by itself, and what somebody has to do before. */
+
 import { Anchor, Group, SegmentedControl, Text } from '@mantine/core';
 import { IconCalendarCheck } from '@tabler/icons-react';
 import { Link } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { shownNowMs } from '../../api/past.ts';
 import type { EndingRow } from '../../api/types.ts';
 import { Mark, type Tone } from '../../parts/mark.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
@@ -60,8 +62,8 @@ export function EndingPage() {
 }
 
 function toneOf(endsAtMs: number): Tone {
-  if (endsAtMs < Date.now()) return 'bad';
-  return endsAtMs < Date.now() + SOON_DAYS * DAY_MS ? 'warn' : 'none';
+  if (endsAtMs < shownNowMs()) return 'bad';
+  return endsAtMs < shownNowMs() + SOON_DAYS * DAY_MS ? 'warn' : 'none';
 }
 
 function EndingLine({ row }: { row: EndingRow }) {

@@ -1,16 +1,28 @@
 /** One event: what, to which thing, by whom, why; opened, all that is recorded of it. */
-import { Collapse, Group, Text, UnstyledButton } from '@mantine/core';
+
+import { Anchor, Collapse, Group, Text, UnstyledButton } from '@mantine/core';
 import { useDisclosure } from '@mantine/hooks';
 import { IconChevronRight } from '@tabler/icons-react';
-import { useId } from 'react';
+import { Link } from '@tanstack/react-router';
+import { type ReactNode, useId } from 'react';
 import { useTranslation } from 'react-i18next';
+import { addressAt } from '../../api/past.ts';
 import type { AuditRow } from '../../api/types.ts';
 import { Ago, fullTime } from '../../parts/time.tsx';
+import { useMay } from '../../session/use-session.ts';
 
-export function EventLine({ row }: { row: AuditRow }) {
+interface EventLineProps {
+  readonly row: AuditRow;
+  /** In place of the name of the event, and of its payload. */
+  readonly title?: string | null;
+  readonly children?: ReactNode;
+}
+
+export function EventLine({ row, title, children }: EventLineProps) {
   const { t, i18n } = useTranslation();
   const [opened, { toggle }] = useDisclosure(false);
   const id = useId();
+  const may = useMay();
   return (
     <div className="sg-row" style={{ padding: 0 }}>
       <UnstyledButton className="sg-event" onClick={toggle} aria-expanded={opened} aria-controls={id}>
@@ -18,7 +30,7 @@ export function EventLine({ row }: { row: AuditRow }) {
         <div style={{ minWidth: 0, flex: 1 }}>
           <Group justify="space-between" wrap="nowrap" gap="sm">
             <Text size="sm" fw={600} truncate>
-              {t(`event.${row.kind}`, row.kind)}
+              {title ?? t(`event.${row.kind}`, row.kind)}
             </Text>
             <Text size="xs" c="dimmed" component="span" style={{ whiteSpace: 'nowrap' }}>
               <Ago atMs={row.atMs} />
@@ -47,7 +59,24 @@ export function EventLine({ row }: { row: AuditRow }) {
           <Text size="xs" c="dimmed" className="sg-long">
             {t('log.hash')} <code>{row.hash}</code>
           </Text>
-          <pre className="sg-source">{row.payload}</pre>
+          <Group gap="md" my={6}>
+            {may('audit.moment') && (
+              <Anchor size="sm" href={addressAt(row.position, '/rules')}>
+                {t('past.atPosition')}
+              </Anchor>
+            )}
+            {may('audit.difference') && (
+              <Anchor
+                size="sm"
+                renderRoot={(props) => (
+                  <Link to="/log/difference" search={{ from: row.position }} {...props} />
+                )}
+              >
+                {t('past.since')}
+              </Anchor>
+            )}
+          </Group>
+          {title ? children : <pre className="sg-source">{row.payload}</pre>}
         </div>
       </Collapse>
     </div>

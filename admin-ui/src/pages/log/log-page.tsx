@@ -1,12 +1,15 @@
 /** The event log for people: who changed what, when and why; nothing in it can be changed. */
-import { SimpleGrid, TextInput } from '@mantine/core';
+import { Group, NativeSelect, SimpleGrid, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconBook2 } from '@tabler/icons-react';
 import { useInfiniteQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
-import { useState } from 'react';
+import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { TextError } from '../../api/error-text.ts';
+import type { AuditRow } from '../../api/types.ts';
+import { ExportButton } from '../../parts/export-button.tsx';
 import { MoreButton } from '../../parts/more-button.tsx';
 import { ErrorNotice } from '../../parts/notice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
@@ -14,38 +17,71 @@ import { SearchField } from '../../parts/search-field.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
 import { WaitingLines } from '../../parts/waiting.tsx';
+import { eventColumns } from './event-columns.ts';
 import { EventLine } from './event-line.tsx';
+import { LogTabs } from './log-tabs.tsx';
 
 const TYPING_MS = 250;
 const PAGE_ROWS = 50;
-const DAY_MS = 86_400_000;
+const ANSWER_ROWS_MAX = 200; // The gateway gives no more at once.
+const FILE_ROWS_MAX = 20_000; // A hundred answers; the whole log is for `sealgate audit export`.
+const KINDS_MAX = 60; // They fit into the address of a request; only a letter or two is in more names.
 const route = getRouteApi('/log');
 
-/** A day as the browser's date field gives it, from its first or to its last moment here. */
-function dayAsMs(day: string, end: boolean): number | null {
-  const start = new Date(`${day}T00:00:00`).getTime();
-  return Number.isNaN(start) ? null : end ? start + DAY_MS - 1 : start;
+type Filters = Record<'search' | 'actor' | 'kind' | 'from' | 'to', string>;
+type Names = readonly (readonly [kind: string, name: string])[];
+
+function dayAsMs(day: string, time: string): number | null {
+  const atMs = new Date(`${day}T${time}`).getTime();
+  return atMs >= 0 ? atMs : null;
+}
+
+/** The gateway knows events by their kinds only, so the page tells it which of their names have the words. */
+function questionOf({ search, actor, kind, from, to }: Filters, names: Names) {
+  const words = search.trim().toLowerCase();
+  const named = words === '' ? [] : names.filter(([, name]) => name.toLowerCase().includes(words));
+  const orKinds = named.slice(0, KINDS_MAX).map(([one]) => one);
+  return { search, orKinds, actor, kind, fromMs: dayAsMs(from, '00:00'), toMs: dayAsMs(to, '23:59:59.999') };
+}
+
+async function allRows(question: ReturnType<typeof questionOf>): Promise<AuditRow[]> {
+  const rows: AuditRow[] = [];
+  let before: string | null = null;
+  do {
+    const page: { rows: AuditRow[]; next: string | null } = await api.audit.events.query({
+      ...question,
+      before,
+      limit: ANSWER_ROWS_MAX,
+    });
+    rows.push(...page.rows);
+    if (rows.length > FILE_ROWS_MAX) throw new TextError('log.tooMany');
+    before = page.next;
+  } while (before !== null);
+  return rows;
 }
 
 export function LogPage() {
   const { t } = useTranslation();
-  const [typed, setTyped] = useState(route.useSearch().search ?? '');
-  const [actorTyped, setActorTyped] = useState('');
-  const [from, setFrom] = useState('');
-  const [to, setTo] = useState('');
-  const [search] = useDebouncedValue(typed, TYPING_MS);
-  const [actor] = useDebouncedValue(actorTyped, TYPING_MS);
+  const given = route.useSearch();
+  const navigate = route.useNavigate();
+  const [typed, setTyped] = useState<Filters>({
+    search: '',
+    actor: '',
+    kind: '',
+    from: '',
+    to: '',
+    ...given,
+  });
+  const [filters] = useDebouncedValue(typed, TYPING_MS);
+  useEffect(() => {
+    const search = Object.fromEntries(Object.entries(filters).filter(([, value]) => value !== ''));
+    void navigate({ search, replace: true, resetScroll: false });
+  }, [filters, navigate]);
+  const names = Object.entries(t('event', { returnObjects: true }) as Record<string, string>);
+  const question = questionOf(filters, names);
   const query = useInfiniteQuery({
-    queryKey: ['events', search, actor, from, to],
-    queryFn: ({ pageParam }) =>
-      api.audit.events.query({
-        before: pageParam,
-        limit: PAGE_ROWS,
-        search,
-        actor,
-        fromMs: dayAsMs(from, false),
-        toMs: dayAsMs(to, true),
-      }),
+    queryKey: ['events', question],
+    queryFn: ({ pageParam }) => api.audit.events.query({ ...question, before: pageParam, limit: PAGE_ROWS }),
     initialPageParam: null as string | null,
     getNextPageParam: (last) => last.next,
   });
@@ -53,33 +89,19 @@ export function LogPage() {
   return (
     <>
       <PageHead title={t('log.title')} lead={t('log.lead')} />
-      <SimpleGrid cols={{ base: 1, xs: 2, md: 4 }}>
-        <SearchField placeholder={t('log.placeholder')} value={typed} onType={setTyped} />
-        <TextInput
-          label={t('log.actor')}
-          placeholder="operator/admin"
-          value={actorTyped}
-          onChange={(event) => setActorTyped(event.currentTarget.value)}
-        />
-        <TextInput
-          type="date"
-          label={t('log.from')}
-          value={from}
-          onChange={(e) => setFrom(e.currentTarget.value)}
-        />
-        <TextInput
-          type="date"
-          label={t('log.to')}
-          value={to}
-          onChange={(e) => setTo(e.currentTarget.value)}
-        />
-      </SimpleGrid>
+      <LogTabs />
+      <FilterFields typed={typed} names={names} onType={(one) => setTyped({ ...typed, ...one })} />
       <ErrorNotice error={query.error} />
       <Surface flush>
         {query.isLoading && <WaitingLines />}
         {rows.map((row) => (
           <EventLine key={row.position} row={row} />
         ))}
+        {rows.length > 0 && (
+          <Group className="sg-row" py={6} justify="flex-end">
+            <ExportButton name={t('log.title')} columns={eventColumns(t)} rows={() => allRows(question)} />
+          </Group>
+        )}
         {rows.length === 0 && query.isSuccess && (
           <Teaching icon={<IconBook2 />} title={t('log.none.title')}>
             {t(query.hasNextPage ? 'log.none.further' : 'log.none.text')}
@@ -88,5 +110,39 @@ export function LogPage() {
       </Surface>
       <MoreButton label={t('log.older')} query={query} />
     </>
+  );
+}
+
+interface FilterFieldsProps {
+  readonly typed: Filters;
+  readonly names: Names;
+  onType(change: Partial<Filters>): void;
+}
+
+function FilterFields({ typed, names, onType }: FilterFieldsProps) {
+  const { t } = useTranslation();
+  const field = (name: keyof Filters) => ({
+    value: typed[name],
+    onChange: (event: { currentTarget: { value: string } }) => onType({ [name]: event.currentTarget.value }),
+  });
+  const kinds = names
+    .map(([value, label]) => ({ value, label }))
+    .sort((a, b) => a.label.localeCompare(b.label));
+  return (
+    <SimpleGrid cols={{ base: 1, xs: 2, md: 3, lg: 5 }}>
+      <SearchField
+        placeholder={t('log.placeholder')}
+        value={typed.search}
+        onType={(search) => onType({ search })}
+      />
+      <NativeSelect
+        label={t('log.column.event')}
+        data={[{ value: '', label: t('list.all') }, ...kinds]}
+        {...field('kind')}
+      />
+      <TextInput label={t('log.actor')} placeholder="operator/admin" {...field('actor')} />
+      <TextInput type="date" label={t('log.from')} {...field('from')} />
+      <TextInput type="date" label={t('log.to')} {...field('to')} />
+    </SimpleGrid>
   );
 }

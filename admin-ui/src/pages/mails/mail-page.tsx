@@ -1,10 +1,12 @@
 /** One mail: its way down the line, stage by stage, with the reason for each decision. */
+
 import { Anchor, DataList, Group, SimpleGrid, Stack, Text } from '@mantine/core';
 import { IconMailOff } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi, Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { addressAt } from '../../api/past.ts';
 import type { MailTrace } from '../../api/types.ts';
 import { Mark } from '../../parts/mark.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
@@ -12,6 +14,7 @@ import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
 import { bytesText, fullTime } from '../../parts/time.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
+import { useMay } from '../../session/use-session.ts';
 import { HeldCards } from './held-card.tsx';
 import { gatewayWords, STATE_TONES } from './mail-line.tsx';
 import { Attempts, RecipientCard } from './recipient-card.tsx';
@@ -61,6 +64,7 @@ export function MailPage() {
 
 function MailStory({ mail }: { mail: MailTrace }) {
   const { t } = useTranslation();
+  const may = useMay();
   const { decision } = mail;
   return (
     <Stack gap="lg">
@@ -93,7 +97,16 @@ function MailStory({ mail }: { mail: MailTrace }) {
           ))}
           <ReplayCard mail={mail} />
           <Text size="sm" c="dimmed">
-            {t('mail.position', { position: decision.position, rules: decision.ruleBookPosition })}
+            {t('mail.position', { position: decision.position, rules: decision.ruleBookPosition })}{' '}
+            {may('audit.moment') && (
+              <Anchor
+                inherit
+                underline="always"
+                href={addressAt(`${decision.position}@${new Date(decision.atMs).toISOString()}`, '/rules')}
+              >
+                {t('past.atDecision')}
+              </Anchor>
+            )}
           </Text>
         </>
       )}

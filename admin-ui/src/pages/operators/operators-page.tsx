@@ -1,4 +1,5 @@
 /** Who may run this gateway, in which role, and one's own password. */
+
 import { Button, Group, Menu, Text } from '@mantine/core';
 import { IconDots, IconUserShield } from '@tabler/icons-react';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
@@ -7,6 +8,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { OperatorRow } from '../../api/types.ts';
+import { HistoryLink } from '../../parts/history-link.tsx';
 import { Mark } from '../../parts/mark.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
 import { RowList } from '../../parts/row-list.tsx';
@@ -98,6 +100,7 @@ function OperatorLine({ operator, onChange }: OperatorLineProps) {
         <Mark tone={operator.enabled ? 'good' : 'none'}>
           {t(operator.enabled ? 'operators.enabled' : 'operators.disabled')}
         </Mark>
+        <HistoryLink of="operator" id={operator.id} />
         {onChange && (
           <Menu position="bottom-end">
             <Menu.Target>

@@ -39,7 +39,7 @@ export function PolicyTab() {
               <Surface title={t('pdf.policy.sending')}>
                 <SendingFields {...fields} />
               </Surface>
-              {fields.policy.delivery === 'messenger' && (
+              {fields.policy.delivery === 'messenger' && messengerKey !== '' && (
                 <Text size="sm">
                   {t('pdf.policy.messengerKey')} <Code>{messengerKey}</Code>
                 </Text>

@@ -1,4 +1,5 @@
 /** Our mail domains and our people: who may sign, whose mail is opened here. */
+
 import { ActionIcon, Button, Group, Text } from '@mantine/core';
 import { IconUserMinus, IconUserPlus, IconUsers } from '@tabler/icons-react';
 import { useQueryClient } from '@tanstack/react-query';
@@ -6,6 +7,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PersonRow } from '../../api/types.ts';
+import { HistoryLink } from '../../parts/history-link.tsx';
 import { Mark } from '../../parts/mark.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
@@ -120,6 +122,7 @@ function PersonLine({ row, onWithdraw }: { row: PersonRow; onWithdraw: (() => vo
         <Mark tone={row.enrolled ? 'good' : 'none'}>
           {t(row.enrolled ? 'people.enrolled' : 'people.notEnrolled')}
         </Mark>
+        <HistoryLink of="person" id={row.address} />
         {onWithdraw && row.enrolled && (
           <ActionIcon
             variant="subtle"

@@ -1,4 +1,5 @@
 /** The rule book: what holds now, the draft of what will, the difference between both, and a dry run. */
+
 import { Button, Group, Stack, Tabs, Text } from '@mantine/core';
 import { IconListDetails, IconPencil } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -6,6 +7,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PolicyState, RuleBook } from '../../api/types.ts';
+import { HistoryLink } from '../../parts/history-link.tsx';
 import { Notice } from '../../parts/notice.tsx';
 import { OrganisationChoice } from '../../parts/organisation-choice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
@@ -21,7 +23,7 @@ import { DryRun } from './dry-run.tsx';
 import { conditionKindsQuery } from './editor/condition-kinds.ts';
 import { DraftEditor } from './editor/draft-editor.tsx';
 import { RuleCards } from './editor/rule-card.tsx';
-import { WhoseRules } from './editor/whose-rules.ts';
+import { useWhoseRules, WhoseRules } from './editor/whose-rules.ts';
 import { NoticesTab } from './notices/notices-tab.tsx';
 import { UndoButton } from './undo-button.tsx';
 import './rules.css';
@@ -88,7 +90,7 @@ function RuleBookView({ state }: { state: PolicyState }) {
             <Tabs.Tab value="published">{t('rules.published')}</Tabs.Tab>
             {state.draft !== null && <Tabs.Tab value="draft">{t('rules.draft')}</Tabs.Tab>}
             {state.draft !== null && <Tabs.Tab value="difference">{t('rules.difference')}</Tabs.Tab>}
-            <Tabs.Tab value="try">{t('rules.try')}</Tabs.Tab>
+            {may('policy.explain') && <Tabs.Tab value="try">{t('rules.try')}</Tabs.Tab>}
             <Tabs.Tab value="notices">{t('notices.tab')}</Tabs.Tab>
           </Tabs.List>
           {!state.draft?.schedule && (
@@ -128,6 +130,7 @@ function RuleBookView({ state }: { state: PolicyState }) {
 
 function Published({ state: { published, isCommon } }: { state: PolicyState }) {
   const { t, i18n } = useTranslation();
+  const whose = useWhoseRules();
   if (published === null || published.book.rules.length === 0) {
     return (
       <Teaching icon={<IconListDetails />} title={t('rules.none.title')}>
@@ -148,7 +151,10 @@ function Published({ state: { published, isCommon } }: { state: PolicyState }) {
       </Text>
       <WeakCiphersNotice book={published.book} />
       <BookNotes told={published} />
-      <RuleCards rules={published.book.rules} />
+      <RuleCards
+        rules={published.book.rules}
+        asideOf={({ name }) => <HistoryLink of="rule" id={name} {...(!isCommon && whose)} />}
+      />
     </Stack>
   );
 }

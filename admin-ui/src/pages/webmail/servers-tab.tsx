@@ -1,10 +1,12 @@
 /** The webmail servers: how each of them is, one more, one less. */
+
 import { Button, Group, Stack, Text } from '@mantine/core';
 import { IconPlus, IconServer2, IconTrash } from '@tabler/icons-react';
 import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { AT } from '../../api/past.ts';
 import type { WebmailServerRow } from '../../api/types.ts';
 import { Notice } from '../../parts/notice.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
@@ -55,7 +57,7 @@ export function ServersTab() {
                   <Text size="xs" c="dimmed" className="sg-long">
                     {server.host}:{server.port}
                   </Text>
-                  <ServerHealth server={server} />
+                  {AT === null && <ServerHealth server={server} />}
                 </Stack>
                 {may('webmail.removeServer') && (
                   <Button

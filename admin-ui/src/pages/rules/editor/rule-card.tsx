@@ -58,7 +58,7 @@ export function RuleCard({ rule, number, aside, problems = [] }: RuleCardProps) 
   );
 }
 
-export function RuleCards({ rules }: { rules: readonly Rule[] }) {
+export function RuleCards({ rules, asideOf }: { rules: readonly Rule[]; asideOf?(rule: Rule): ReactNode }) {
   // The page of a mail links to the rule that decided; there is nothing to go to before the rules are here.
   useEffect(() => {
     document.getElementById(decodeURIComponent(location.hash.slice(1)))?.scrollIntoView({ block: 'center' });
@@ -66,7 +66,7 @@ export function RuleCards({ rules }: { rules: readonly Rule[] }) {
   return (
     <ol className="sg-rules">
       {rules.map((rule, index) => (
-        <RuleCard key={rule.name} rule={rule} number={index + 1} />
+        <RuleCard key={rule.name} rule={rule} number={index + 1} aside={asideOf?.(rule)} />
       ))}
     </ol>
   );

@@ -1,0 +1,31 @@
+/** Asks for a moment, and shows this page as it was then. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { type FormEvent, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { AT, addressAt } from '../api/past.ts';
+import { Dialog } from '../parts/dialog.tsx';
+import { MomentFields } from '../parts/moment-fields.tsx';
+
+export default function MomentDialog({ onClose }: { onClose(): void }) {
+  const { t } = useTranslation();
+  const [moment, setMoment] = useState(AT ?? '');
+  const go = (event: FormEvent): void => {
+    event.preventDefault();
+    location.assign(addressAt(moment));
+  };
+  return (
+    <Dialog opened title={t('past.open')} onClose={onClose}>
+      <form onSubmit={go}>
+        <Stack gap="md">
+          <Text size="sm">{t('past.explanation')}</Text>
+          <MomentFields label={t('past.moment')} initial={moment} onChange={setMoment} />
+          <Group justify="flex-end">
+            <Button type="submit" disabled={moment === ''}>
+              {t('past.show')}
+            </Button>
+          </Group>
+        </Stack>
+      </form>
+    </Dialog>
+  );
+}

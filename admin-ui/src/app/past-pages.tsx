@@ -1,0 +1,70 @@
+/** The pages at a past moment: marked as such, and with only those rights of the operator that mean something there. */
+import { Anchor, Stack, Text } from '@mantine/core';
+import { IconHistory } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { Outlet, useLocation } from '@tanstack/react-router';
+import { useTranslation } from 'react-i18next';
+import { api } from '../api/client.ts';
+import { addressAt, stopClockAt } from '../api/past.ts';
+import { ErrorNotice } from '../parts/notice.tsx';
+import { ReadingLog } from '../parts/reading-log.tsx';
+import { SessionContext, useSession } from '../session/use-session.ts';
+import { Shell } from './shell.tsx';
+import './past.css';
+
+const AGAIN_MS = 100; // The gateway itself waits a second before it says that it is still reading.
+
+export default function PastPages({ at }: { at: string }) {
+  const { t, i18n } = useTranslation();
+  const session = useSession();
+  const page = useLocation({ select: ({ href }) => href });
+  const { data, error } = useQuery({
+    queryKey: ['moment', at],
+    async queryFn() {
+      const found = await api.audit.moment.query({ at });
+      if (found.state === 'ready') stopClockAt(found.atMs);
+      return found;
+    },
+    staleTime: Infinity,
+    refetchInterval: ({ state }) => state.data?.state === 'reading' && !state.error && AGAIN_MS,
+  });
+  const back = (
+    <Anchor href={addressAt(null, page)} size="sm" fw={600} c="inherit" underline="always">
+      {t('past.back')}
+    </Anchor>
+  );
+  if (data?.state !== 'ready') {
+    return (
+      <Stack component="main" maw={480} mx="auto" p="xl">
+        {error ? (
+          <ErrorNotice error={error} />
+        ) : (
+          <ReadingLog done={data?.done ?? 0} total={data?.total ?? 0} />
+        )}
+        {back}
+      </Stack>
+    );
+  }
+  const time = new Intl.DateTimeFormat(i18n.language, { dateStyle: 'medium', timeStyle: 'long' }).format(
+    data.atMs,
+  );
+  return (
+    <SessionContext
+      value={{ ...session, allowed: session.allowed.filter((one) => data.answers.includes(one)) }}
+    >
+      <Shell>
+        <section className="sg-past" aria-label={t('past.mark')}>
+          <IconHistory size={20} aria-hidden />
+          <Text size="sm" fw={600} flex="1 1 12rem">
+            {t('past.banner', { time, position: data.position })}
+          </Text>
+          {back}
+        </section>
+        <Outlet />
+        <Text size="xs" c="dimmed">
+          {t('past.limits')}
+        </Text>
+      </Shell>
+    </SessionContext>
+  );
+}

@@ -1,0 +1,10 @@
+/** The pages about the log. */
+import { type PageTab, PageTabs } from '../../parts/page-tabs.tsx';
+
+const TABS: readonly PageTab[] = [
+  { to: '/log', name: 'events', needs: 'audit.events' },
+  { to: '/log/difference', name: 'difference', needs: 'audit.difference' },
+  { to: '/log/history', name: 'history', needs: 'audit.history' },
+];
+
+export const LogTabs = () => <PageTabs topic="log" tabs={TABS} />;

@@ -1,0 +1,51 @@
+/** A moment of the log: a day and time, or a position. Whichever was typed last counts. */
+import { Group, TextInput } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+
+const MINUTE_MS = 60_000;
+
+/** As the browser's field takes it: in the reader's zone, without one. */
+function localTime(moment: string): string {
+  const time = new Date(moment);
+  if (/^\d*(@|$)/.test(moment) || Number.isNaN(time.getTime())) return '';
+  return new Date(time.getTime() - time.getTimezoneOffset() * MINUTE_MS).toISOString().slice(0, 16);
+}
+
+interface MomentFieldsProps {
+  readonly label: string;
+  /** As the gateway reads it; empty: none. */
+  readonly initial: string;
+  onChange(moment: string): void;
+}
+
+export function MomentFields({ label, initial, onChange }: MomentFieldsProps) {
+  const { t } = useTranslation();
+  const [typed, setTyped] = useState({
+    time: localTime(initial),
+    position: /^(\d+)(@|$)/.exec(initial)?.[1] ?? '',
+  });
+  const type = (time: string, position: string): void => {
+    setTyped({ time, position });
+    const atMs = new Date(time).getTime();
+    onChange(Number.isNaN(atMs) ? position : new Date(atMs).toISOString());
+  };
+  return (
+    <Group gap="sm" align="flex-end" role="group" aria-label={label}>
+      <TextInput
+        flex="2 1 190px"
+        type="datetime-local"
+        label={label}
+        value={typed.time}
+        onChange={(event) => type(event.currentTarget.value, '')}
+      />
+      <TextInput
+        flex="1 1 110px"
+        inputMode="numeric"
+        label={t('past.orPosition')}
+        value={typed.position}
+        onChange={(event) => type('', event.currentTarget.value.replace(/\D/g, ''))}
+      />
+    </Group>
+  );
+}
