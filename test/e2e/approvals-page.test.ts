@@ -52,6 +52,7 @@ describe('the page of approvals', () => {
   });
 
   it('has a page beside it for what ends soon', async () => {
+    await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Ending' }).click();
     await page.getByText('Put a new file in its place').waitFor();
     await stage.accessible('ending');

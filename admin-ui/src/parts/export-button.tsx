@@ -4,21 +4,31 @@ import { IconDownload } from '@tabler/icons-react';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { type Column, csvOf } from './list-view.ts';
-import { ErrorNotice } from './notice.tsx';
+import { ErrorNotice, Notice } from './notice.tsx';
 import { saveBlob } from './save-file.ts';
+
+/** The first of more, when `isCut`. */
+export interface SomeRows<Row> {
+  readonly rows: readonly Row[];
+  readonly isCut: boolean;
+}
 
 interface ExportButtonProps<Row> {
   /** Of the list, and of the file. */
   readonly name: string;
   readonly columns: readonly Column<Row>[];
-  rows(): readonly Row[] | Promise<readonly Row[]>;
+  rows(): readonly Row[] | Promise<readonly Row[] | SomeRows<Row>>;
 }
 
 export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row>) {
   const { t } = useTranslation();
   const save = useMutation({
-    mutationFn: async () =>
-      saveBlob(`${name}.csv`, new Blob([csvOf(await rows(), columns)], { type: 'text/csv' })),
+    async mutationFn(): Promise<SomeRows<Row>> {
+      const given = await rows();
+      const some = 'isCut' in given ? given : { rows: given, isCut: false };
+      saveBlob(`${name}.csv`, new Blob([csvOf(some.rows, columns)], { type: 'text/csv' }));
+      return some;
+    },
   });
   return (
     <>
@@ -32,6 +42,7 @@ export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row
       >
         {t('list.export')}
       </Button>
+      {save.data?.isCut && <Notice tone="warn" title={t('list.cut', { count: save.data.rows.length })} />}
       <ErrorNotice error={save.error} />
     </>
   );

@@ -11,14 +11,16 @@ export interface Column<Row> {
   readonly isTime?: boolean;
   /** Few values come again and again: the list can be narrowed to one of them. */
   readonly filter?: boolean;
+  /** Where the gateway sorts: its name for this column. */
+  readonly order?: string;
 }
 
 export interface ListView {
   readonly search: string;
   /** The value that a column must have, by its label. */
   readonly filters: Readonly<Record<string, string>>;
-  /** Null: as the rows were given. */
-  readonly order: { readonly label: string; readonly isDown: boolean } | null;
+  /** The number of a column, with `-` before it for downwards; empty: as the rows were given. */
+  readonly order: string;
 }
 
 export function textOf<Row>(column: Column<Row>, row: Row): string {
@@ -40,9 +42,9 @@ export function viewed<Row>(
     const all = columns.map((column) => textOf(column, row).toLowerCase());
     return words.every((word) => all.some((text) => text.includes(word)));
   });
-  const by = columns.find(({ label }) => label === order?.label);
+  const by = order === '' ? undefined : columns[Math.abs(Number(order))];
   if (!by) return fitting;
-  const sign = order?.isDown ? -1 : 1;
+  const sign = order.startsWith('-') ? -1 : 1;
   const { compare } = new Intl.Collator(undefined, { numeric: true });
   return fitting.sort((a, b) => {
     const [x, y] = [by.value(a), by.value(b)];

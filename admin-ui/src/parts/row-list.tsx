@@ -7,15 +7,16 @@ import { Box, Group, NativeSelect } from '@mantine/core';
 import { IconSearchOff } from '@tabler/icons-react';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { ExportButton } from './export-button.tsx';
+import { ExportButton, type SomeRows } from './export-button.tsx';
 import { type Column, type ListView, textOf, viewed } from './list-view.ts';
+import { OrderChoice } from './order-choice.tsx';
 import { Pager } from './pager.tsx';
 import { SearchField } from './search-field.tsx';
 import { Teaching } from './teaching.tsx';
 
 const PAGE_ROWS = 25;
 const GLANCE_ROWS_MAX = 7; // So many fit on a phone.
-const ALL: ListView = { search: '', filters: {}, order: null };
+const ALL: ListView = { search: '', filters: {}, order: '' };
 
 interface RowListProps<Row> {
   /** As the reader calls it; also the name of the file. */
@@ -26,9 +27,11 @@ interface RowListProps<Row> {
   line(row: Row): ReactNode;
   /** Shown when there is nothing at all. */
   readonly empty?: ReactNode;
+  /** Where the page searches by itself and `rows` are the first of more: all are shown, and these are saved. */
+  readonly all?: () => Promise<SomeRows<Row>>;
 }
 
-export function RowList<Row>({ name, rows, columns, line, empty }: RowListProps<Row>) {
+export function RowList<Row>({ name, rows, columns, line, empty, all }: RowListProps<Row>) {
   const { t } = useTranslation();
   const [chosen, setChosen] = useState(ALL);
   const [wanted, setPage] = useState(0);
@@ -43,20 +46,20 @@ export function RowList<Row>({ name, rows, columns, line, empty }: RowListProps<
   };
   return (
     <>
-      {isLong && <ListFields {...{ rows, columns, view, onView }} />}
-      {fitting.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS).map(line)}
+      {isLong && <ListFields {...{ rows, columns, view, onView }} searches={!all} />}
+      {(all ? fitting : fitting.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS)).map(line)}
       {fitting.length === 0 && (
         <Teaching icon={<IconSearchOff />} title={t('nothingFound.title')}>
           {t('list.nothingFits')}
         </Teaching>
       )}
       <Group className="sg-row" py={6} gap="sm" justify="flex-end">
-        {isLong && (
+        {isLong && !all && (
           <Box flex={1}>
             <Pager page={page} total={fitting.length} pageRows={PAGE_ROWS} onPage={setPage} />
           </Box>
         )}
-        <ExportButton name={name} columns={columns} rows={() => fitting} />
+        <ExportButton name={name} columns={columns} rows={all ?? (() => fitting)} />
       </Group>
     </>
   );
@@ -64,13 +67,12 @@ export function RowList<Row>({ name, rows, columns, line, empty }: RowListProps<
 
 interface ListFieldsProps<Row> extends Pick<RowListProps<Row>, 'rows' | 'columns'> {
   readonly view: ListView;
+  readonly searches: boolean;
   onView(change: Partial<ListView>): void;
 }
 
-function ListFields<Row>({ rows, columns, view, onView }: ListFieldsProps<Row>) {
+function ListFields<Row>({ rows, columns, view, searches, onView }: ListFieldsProps<Row>) {
   const { t } = useTranslation();
-  const orders = columns.flatMap(({ label }) => [false, true].map((isDown) => ({ label, isDown })));
-  const at = orders.findIndex((o) => o.label === view.order?.label && o.isDown === view.order.isDown);
   const valuesOf = (column: Column<Row>): string[] =>
     [...new Set([...rows.map((row) => textOf(column, row)), view.filters[column.label] ?? ''])]
       .filter(Boolean)
@@ -81,12 +83,14 @@ function ListFields<Row>({ rows, columns, view, onView }: ListFieldsProps<Row>) 
   };
   return (
     <Group className="sg-row" gap="sm" align="flex-end">
-      <SearchField
-        flex="2 1 200px"
-        placeholder=""
-        value={view.search}
-        onType={(search) => onView({ search })}
-      />
+      {searches && (
+        <SearchField
+          flex="2 1 200px"
+          placeholder=""
+          value={view.search}
+          onType={(search) => onView({ search })}
+        />
+      )}
       {columns
         .filter((column) => column.filter)
         .map((column) => (
@@ -99,18 +103,10 @@ function ListFields<Row>({ rows, columns, view, onView }: ListFieldsProps<Row>) 
             onChange={(event) => filter(column.label, event.currentTarget.value)}
           />
         ))}
-      <NativeSelect
-        flex="1 1 140px"
-        label={t('list.order')}
-        data={[
-          { value: '-1', label: t('list.usualOrder') },
-          ...orders.map(({ label, isDown }, index) => ({
-            value: String(index),
-            label: t(isDown ? 'list.down' : 'list.up', { label }),
-          })),
-        ]}
-        value={String(at)}
-        onChange={(event) => onView({ order: orders[Number(event.currentTarget.value)] ?? null })}
+      <OrderChoice
+        columns={columns.map(({ label }, index) => ({ label, order: String(index) }))}
+        value={view.order}
+        onChange={(order) => onView({ order })}
       />
     </Group>
   );

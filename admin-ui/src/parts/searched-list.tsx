@@ -1,10 +1,14 @@
-/** A long list that is searched and paged; and what it says when it is empty, or nothing in it is found. */
-import { Stack } from '@mantine/core';
+/** A long list that the gateway searches, sorts and gives in pages; and what it says when it is empty, or nothing in it is found. */
+import { Box, Group, Stack } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconSearchOff } from '@tabler/icons-react';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { allPages } from './all-pages.ts';
+import { ExportButton } from './export-button.tsx';
+import type { Column } from './list-view.ts';
+import { OrderChoice } from './order-choice.tsx';
 import { Pager } from './pager.tsx';
 import { SearchField } from './search-field.tsx';
 import { Surface } from './surface.tsx';
@@ -21,10 +25,11 @@ interface SearchedListProps<Row> {
   readonly empty: ReactNode;
   /** Of its answers, before what is asked for. */
   readonly queryKey: readonly string[];
-  ask(request: { search: string; page: number; pageRows: number }): Promise<{
+  ask(request: { search: string; page: number; pageRows: number; order?: string }): Promise<{
     readonly rows: readonly Row[];
     readonly total: number;
   }>;
+  readonly columns: readonly Column<Row>[];
   /** With a key. */
   line(row: Row): ReactNode;
 }
@@ -34,21 +39,34 @@ export function SearchedList<Row>(props: SearchedListProps<Row>) {
   const [typed, setTyped] = useState('');
   const [search] = useDebouncedValue(typed, TYPING_MS);
   const [page, setPage] = useState(0);
+  const [order, setOrder] = useState('');
+  const asked = { search, ...(order !== '' && { order }) };
   const query = useQuery({
-    queryKey: [...props.queryKey, search, page],
-    queryFn: () => props.ask({ search, page, pageRows: PAGE_ROWS }),
+    queryKey: [...props.queryKey, search, order, page],
+    queryFn: () => props.ask({ ...asked, page, pageRows: PAGE_ROWS }),
     placeholderData: keepPreviousData,
   });
   return (
     <Stack gap="md">
-      <SearchField
-        placeholder={props.placeholder}
-        value={typed}
-        onType={(value) => {
-          setTyped(value);
-          setPage(0);
-        }}
-      />
+      <Group gap="sm" align="flex-end">
+        <SearchField
+          flex="3 1 220px"
+          placeholder={props.placeholder}
+          value={typed}
+          onType={(value) => {
+            setTyped(value);
+            setPage(0);
+          }}
+        />
+        <OrderChoice
+          columns={props.columns}
+          value={order}
+          onChange={(value) => {
+            setOrder(value);
+            setPage(0);
+          }}
+        />
+      </Group>
       <Waiting query={query}>
         {({ rows, total }) => (
           <>
@@ -63,7 +81,18 @@ export function SearchedList<Row>(props: SearchedListProps<Row>) {
                   </Teaching>
                 ))}
             </Surface>
-            <Pager page={page} total={total} pageRows={PAGE_ROWS} onPage={setPage} />
+            <Group gap="sm">
+              <Box flex={1}>
+                <Pager page={page} total={total} pageRows={PAGE_ROWS} onPage={setPage} />
+              </Box>
+              {total > 0 && (
+                <ExportButton
+                  name={props.title}
+                  columns={props.columns}
+                  rows={() => allPages((part) => props.ask({ ...asked, ...part }))}
+                />
+              )}
+            </Group>
           </>
         )}
       </Waiting>

@@ -59,4 +59,6 @@ export interface PageRequest {
   readonly search: string;
   readonly page: number;
   readonly pageRows: number;
+  /** A field of the rows, with `-` before it for downwards; absent: the list's own order. */
+  readonly order?: string | undefined;
 }

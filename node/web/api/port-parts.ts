@@ -11,6 +11,7 @@ import type { ProcessContext } from '#node/process/running-process.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { AdminRefusal as Refused } from './admin-request.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from './admin-request.ts';
+import { sortedRows } from './sorted-rows.ts';
 
 export interface PortParts extends ProcessContext {
   readonly ledger: LedgerPort;
@@ -202,10 +203,10 @@ export function unavailable(error: Error & { code?: string }): Error {
 
 export function page<T>(
   rows: readonly T[],
-  request: { page: number; pageRows: number },
+  request: { page: number; pageRows: number; order?: string | undefined },
 ): { rows: T[]; total: number } {
   const from = request.page * request.pageRows;
-  return { rows: rows.slice(from, from + request.pageRows), total: rows.length };
+  return { rows: sortedRows(rows, request.order).slice(from, from + request.pageRows), total: rows.length };
 }
 
 export function matches(search: string, ...texts: readonly string[]): boolean {

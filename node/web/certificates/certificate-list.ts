@@ -10,10 +10,12 @@ import { certificateRow, kindOf, ownKeyRow, partnerKeyRow, type RowParts } from 
 import type { CertificateRow, CertificatesPort } from './certificates-port.ts';
 import { ownAuthorities } from './known-certificates.ts';
 
-type Entry =
+/** With what it can be sorted by. */
+type Entry = { readonly address: string; readonly notAfterMs: number | null } & (
   | { readonly certificate: KnownCertificate }
   | { readonly partnerKey: KnownPartnerKey }
-  | { readonly ownKey: OwnKey };
+  | { readonly ownKey: OwnKey }
+);
 
 export async function listCertificates(
   { models }: PortParts,
@@ -22,27 +24,32 @@ export async function listCertificates(
 ): ReturnType<CertificatesPort['list']> {
   const { kind, technology } = request;
   const finds = finder(request.search);
-  const found = new LastFound((request.page + 1) * request.pageRows);
+  const found = new LastFound(request.order ? Infinity : (request.page + 1) * request.pageRows);
   if (technology !== 'openpgp') {
     for (const all of [ownAuthorities(models), models.certificates.all()]) {
       for (const certificate of all) {
         if (kind !== null && kindOf(certificate) !== kind) continue;
-        const { subject, issuer, sha256, addresses } = certificate.facts;
-        if (finds(subject, addresses, sha256, issuer)) found.push({ certificate });
+        const { subject, issuer, sha256, addresses, notAfter } = certificate.facts;
+        if (finds(subject, addresses, sha256, issuer))
+          found.push({ certificate, address: addresses[0] ?? subject, notAfterMs: notAfter });
       }
     }
   }
   if (technology !== 'smime' && (kind === null || kind === 'partner')) {
     for (const partnerKey of models.partnerKeys.all()) {
-      const { userIds, addresses } = partnerKey.facts;
-      if (finds(userIds[0] ?? '', addresses, partnerKey.fingerprint)) found.push({ partnerKey });
+      const { userIds, addresses, expiresAt } = partnerKey.facts;
+      if (finds(userIds[0] ?? '', addresses, partnerKey.fingerprint))
+        found.push({ partnerKey, address: addresses[0] ?? '', notAfterMs: expiresAt });
     }
   }
   if (technology !== 'smime' && (kind === null || kind === 'own')) {
     for (const ownKey of eachOnce(models.ownKeys.all())) {
       const { fingerprint = '', owner } = ownKey.facts;
       const address = owner.kind === 'person' ? owner.address : '';
-      if (finds(models.people.person(address)?.name ?? '', [address], fingerprint)) found.push({ ownKey });
+      const person = models.people.person(address);
+      // Of a key that is no longer in use the end is known only when it is read.
+      const notAfterMs = person?.openPgp?.fingerprint === fingerprint ? person.openPgp.notAfter : null;
+      if (finds(person?.name ?? '', [address], fingerprint)) found.push({ ownKey, address, notAfterMs });
     }
   }
   const { rows } = page(found.newestFirst(), request);

@@ -1,9 +1,11 @@
 /** Procedures about keys and certificates: find, import, export, decide about trust, revoke. */
+
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { PROFILE_NAMES } from '#domain/partners/partner.ts';
 import { TAG_MARKS } from '#domain/partners/reach.ts';
 import { KEYS_MAX } from '#node/crypto/pkcs12/write-pkcs12.ts';
+import { pageInput } from '#node/web/api/page-input.ts';
 import { actorOf, change, line, optionalReason, read, reason, router } from '#node/web/api/trpc.ts';
 import type { CertificatesPort, ExportedFile } from './certificates-port.ts';
 
@@ -36,11 +38,9 @@ export const certificatesProcedures = router({
   list: read
     .input(
       z.strictObject({
-        search: z.string().trim().max(320).default(''),
+        ...pageInput('address', 'notAfterMs'),
         kind: z.enum(['own', 'partner', 'authority']).nullable().default(null),
         technology: z.enum(['smime', 'openpgp']).nullable().default(null),
-        page: z.number().int().min(0).max(1_000_000).default(0),
-        pageRows: z.number().int().min(1).max(200).default(25),
       }),
     )
     .query(({ ctx, input }) => ctx.ports.certificates.list(input)),
@@ -94,9 +94,7 @@ export const certificatesProcedures = router({
   conflicts: read
     .input(
       z.strictObject({
-        search: z.string().trim().max(320).default(''),
-        page: z.number().int().min(0).max(1_000_000).default(0),
-        pageRows: z.number().int().min(1).max(200).default(25),
+        ...pageInput('address'),
       }),
     )
     .query(({ ctx, input }) => ctx.ports.certificates.conflicts(input)),
@@ -104,11 +102,9 @@ export const certificatesProcedures = router({
   endings: read
     .input(
       z.strictObject({
-        search: z.string().trim().max(320).default(''),
+        ...pageInput('name', 'endsAtMs'),
         days: z.number().int().min(0).max(10_000).default(90),
         whose: z.enum(['all', 'ours', 'partners']).default('all'),
-        page: z.number().int().min(0).max(1_000_000).default(0),
-        pageRows: z.number().int().min(1).max(200).default(25),
       }),
     )
     .query(({ ctx, input }) => ctx.ports.certificates.endings(input)),

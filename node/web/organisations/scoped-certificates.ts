@@ -26,7 +26,7 @@ export function scopedCertificates(certificates: CertificatesPort, scope: Scope)
     get,
     async list(request) {
       const { rows } = await certificates.list(whole(request));
-      return page(rows.filter(isTheirs), request);
+      return page(rows.filter(isTheirs), { ...request, order: undefined }); // Sorted already.
     },
     async export(request) {
       await theirs(request.id);

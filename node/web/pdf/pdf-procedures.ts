@@ -1,8 +1,10 @@
 /** Procedures about PDF mail: passwords of pairs, policy, templates, figures. */
+
 import { z } from 'zod';
 import { pdfPolicySchema } from '#domain/pdf/pdf-policy.ts';
 import { PDF_LANGUAGES } from '#domain/pdf/template.ts';
 import { templateSchema } from '#domain/pdf/template-record.ts';
+import { pageInput } from '#node/web/api/page-input.ts';
 import { actorOf, change, line, optionalReason, read, reason, router } from '#node/web/api/trpc.ts';
 import type { PdfAdminPort } from './pdf-port.ts';
 
@@ -23,9 +25,7 @@ export const pdfProcedures = router({
   pairs: read
     .input(
       z.strictObject({
-        search: z.string().trim().max(ADDRESS_CHARS_MAX).default(''),
-        page: z.number().int().min(0).max(1_000_000).default(0),
-        pageRows: z.number().int().min(1).max(200).default(25),
+        ...pageInput('sender', 'recipient', 'state', 'sinceMs'),
       }),
     )
     .query(({ ctx, input }) => ctx.ports.pdf.pairs(input)),

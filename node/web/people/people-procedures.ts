@@ -1,6 +1,8 @@
 /** Procedures about our people and the mail domains that are ours. */
+
 import { z } from 'zod';
 import { RECIPIENT_CHECKS } from '#domain/people/mail-domain.ts';
+import { pageInput } from '#node/web/api/page-input.ts';
 import {
   actorOf,
   change,
@@ -28,9 +30,7 @@ export const peopleProcedures = router({
   list: read
     .input(
       z.strictObject({
-        search: z.string().trim().max(ADDRESS_CHARS_MAX).default(''),
-        page: z.number().int().min(0).max(1_000_000).default(0),
-        pageRows: z.number().int().min(1).max(200).default(25),
+        ...pageInput('address', 'name', 'sinceMs'),
       }),
     )
     .query(({ ctx, input }) => ctx.ports.people.list(input)),

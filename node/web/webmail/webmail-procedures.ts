@@ -1,6 +1,8 @@
 /** Procedures about webmail. */
+
 import { z } from 'zod';
 import { webmailPolicySchema } from '#domain/webmail/webmail-policy.ts';
+import { pageInput } from '#node/web/api/page-input.ts';
 import { actorOf, change, line, optionalReason, read, reason, router } from '#node/web/api/trpc.ts';
 import type { WebmailPort } from './webmail-port.ts';
 
@@ -33,10 +35,8 @@ export const webmailProcedures = router({
   accounts: read
     .input(
       z.strictObject({
-        search: z.string().trim().max(320).default(''),
+        ...pageInput('address', 'state'),
         state: z.enum(['invited', 'told', 'chosen', 'closed']).nullable().default(null),
-        page: z.number().int().min(0).max(1_000_000).default(0),
-        pageRows: z.number().int().min(1).max(200).default(25),
       }),
     )
     .query(({ ctx, input }) => ctx.ports.webmail.accounts(input)),

@@ -1,4 +1,5 @@
 /** Our own certification authorities: the root, what issues below it, and their revocation lists. */
+
 import { Button, Stack } from '@mantine/core';
 import { IconPlus } from '@tabler/icons-react';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
@@ -7,6 +8,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { PageHead } from '../../parts/page-head.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { useToast } from '../../parts/toast.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
@@ -52,9 +54,16 @@ export function AuthoritiesPage() {
         {(rows) => (
           <Stack gap="lg">
             <Surface flush>
-              {rows.map((row) => (
-                <AuthorityLine key={row.authorityId} row={row} />
-              ))}
+              <RowList
+                name={t('certificates.tab.authorities')}
+                rows={rows}
+                columns={[
+                  { label: t('list.name'), value: (row) => row.name },
+                  { label: t('list.issuer'), value: (row) => row.issuer, filter: true },
+                  { label: t('list.until'), value: (row) => row.notAfterMs, isTime: true },
+                ]}
+                line={(row) => <AuthorityLine key={row.authorityId} row={row} />}
+              />
             </Surface>
             <UndecidedCard />
             {may('domainKeys.list') && <DomainKeysCard />}

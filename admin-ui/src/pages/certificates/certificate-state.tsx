@@ -26,7 +26,7 @@ const TONES: Record<State, Tone> = {
   unlessRevoked: 'calm',
 };
 
-function stateOf(row: CertificateRow, nowMs: number): State {
+export function stateOf(row: CertificateRow, nowMs: number): State {
   if (row.revoked) return 'revoked';
   if (row.notAfterMs !== null && row.notAfterMs < nowMs) return 'expired';
   if (row.trust === 'distrusted') return 'distrusted';

@@ -1,5 +1,6 @@
 /** All keys and certificates: ours, partners', authorities'; found, looked at, imported by dropping a file. */
-import { Button, Group, SegmentedControl, Stack, Text } from '@mantine/core';
+
+import { Box, Button, Group, SegmentedControl, Stack, Text } from '@mantine/core';
 import { useDebouncedValue, useDisclosure } from '@mantine/hooks';
 import { IconCertificate, IconUpload } from '@tabler/icons-react';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
@@ -8,6 +9,9 @@ import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { CertificateRow } from '../../api/types.ts';
+import { allPages } from '../../parts/all-pages.ts';
+import { ExportButton } from '../../parts/export-button.tsx';
+import { OrderChoice } from '../../parts/order-choice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
 import { Pager } from '../../parts/pager.tsx';
 import { SearchField } from '../../parts/search-field.tsx';
@@ -16,6 +20,7 @@ import { Teaching } from '../../parts/teaching.tsx';
 import { dayOf } from '../../parts/time.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useMay } from '../../session/use-session.ts';
+import { certificateColumns } from './certificate-columns.ts';
 import { CertificateState } from './certificate-state.tsx';
 import { ImportDialog } from './import-dialog.tsx';
 import { KeyPages } from './key-pages.tsx';
@@ -42,10 +47,17 @@ export function CertificatesPage() {
     setPage(0);
     void navigate({ search: (old) => ({ ...old, search: settled || undefined }), replace: true });
   }, [settled, navigate]);
+  const [order, setOrder] = useState('');
+  const ask = (part: { page: number; pageRows: number }) =>
+    api.certificates.list.query({
+      search: settled,
+      kind: kind ?? null,
+      ...(order !== '' && { order }),
+      ...part,
+    });
   const query = useQuery({
-    queryKey: ['certificates', settled, kind, page],
-    queryFn: () =>
-      api.certificates.list.query({ search: settled, kind: kind ?? null, page, pageRows: PAGE_ROWS }),
+    queryKey: ['certificates', settled, kind, order, page],
+    queryFn: () => ask({ page, pageRows: PAGE_ROWS }),
     placeholderData: keepPreviousData,
     refetchInterval: ({ state }) => (state.data?.rows.some((row) => row.isBeingChecked) ? CHECKED_MS : false),
   });
@@ -74,7 +86,22 @@ export function CertificatesPage() {
         }
       />
       <KeyPages />
-      <SearchField placeholder={t('certificates.placeholder')} value={typed} onType={setTyped} />
+      <Group gap="sm" align="flex-end">
+        <SearchField
+          flex="3 1 220px"
+          placeholder={t('certificates.placeholder')}
+          value={typed}
+          onType={setTyped}
+        />
+        <OrderChoice
+          columns={certificateColumns(t)}
+          value={order}
+          onChange={(value) => {
+            setOrder(value);
+            setPage(0);
+          }}
+        />
+      </Group>
       <div className="sg-scroll-x">
         <SegmentedControl
           aria-label={t('certificates.kindFilter')}
@@ -103,7 +130,18 @@ export function CertificatesPage() {
                 </Teaching>
               )}
             </Surface>
-            <Pager page={page} total={total} pageRows={PAGE_ROWS} onPage={setPage} />
+            <Group gap="sm">
+              <Box flex={1}>
+                <Pager page={page} total={total} pageRows={PAGE_ROWS} onPage={setPage} />
+              </Box>
+              {total > 0 && (
+                <ExportButton
+                  name={t('certificates.title')}
+                  columns={certificateColumns(t)}
+                  rows={() => allPages(ask)}
+                />
+              )}
+            </Group>
             {total > 0 && (kind === 'own' || kind === 'partner') && <SaveMany kind={kind} search={settled} />}
           </Stack>
         )}

@@ -30,6 +30,11 @@ export function ConflictsPage() {
         placeholder={t('conflicts.placeholder')}
         queryKey={['certificates', 'conflicts']}
         ask={(request) => api.certificates.conflicts.query(request)}
+        columns={[
+          { label: t('list.address'), value: (row) => row.address, order: 'address' },
+          { label: t('conflicts.inUse'), value: (row) => row.inUse?.fingerprint ?? null },
+          { label: t('conflicts.came'), value: (row) => row.came.fingerprint },
+        ]}
         line={(conflict: Conflict) => (
           <ConflictLine key={conflict.came.id} conflict={conflict} onDecide={setDeciding} />
         )}

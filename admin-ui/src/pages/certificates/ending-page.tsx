@@ -50,6 +50,11 @@ export function EndingPage() {
         placeholder={t('ending.placeholder')}
         queryKey={['certificates', 'endings', days, whose]}
         ask={(request) => api.certificates.endings.query({ ...request, days: Number(days), whose })}
+        columns={[
+          { label: t('list.name'), value: (row) => row.name, order: 'name' },
+          { label: t('list.what'), value: (row) => t(`ending.what.${row.what}.name`) },
+          { label: t('list.until'), value: (row) => row.endsAtMs, isTime: true, order: 'endsAtMs' },
+        ]}
         line={(row: EndingRow) => <EndingLine key={`${row.what} ${row.id} ${row.name}`} row={row} />}
         empty={
           <Teaching icon={<IconCalendarCheck />} title={t('ending.none.title')}>

@@ -1,4 +1,5 @@
 /** The servers that stamp signatures with the time: set, tried, removed. */
+
 import { Button, Stack, Text } from '@mantine/core';
 import { IconClockCheck, IconPlus } from '@tabler/icons-react';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
@@ -8,6 +9,7 @@ import { api } from '../../api/client.ts';
 import type { TimeStampServerRow } from '../../api/types.ts';
 import { PageHead } from '../../parts/page-head.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
@@ -47,14 +49,19 @@ export function TimeStampsPage() {
         {(servers) => (
           <Stack gap="sm">
             <Surface flush>
-              {servers.map((server) => (
-                <TimeStampServerLine
-                  key={server.url}
-                  server={server}
-                  onEdit={() => setEditing(server)}
-                  onRemove={() => setRemoving(server.url)}
-                />
-              ))}
+              <RowList
+                name={t('timeStamps.title')}
+                rows={servers}
+                columns={[{ label: t('list.address'), value: (row) => row.url }]}
+                line={(server) => (
+                  <TimeStampServerLine
+                    key={server.url}
+                    server={server}
+                    onEdit={() => setEditing(server)}
+                    onRemove={() => setRemoving(server.url)}
+                  />
+                )}
+              />
               {servers.length === 0 && (
                 <Teaching
                   icon={<IconClockCheck />}

@@ -1,4 +1,5 @@
 /** Authorities that came with signed mail and that nobody has decided on: trusted or refused here. */
+
 import { Button, Group, Text } from '@mantine/core';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -6,6 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { UndecidedAuthority } from '../../api/types.ts';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Ago, dayOf } from '../../parts/time.tsx';
 import { useToast } from '../../parts/toast.tsx';
@@ -41,9 +43,15 @@ export function UndecidedCard() {
       <Text size="sm" c="dimmed" px="md" pb="sm">
         {t('undecided.text')}
       </Text>
-      {query.data.map((row) => (
-        <Line key={row.id} row={row} onDecide={setDeciding} />
-      ))}
+      <RowList
+        name={t('undecided.title')}
+        rows={query.data}
+        columns={[
+          { label: t('list.name'), value: (row) => row.name },
+          { label: t('list.id'), value: (row) => row.id },
+        ]}
+        line={(row) => <Line key={row.id} row={row} onDecide={setDeciding} />}
+      />
       <ReasonDialog
         opened={deciding !== null}
         title={t(`undecided.${shown}.title`)}

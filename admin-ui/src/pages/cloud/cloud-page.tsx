@@ -1,4 +1,5 @@
 /** The mail servers in clouds that are connected with the gateway, and how far each of them is. */
+
 import { Button, Group, Text } from '@mantine/core';
 import { IconCloud, IconPlus } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -9,6 +10,7 @@ import { api } from '../../api/client.ts';
 import type { CloudServerRow } from '../../api/types.ts';
 import { Mark } from '../../parts/mark.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
@@ -39,9 +41,12 @@ export function CloudPage() {
       <Waiting query={query}>
         {(servers) => (
           <Surface flush>
-            {servers.map((server) => (
-              <CloudLine key={server.name} server={server} />
-            ))}
+            <RowList
+              name={t('cloud.title')}
+              rows={servers}
+              columns={[{ label: t('list.name'), value: (row) => row.name }]}
+              line={(server) => <CloudLine key={server.name} server={server} />}
+            />
             {servers.length === 0 && (
               <Teaching icon={<IconCloud />} title={t('cloud.none.title')} action={add}>
                 {t('cloud.none.text')}

@@ -1,8 +1,10 @@
 /** How the cluster is, what is under way, and who belongs to it. */
+
 import { Button, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterStatus } from '../../api/types.ts';
 import { Notice } from '../../parts/notice.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { useMay } from '../../session/use-session.ts';
 import type { ClusterDialog } from './cluster-dialogs.tsx';
@@ -47,20 +49,29 @@ export function Members({ status, onOpen }: MembersProps) {
       )}
       <Sentences status={status} nameOf={nameOf} />
       <Surface title={t('cluster.members')} flush>
-        {members.map((member) => {
-          const { node, isSelf } = member;
-          const mayGo = members.length > 1;
-          const mayBeReplaced = mayGo && !isSelf && writable && replacement === null;
-          return (
-            <MemberLine
-              key={node}
-              member={member}
-              members={members}
-              onRemove={mayGo ? opens('cluster.remove', { kind: 'remove', node }) : null}
-              onReplace={mayBeReplaced ? opens('cluster.replace', { kind: 'replace', node }) : null}
-            />
-          );
-        })}
+        <RowList
+          name={t('cluster.members')}
+          rows={members}
+          columns={[
+            { label: t('list.name'), value: (row) => row.name },
+            { label: t('list.id'), value: (row) => row.node },
+            { label: t('list.site'), value: (row) => row.site, filter: true },
+          ]}
+          line={(member) => {
+            const { node, isSelf } = member;
+            const mayGo = members.length > 1;
+            const mayBeReplaced = mayGo && !isSelf && writable && replacement === null;
+            return (
+              <MemberLine
+                key={node}
+                member={member}
+                members={members}
+                onRemove={mayGo ? opens('cluster.remove', { kind: 'remove', node }) : null}
+                onReplace={mayBeReplaced ? opens('cluster.replace', { kind: 'replace', node }) : null}
+              />
+            );
+          }}
+        />
       </Surface>
       <CopiesCard />
       <ClusterFacts status={status} />

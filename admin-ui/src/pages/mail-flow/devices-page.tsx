@@ -1,4 +1,5 @@
 /** Devices and relays: who brings mail from inside, what proves it, and who was turned away. */
+
 import { Button, Text } from '@mantine/core';
 import { IconPlus, IconPrinter } from '@tabler/icons-react';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
@@ -8,6 +9,7 @@ import { api } from '../../api/client.ts';
 import type { DeviceRow, DevicesState } from '../../api/types.ts';
 import { Notice } from '../../parts/notice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
 import { Ago } from '../../parts/time.tsx';
@@ -42,14 +44,28 @@ export function DevicesPage() {
           <>
             {door === null && <Notice tone="warn">{t('devices.noDoor')}</Notice>}
             <Surface title={t('devices.list')} flush>
-              {devices.map((device) => (
-                <DeviceLine
-                  key={device.name}
-                  device={device}
-                  onEdit={() => setEditing(device)}
-                  onAct={(chosen) => setAct({ act: chosen, device })}
-                />
-              ))}
+              <RowList
+                name={t('devices.list')}
+                rows={devices}
+                columns={[
+                  { label: t('list.name'), value: (row) => row.name },
+                  {
+                    label: t('list.state'),
+                    value: (row) => t(row.isOn ? 'operators.enabled' : 'operators.disabled'),
+                    filter: true,
+                  },
+                  { label: t('list.address'), value: (row) => row.settings.peers.join(' ') },
+                  { label: t('list.details'), value: (row) => row.settings.note },
+                ]}
+                line={(device) => (
+                  <DeviceLine
+                    key={device.name}
+                    device={device}
+                    onEdit={() => setEditing(device)}
+                    onAct={(chosen) => setAct({ act: chosen, device })}
+                  />
+                )}
+              />
               {devices.length === 0 && (
                 <Teaching icon={<IconPrinter />} title={t('devices.none.title')} action={add}>
                   {t('devices.none.text')}
@@ -86,21 +102,31 @@ function Refused({ refused }: Pick<DevicesState, 'refused'>) {
   const { t } = useTranslation();
   return (
     <Surface title={t('devices.refused')} flush>
-      {refused.map(({ atMs, peer, device, why, detail, count }) => (
-        <div className="sg-row" key={`${peer} ${device} ${why}`}>
-          <Text size="sm" fw={600} className="sg-long">
-            {device === null ? peer : `${device} (${peer})`}
-          </Text>
-          <Text size="sm" className="sg-long">
-            {t(`devices.why.${why}`)}
-            {detail !== '' && `: ${detail}`}
-          </Text>
-          <Text size="xs" c="dimmed">
-            {`${count}×, `}
-            <Ago atMs={atMs} />
-          </Text>
-        </div>
-      ))}
+      <RowList
+        name={t('devices.refused')}
+        rows={refused}
+        columns={[
+          { label: t('list.time'), value: (row) => row.atMs, isTime: true },
+          { label: t('list.address'), value: (row) => row.peer },
+          { label: t('list.name'), value: (row) => row.device },
+          { label: t('reason.label'), value: (row) => t(`devices.why.${row.why}`), filter: true },
+        ]}
+        line={({ atMs, peer, device, why, detail, count }) => (
+          <div className="sg-row" key={`${peer} ${device} ${why}`}>
+            <Text size="sm" fw={600} className="sg-long">
+              {device === null ? peer : `${device} (${peer})`}
+            </Text>
+            <Text size="sm" className="sg-long">
+              {t(`devices.why.${why}`)}
+              {detail !== '' && `: ${detail}`}
+            </Text>
+            <Text size="xs" c="dimmed">
+              {`${count}×, `}
+              <Ago atMs={atMs} />
+            </Text>
+          </div>
+        )}
+      />
     </Surface>
   );
 }

@@ -1,4 +1,5 @@
 /** Mails that wait for their next server, on all gateways: for which domains, since when, and why. */
+
 import { Group, Select, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconMailCheck } from '@tabler/icons-react';
@@ -8,14 +9,17 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { QueuedList, QueuedRow } from '../../api/types.ts';
+import type { SomeRows } from '../../parts/export-button.tsx';
 import { FromTo } from '../../parts/from-to.tsx';
 import { Notice } from '../../parts/notice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { SearchField } from '../../parts/search-field.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
 import { Ago } from '../../parts/time.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
+import { mailColumns } from '../mails/mail-columns.ts';
 import { DomainActions } from './domain-actions.tsx';
 import { FlowPages } from './flow-pages.tsx';
 import { RouteCard } from './route-card.tsx';
@@ -24,21 +28,24 @@ import '../mails/mail.css';
 const TYPING_MS = 250;
 const REFRESH_MS = 10_000;
 const ROWS = 100;
+const SAVED_ROWS = 500; // The gateways give no more.
 const NOTHING = { search: '', domain: '', state: '' };
 
 export function QueuePage() {
   const { t } = useTranslation();
   const [typed, setTyped] = useState(NOTHING);
   const [asked] = useDebouncedValue(typed, TYPING_MS);
+  const ask = (limit: number) =>
+    api.queue.queuedEverywhere.query({
+      ...asked,
+      domain: asked.domain.trim(),
+      state: (asked.state || null) as 'waiting' | 'stopped' | null,
+      limit,
+    });
+  const all = () => ask(SAVED_ROWS).then(({ rows, total }) => ({ rows, isCut: total > rows.length }));
   const query = useQuery({
     queryKey: ['queue', asked],
-    queryFn: () =>
-      api.queue.queuedEverywhere.query({
-        ...asked,
-        domain: asked.domain.trim(),
-        state: (asked.state || null) as 'waiting' | 'stopped' | null,
-        limit: ROWS,
-      }),
+    queryFn: () => ask(ROWS),
     placeholderData: keepPreviousData,
     refetchInterval: REFRESH_MS,
   });
@@ -70,13 +77,13 @@ export function QueuePage() {
           ]}
         />
       </SimpleGrid>
-      <Waiting query={query}>{(list) => <Lists list={list} />}</Waiting>
+      <Waiting query={query}>{(list) => <Lists list={list} all={all} />}</Waiting>
       <RouteCard />
     </>
   );
 }
 
-function Lists({ list }: { list: QueuedList }) {
+function Lists({ list, all }: { list: QueuedList; all(): Promise<SomeRows<QueuedRow>> }) {
   const { t } = useTranslation();
   return (
     <Stack gap="md">
@@ -94,14 +101,29 @@ function Lists({ list }: { list: QueuedList }) {
       ) : (
         <>
           <Surface title={t('queue.domains')} flush>
-            {list.domains.map((row) => (
-              <DomainLine key={row.domain} row={row} />
-            ))}
+            <RowList
+              name={t('queue.domains')}
+              rows={list.domains}
+              columns={[
+                { label: t('list.domain'), value: (row) => row.domain },
+                { label: t('mails.nav'), value: (row) => row.mails },
+                { label: t('list.since'), value: (row) => row.oldestMs, isTime: true },
+                { label: t('list.answer'), value: (row) => row.lastAnswer },
+              ]}
+              line={(row) => <DomainLine key={row.domain} row={row} />}
+            />
           </Surface>
           <Surface title={t('queue.mails', { count: list.rows.length, total: list.total })} flush>
-            {list.rows.map((row) => (
-              <MailLine key={`${row.gateway} ${row.queueId}`} row={row} />
-            ))}
+            <RowList
+              name={t('queue.title')}
+              rows={list.rows}
+              all={all}
+              columns={[
+                ...mailColumns<QueuedRow>(t, (row) => row.queuedAtMs),
+                { label: t('list.answer'), value: (row) => row.lastAnswer },
+              ]}
+              line={(row) => <MailLine key={`${row.gateway} ${row.queueId}`} row={row} />}
+            />
           </Surface>
         </>
       )}

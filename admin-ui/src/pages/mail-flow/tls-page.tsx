@@ -1,4 +1,5 @@
 /** TLS on the way to other domains: what protects mail to one of them, and how it went in the last days. */
+
 import { Text } from '@mantine/core';
 import { IconLock } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -7,6 +8,7 @@ import { api } from '../../api/client.ts';
 import type { WayResults } from '../../api/types.ts';
 import { Mark } from '../../parts/mark.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
@@ -41,9 +43,16 @@ export function TlsPage() {
                 <Text size="sm" px="md" pb="xs">
                   {t('tlsOut.sum', { good: number.format(succeeded), bad: number.format(failed) })}
                 </Text>
-                {domains.map((row) => (
-                  <DomainRow key={row.domain} row={row} number={number} />
-                ))}
+                <RowList
+                  name={t('tlsOut.title')}
+                  rows={domains}
+                  columns={[
+                    { label: t('list.domain'), value: (row) => row.domain },
+                    { label: t('list.succeeded'), value: (row) => row.succeeded },
+                    { label: t('list.failed'), value: (row) => row.failed },
+                  ]}
+                  line={(row) => <DomainRow key={row.domain} row={row} number={number} />}
+                />
               </>
             )}
             <Text size="xs" c="dimmed" p="md">

@@ -1,4 +1,5 @@
 /** All held mails of all gateways: found by why, by whom and since when; acted on together. */
+
 import { Anchor, Checkbox, Group, Select, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconMailCheck } from '@tabler/icons-react';
@@ -11,6 +12,7 @@ import type { HeldList, HeldRow } from '../../api/types.ts';
 import { FromTo } from '../../parts/from-to.tsx';
 import { Notice } from '../../parts/notice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { SearchField } from '../../parts/search-field.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
@@ -18,11 +20,13 @@ import { Waiting } from '../../parts/waiting.tsx';
 import { useMay } from '../../session/use-session.ts';
 import { DigestCard } from './digest-card.tsx';
 import { HeldActions } from './held-act.tsx';
+import { mailColumns } from './mail-columns.ts';
 import './mail.css';
 
 const TYPING_MS = 250;
 const REFRESH_MS = 10_000;
 const ROWS = 100;
+const SAVED_ROWS = 500; // The gateways give no more.
 const AGES_HOURS = ['1', '24', '72', '168'] as const;
 const HOUR_MS = 3_600_000;
 
@@ -34,17 +38,19 @@ export function HeldPage() {
   const [typed, setTyped] = useState(NOTHING);
   const [asked] = useDebouncedValue(typed, TYPING_MS);
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
+  const ask = (limit: number) => {
+    const { kind, age, ...texts } = asked;
+    return api.queue.heldEverywhere.query({
+      ...texts,
+      kind: (kind || null) as HeldRow['kind'] | null,
+      beforeMs: age === '' ? null : Date.now() - Number(age) * HOUR_MS,
+      limit,
+    });
+  };
+  const all = () => ask(SAVED_ROWS).then(({ rows, total }) => ({ rows, isCut: total > rows.length }));
   const query = useQuery({
     queryKey: ['held', asked],
-    queryFn: () => {
-      const { kind, age, ...texts } = asked;
-      return api.queue.heldEverywhere.query({
-        ...texts,
-        kind: (kind || null) as HeldRow['kind'] | null,
-        beforeMs: age === '' ? null : Date.now() - Number(age) * HOUR_MS,
-        limit: ROWS,
-      });
-    },
+    queryFn: () => ask(ROWS),
     placeholderData: keepPreviousData,
     refetchInterval: REFRESH_MS,
   });
@@ -90,14 +96,23 @@ export function HeldPage() {
                   </Group>
                 )}
                 <Surface flush>
-                  {list.rows.map((row) => (
-                    <HeldLine
-                      key={row.holdId}
-                      row={row}
-                      isMarked={chosen.has(row.holdId)}
-                      mark={may('queue.actOnHeld') ? (isMarked) => mark([row.holdId], isMarked) : null}
-                    />
-                  ))}
+                  <RowList
+                    name={t('held.page')}
+                    rows={list.rows}
+                    all={all}
+                    columns={[
+                      ...mailColumns<(typeof list.rows)[number]>(t, (row) => row.heldAtMs),
+                      { label: t('reason.label'), value: (row) => row.rule ?? row.reason },
+                    ]}
+                    line={(row) => (
+                      <HeldLine
+                        key={row.holdId}
+                        row={row}
+                        isMarked={chosen.has(row.holdId)}
+                        mark={may('queue.actOnHeld') ? (isMarked) => mark([row.holdId], isMarked) : null}
+                      />
+                    )}
+                  />
                   {list.rows.length === 0 && (
                     <Teaching
                       icon={<IconMailCheck />}

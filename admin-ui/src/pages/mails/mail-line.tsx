@@ -52,7 +52,7 @@ export function gatewayWords({ gateways }: Pick<MailRow, 'gateways'>, t: TFuncti
 }
 
 /** How it came in when that was protected, else how it left. */
-function protectionWords({ verdict, protections }: MailRow, t: TFunction): string[] {
+export function protectionWords({ verdict, protections }: MailRow, t: TFunction): string[] {
   const { encryption = 'none', signature = 'none' } = verdict ?? {};
   const arrived = [
     ...(encryption === 'none' ? [] : [t(`verdict.encryption.${encryption}`)]),

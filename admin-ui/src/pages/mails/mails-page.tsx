@@ -18,6 +18,7 @@ import { WaitingLines } from '../../parts/waiting.tsx';
 import { useMay } from '../../session/use-session.ts';
 import { askedFilters, MailFilterFields, type MailFilters } from './mail-filters.tsx';
 import { MailLine } from './mail-line.tsx';
+import { SaveMails } from './save-mails.tsx';
 import { SilentNotice } from './silent-notice.tsx';
 
 const TYPING_MS = 250;
@@ -48,16 +49,17 @@ export function MailsPage() {
     });
   }, [settled, navigate]);
   const state = STATES.find((s) => s !== '' && s === search.state) as MailRow['state'] | undefined;
+  const ask = (before: string | null, limit: number) =>
+    api.mails.list.query({
+      ...askedFilters(settled.filters),
+      search: settled.words,
+      state: state ?? null,
+      before,
+      limit,
+    });
   const query = useInfiniteQuery({
     queryKey: ['mails', 'search', settled, state],
-    queryFn: ({ pageParam }) =>
-      api.mails.list.query({
-        ...askedFilters(settled.filters),
-        search: settled.words,
-        state: state ?? null,
-        before: pageParam,
-        limit: PAGE_ROWS,
-      }),
+    queryFn: ({ pageParam }) => ask(pageParam, PAGE_ROWS),
     initialPageParam: null as string | null,
     getNextPageParam: (last) => last.next,
     refetchInterval: REFRESH_MS,
@@ -125,6 +127,7 @@ export function MailsPage() {
           )}
         </Surface>
         <MoreButton label={t('more')} query={query} />
+        {rows.length > 0 && <SaveMails ask={ask} />}
       </Stack>
     </>
   );

@@ -26,6 +26,12 @@ export function PairsTab() {
         placeholder={t('pdf.placeholder')}
         queryKey={['pdf', 'pairs']}
         ask={(request) => api.pdf.pairs.query(request)}
+        columns={[
+          { label: t('list.sender'), value: (row) => row.sender, order: 'sender' },
+          { label: t('list.recipient'), value: (row) => row.recipient, order: 'recipient' },
+          { label: t('list.state'), value: (row) => t(`pdf.state.${row.state}`), order: 'state' },
+          { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
+        ]}
         line={(row) => (
           <PairLine
             key={`${row.sender} ${row.recipient}`}

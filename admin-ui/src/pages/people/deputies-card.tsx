@@ -1,4 +1,5 @@
 /** Who reads the mail of absent colleagues, now and later. */
+
 import { Button, Group, Stack, Text } from '@mantine/core';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -7,6 +8,7 @@ import { api } from '../../api/client.ts';
 import type { DeputyRow } from '../../api/types.ts';
 import { Mark } from '../../parts/mark.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { dayOf } from '../../parts/time.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
@@ -37,13 +39,23 @@ export function DeputiesCard() {
                   {t('deputies.none')}
                 </Text>
               )}
-              {rows.map((row) => (
-                <DeputyLine
-                  key={row.address}
-                  row={row}
-                  onEnd={may('deputies.dismiss') ? () => setEnding(row.address) : null}
-                />
-              ))}
+              <RowList
+                name={t('deputies.title')}
+                rows={rows}
+                columns={[
+                  { label: t('list.address'), value: (row) => row.address },
+                  { label: t('list.who'), value: (row) => row.deputy },
+                  { label: t('list.since'), value: (row) => row.fromMs, isTime: true },
+                  { label: t('list.until'), value: (row) => row.untilMs, isTime: true },
+                ]}
+                line={(row) => (
+                  <DeputyLine
+                    key={row.address}
+                    row={row}
+                    onEnd={may('deputies.dismiss') ? () => setEnding(row.address) : null}
+                  />
+                )}
+              />
             </>
           )}
         </Waiting>

@@ -1,4 +1,5 @@
 /** What rules know of people: the lists that are imported, and the number of seats. */
+
 import { ActionIcon, Button, Group, Stack, Text } from '@mantine/core';
 import { IconFileImport, IconTrash } from '@tabler/icons-react';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
@@ -7,6 +8,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ImportedList } from '../../api/types.ts';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Ago } from '../../parts/time.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
@@ -35,13 +37,18 @@ export function DirectoryCard() {
         <Waiting query={query}>
           {({ lists, circles }) => (
             <>
-              {lists.map((list) => (
-                <ListLine
-                  key={list.name}
-                  list={list}
-                  onRemove={may('directory.remove') ? () => setRemoving(list.name) : null}
-                />
-              ))}
+              <RowList
+                name={t('directory.title')}
+                rows={lists}
+                columns={[{ label: t('list.name'), value: (row) => row.name }]}
+                line={(list) => (
+                  <ListLine
+                    key={list.name}
+                    list={list}
+                    onRemove={may('directory.remove') ? () => setRemoving(list.name) : null}
+                  />
+                )}
+              />
               {circles.length > 0 && <Circles circles={circles} />}
             </>
           )}

@@ -1,4 +1,5 @@
 /** The mail domains that are ours: they decide what is incoming, outgoing and internal. */
+
 import { ActionIcon, Button, Group, Select, Stack, Text, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
@@ -8,6 +9,7 @@ import { api } from '../../api/client.ts';
 import type { MailDomainRow } from '../../api/types.ts';
 import { ErrorNotice } from '../../parts/notice.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useMay } from '../../session/use-session.ts';
@@ -35,13 +37,18 @@ export function DomainsCard() {
                   {t('domains.none')}
                 </Text>
               )}
-              {domains.map((row) => (
-                <DomainLine
-                  key={row.domain}
-                  row={row}
-                  onRemove={may('people.removeDomain') ? () => setRemoving(row.domain) : null}
-                />
-              ))}
+              <RowList
+                name={t('domains.title')}
+                rows={domains}
+                columns={[{ label: t('list.domain'), value: (row) => row.domain }]}
+                line={(row) => (
+                  <DomainLine
+                    key={row.domain}
+                    row={row}
+                    onRemove={may('people.removeDomain') ? () => setRemoving(row.domain) : null}
+                  />
+                )}
+              />
             </>
           )}
         </Waiting>

@@ -77,6 +77,13 @@ function PeopleList() {
         placeholder={t('people.placeholder')}
         queryKey={['people']}
         ask={(request) => api.people.list.query(request)}
+        columns={[
+          { label: t('list.address'), value: (row) => row.address, order: 'address' },
+          { label: t('list.name'), value: (row) => row.name, order: 'name' },
+          { label: t('technology.smime'), value: (row) => row.smime },
+          { label: t('technology.openpgp'), value: (row) => row.openpgp },
+          { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
+        ]}
         line={(row) => (
           <PersonLine
             key={row.address}

@@ -42,6 +42,10 @@ export function AccountsTab() {
         placeholder={t('webmail.placeholder')}
         queryKey={[...WEBMAIL_KEY, 'accounts', state]}
         ask={(request) => api.webmail.accounts.query({ ...request, state: wanted })}
+        columns={[
+          { label: t('list.address'), value: (row) => row.address, order: 'address' },
+          { label: t('list.state'), value: (row) => t(`webmail.state.${row.state}`), order: 'state' },
+        ]}
         line={(row) => (
           <AccountLine key={row.address} row={row} onAction={(action) => setChosen({ row, action })} />
         )}

@@ -1,0 +1,15 @@
+/** Rows in the order that a request names. */
+
+const { compare } = new Intl.Collator('en', { numeric: true });
+
+/** `order`: a field, with `-` before it for downwards; absent: as they are. Rows without a value come last. */
+export function sortedRows<Row>(rows: readonly Row[], order: string | undefined): readonly Row[] {
+  if (order === undefined) return rows;
+  const sign = order.startsWith('-') ? -1 : 1;
+  const field = order.replace(/^-/, '') as keyof Row;
+  return rows.toSorted((a, b) => {
+    const [x = null, y = null] = [a[field], b[field]];
+    if (x === null || y === null) return Number(x === null) - Number(y === null);
+    return sign * (typeof x === 'number' && typeof y === 'number' ? x - y : compare(String(x), String(y)));
+  });
+}
