@@ -33,6 +33,15 @@ function compressedCopies(): Plugin {
   };
 }
 
+/**
+ * A few large files pack a sixth better than one for each page and each shared part. What the sign-in needs comes first; the
+ * pages come in one file when the first of them is opened.
+ */
+const GROUPS = [
+  { name: 'frame', tags: ['$initial' as const] },
+  { name: 'pages', test: /\.(tsx?|m?js|css)$/ },
+];
+
 export default defineConfig({
   plugins: [react(), compressedCopies()],
   build: {
@@ -40,6 +49,8 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     assetsInlineLimit: 0,
     sourcemap: false,
+    chunkSizeWarningLimit: 1_000, // kB before packing; test/e2e/management-page.test.ts has the limit that counts.
+    rolldownOptions: { output: { codeSplitting: { groups: GROUPS } } },
     license: { fileName: 'licenses.md' }, // Of all that is inside: their texts must go along.
   },
 });

@@ -1,7 +1,8 @@
-/** The addresses of the page; each page is a file of its own that is fetched when it is first opened. */
+/** The addresses of the page; the pages are fetched after the sign-in, when the first of them is opened. */
 
 import { createRootRoute, createRoute, createRouter, lazyRouteComponent } from '@tanstack/react-router';
 import { AT } from '../api/past.ts';
+import { FirstSystemPage } from '../pages/system/system-tabs.tsx';
 import { Gate } from './gate.tsx';
 import { NotFound } from './not-found.tsx';
 import { Unexpected } from './unexpected.tsx';
@@ -224,7 +225,7 @@ const cluster = createRoute({
 const system = createRoute({
   getParentRoute: () => root,
   path: '/system',
-  component: lazyRouteComponent(() => import('../pages/system/system-tabs.tsx'), 'FirstSystemPage'),
+  component: FirstSystemPage,
 });
 const mailbox = createRoute({
   getParentRoute: () => root,
