@@ -35,6 +35,13 @@ export function bookRows(models: ReadModels): RuleRow[] {
   return booksOf(models).flatMap(({ owner, published, draft }) => {
     if (!published && !draft) return [];
     const { rules: _, version: __, ...rest } = published?.book ?? {};
-    return [{ ...rest, id: owner ?? '*', draftSavedAtMs: draft?.savedAtMs ?? null }];
+    return [
+      {
+        ...rest,
+        id: owner ?? '*',
+        draftSavedAtMs: draft?.savedAtMs ?? null,
+        draftInForceAtMs: draft?.schedule?.fromMs ?? null,
+      },
+    ];
   });
 }

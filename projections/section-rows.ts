@@ -118,6 +118,7 @@ export const SECTION_ROWS = {
       id: operator.operatorId,
       name: operator.name,
       roles: operator.roles,
+      ownRoles: operator.ownRoles ?? [],
       organisation: operator.organisation ?? null,
       state: operator.status,
       mustChange: operator.mustChange,
@@ -199,6 +200,7 @@ export const SECTION_ROWS = {
   connectionRules: (models) =>
     models.door.rules.map(({ name, ...rule }, i) => ({ id: name, place: i + 1, ...rule })),
   receiveLimits: (models) => Object.entries(models.door.limits).map(([name, value]) => ({ id: name, value })),
+  roles: (models) => [...models.ownRoles.all].map(([id, permissions]) => ({ id, permissions })),
   rules: ruleRows,
   ruleBooks: bookRows,
   approvals: (models) =>

@@ -19,6 +19,7 @@ const CONCURRENCY = Number(process.env.SEALGATE_TEST_CONCURRENCY ?? 3);
 const FUZZ_MS = 1000 * Number(process.env.SEALGATE_FUZZ_SECONDS ?? 0);
 const TEST_TIMEOUT_MS = 660_000 + FUZZ_MS; // Ten minutes are many times what the longest needs. A hang fails the test, not the run.
 
+delete process.env.SUDO_USER; // Commands would write it beside their reasons.
 process.env.NODE_COMPILE_CACHE ??= join(process.cwd(), '.build', 'compile-cache'); // For each file and what it starts.
 
 /**

@@ -9,7 +9,8 @@
 import { request } from 'node:http';
 import type { Layout } from '#node/config/layout.ts';
 import { AT_HEADER } from '#node/web/api/past-answers.ts';
-import { REQUEST_HEADER } from '#node/web/api/request-guard.ts';
+import { REQUEST_HEADER, SYSTEM_USER_HEADER } from '#node/web/api/request-guard.ts';
+import { systemUserOf } from './system-user.ts';
 
 /** Ends the command with exit code 1 and this text. */
 export class CommandFailed extends Error {
@@ -43,11 +44,13 @@ export function adminClient(
   operator: OperatorPassword | null = null,
   at: string | null = null,
 ): AdminClient {
+  const user = systemUserOf(layout);
   const account = operator && Buffer.from(`${operator.name}:${operator.password}`, 'utf8').toString('base64');
   const call = <T>(method: 'GET' | 'POST', path: string, body: string | null): Promise<T> =>
     new Promise((resolve, reject) => {
       const headers = {
         [REQUEST_HEADER]: 'cli',
+        ...(user === null ? {} : { [SYSTEM_USER_HEADER]: user.replace(/[^ -~]/g, '?') }),
         ...(at === null ? {} : { [AT_HEADER]: at }),
         ...(account === null ? {} : { authorization: `Basic ${account}` }),
         ...(body === null ? {} : { 'content-type': 'application/json' }),

@@ -20,6 +20,7 @@ export const COMMANDS_AT: ReadonlySet<string> = new Set([
     'policy',
     'profiles',
     'reissue',
+    'roles',
     'timestamps',
   ],
   ...['webmail accounts', 'webmail history', 'webmail policy', 'webmail servers'],

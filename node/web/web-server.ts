@@ -20,6 +20,7 @@ import {
   BODY_BYTES_MAX,
   IDLE_HEADER,
   refuseForged,
+  SYSTEM_USER_HEADER,
 } from '#node/web/api/request-guard.ts';
 import { securityHeaders } from '#node/web/api/security-headers.ts';
 import { serveMachines } from '#node/web/machines/serve-machines.ts';
@@ -32,6 +33,7 @@ import { serveHealth } from './health.ts';
 import { servePage } from './page.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000; // An import of 10 MB over a slow line.
+const USER_CHARS_MAX = 64; // Of a user of the machine; Linux takes 32.
 const BATCH_CALLS_MAX = 20; // A page asks for five things at once.
 const PARAMETER_CHARS_MAX = 4_000; // The names of a batch of calls are one parameter of the path.
 
@@ -260,8 +262,11 @@ function socketEntrance(signIn: SignIn): Entrance {
   return {
     tls: false,
     tokenOf: () => null,
-    async callerOf({ headers: { authorization } }) {
-      if (authorization === undefined) return COMMAND_LINE;
+    async callerOf({ headers: { authorization, [SYSTEM_USER_HEADER]: user } }) {
+      if (authorization === undefined)
+        return typeof user === 'string'
+          ? { ...COMMAND_LINE, systemUser: user.slice(0, USER_CHARS_MAX) }
+          : COMMAND_LINE;
       // RFC 7617 §2: the first colon ends the name.
       const [, name = '', password = ''] =
         /^([^:]*):(.*)$/s.exec(Buffer.from(authorization.replace(/^Basic /, ''), 'base64').toString()) ?? [];

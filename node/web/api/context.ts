@@ -12,6 +12,8 @@ export interface Caller {
   /** As it goes into events: `operator/<id>` or `cli`. */
   readonly actor: string;
   readonly name: string;
+  /** Of `cli`: the user of the machine, as the command says it. */
+  readonly systemUser?: string;
   readonly roles: readonly Role[];
   readonly ownRoles?: readonly string[] | undefined;
   /** All that he may call: what his roles allow within his organisation. */

@@ -31,9 +31,10 @@ export const AS_IT_WAS = names(`
   organisations.list
   pdf.pairs pdf.pair pdf.statistics pdf.policy pdf.templates pdf.preview
   people.list people.domains
-  policy.state policy.conditions policy.checkSource policy.sourceOf
+  policy.before policy.state policy.conditions policy.checkSource policy.sourceOf
   queue.digest
   residentKeys.read
+  roles.list
   timeStamps.servers
   tokens.list tokens.scopes
   webmail.servers webmail.policy webmail.accounts webmail.history

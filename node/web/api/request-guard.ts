@@ -12,6 +12,9 @@ export const REQUEST_HEADER = 'x-sealgate-request';
 /** The page says when nobody has touched it for a while: such a call does not keep a session alive. */
 export const IDLE_HEADER = 'x-sealgate-idle';
 
+/** The command line says who sits at it; believed on its socket only. */
+export const SYSTEM_USER_HEADER = 'x-sealgate-system-user';
+
 export const ANONYMOUS_BODY_BYTES_MAX = 16 * 1024; // A sign-in has a name and a password.
 export const BODY_BYTES_MAX = 15 * 1024 * 1024; // A file of 10 MB as base64 and a little.
 

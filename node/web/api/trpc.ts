@@ -124,7 +124,10 @@ export const organisationName = z.string().trim().min(1).max(40);
 /** Who and why, for the events of one command. */
 export function actorOf(ctx: AdminContext, why: string): Actor {
   if (!ctx.caller) throw new TRPCError({ code: 'UNAUTHORIZED', message: 'sign in first' });
-  return { actor: ctx.caller.actor, reason: why, requestId: randomUUID(), atMs: Date.now() };
+  const { actor, systemUser } = ctx.caller;
+  const who = systemUser === undefined ? '' : ` (system user ${systemUser})`;
+  const told = who === '' ? why : `${why.slice(0, REASON_CHARS_MAX - who.length)}${who}`.trim();
+  return { actor, reason: told, requestId: randomUUID(), atMs: Date.now() };
 }
 
 const withLogLine = t.middleware(async ({ path, ctx, next }) => {
