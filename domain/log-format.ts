@@ -67,6 +67,20 @@ const FORMATS: readonly ReadonlySet<string>[] = [
     DepartureCalledOff
     DepartureGivenUp
     EndingsTold
+    ErasureBegun
+    AddressErased
+    CertificateErased
+    ExternalRequestErased
+    KeyErased
+    PartnerErased
+    PartnerKeyErased
+    PdfPasswordsErased
+    WebmailAccountErased
+    SecretShown
+    DataExported
+    CheckpointStampsChosen
+    CheckpointStamped
+    CheckpointStampFailed
     HeldMailDropped
     HeldMailReleased
     OperatorScopeChosen

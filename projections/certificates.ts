@@ -19,6 +19,7 @@ interface SavedCertificates {
   readonly indexes: readonly SavedIndex[];
   readonly authorities: ReadonlySet<number>;
   readonly rivals: ReadonlySet<number>;
+  readonly erased: ReadonlySet<number>;
 }
 
 export class CertificatesProjection implements Projection<SavedCertificates> {
@@ -29,6 +30,8 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   readonly #indexes = [this.#byFingerprint, this.#byKey, this.#byAddress];
   #authorities = new Set<number>();
   #rivals = new Set<number>();
+  /** Rows that no list and no search shows. */
+  #erased = new Set<number>();
   /** Grows with every event about a CA certificate: what was derived from paths may not hold any more. */
   authoritiesRevision = 0;
   /** Each mail looks at all of them: rows are made into objects after a change only. */
@@ -44,6 +47,10 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     const row = this.#rowOf(id);
     const before = row === null ? null : this.#all.at(row);
     const change = decodeEvent<CertificateEvent>(certificateDecider, event);
+    if (change.type === 'CertificateErased') {
+      if (row !== null) this.#erased.add(row);
+      return;
+    }
     const after = certificateDecider.evolve(before ?? certificateDecider.zero, change);
     if (after.status === 'absent') return;
     if (after.facts.usages.includes('ca')) {
@@ -63,7 +70,11 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   }
 
   #rowOf(sha256: string): number | null {
-    return this.#byFingerprint.of(sha256).find((row) => this.#all.at(row).facts.sha256 === sha256) ?? null;
+    const isIt = (row: number): boolean => {
+      const { facts, origin } = this.#all.at(row);
+      return facts.sha256 === sha256 && (origin === 'own-ca' || !this.#erased.has(row));
+    };
+    return this.#byFingerprint.of(sha256).find(isIt) ?? null;
   }
 
   /** From now on. */
@@ -83,7 +94,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
 
   /** In lower case. */
   #ofAddress(address: string): { row: number; known: KnownCertificate }[] {
-    const rows = this.#byAddress.of(address).map((row) => ({ row, known: this.#all.at(row) }));
+    const rows = this.#shown(this.#byAddress.of(address)).map((row) => ({ row, known: this.#all.at(row) }));
     return rows.filter(({ known }) => known.facts.addresses.some((one) => one.toLowerCase() === address));
   }
 
@@ -93,15 +104,17 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
       indexes: this.#indexes.map((index) => index.save()),
       authorities: this.#authorities,
       rivals: this.#rivals,
+      erased: this.#erased,
     };
   }
 
-  restore({ all, indexes, authorities, rivals }: SavedCertificates): void {
+  restore({ all, indexes, authorities, rivals, erased }: SavedCertificates): void {
     this.#all.restore(all);
     for (const [at, index] of this.#indexes.entries()) index.restore(indexes[at]!);
     this.#authorities = new Set(authorities);
     this.#madeAuthorities = null;
     this.#rivals = new Set(rivals);
+    this.#erased = new Set(erased);
   }
 
   get(sha256: string): KnownCertificate | null {
@@ -137,7 +150,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   }
 
   *all(): Iterable<KnownCertificate> {
-    for (let row = 0; row < this.#all.size; row++) yield this.#all.at(row);
+    for (let row = 0; row < this.#all.size; row++) if (!this.#erased.has(row)) yield this.#all.at(row);
   }
 
   get size(): number {
@@ -150,6 +163,10 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   }
 
   #known(rows: readonly number[]): KnownCertificate[] {
-    return rows.map((row) => this.#all.at(row));
+    return this.#shown(rows).map((row) => this.#all.at(row));
+  }
+
+  #shown(rows: readonly number[]): readonly number[] {
+    return this.#erased.size === 0 ? rows : rows.filter((row) => !this.#erased.has(row));
   }
 }

@@ -31,7 +31,8 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
     const address = streamId(event, 'external-request');
     if (address === null) return;
     const change = decodeEvent<ExternalRequestEvent>(externalRequestDecider, event);
-    this.#requests.set(address, externalRequestDecider.evolve(this.requestOf(address), change));
+    if (change.type === 'ExternalRequestErased') this.#requests.delete(address);
+    else this.#requests.set(address, externalRequestDecider.evolve(this.requestOf(address), change));
   }
 
   /** `address`: canonical, in lower case. */

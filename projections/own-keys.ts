@@ -30,9 +30,16 @@ export class OwnKeysProjection implements Projection<SavedOwnKeys> {
     if (keyId === null) return;
     const before = this.#all.get(keyId) ?? keyRecordDecider.zero;
     const after = keyRecordDecider.evolve(before, decodeEvent<KeyEvent>(keyRecordDecider, event));
-    if (after.status === 'absent') return;
-    if (before.status === 'absent') this.#add(keyId, after);
+    if (after.status === 'absent') this.#remove(keyId);
+    else if (before.status === 'absent') this.#add(keyId, after);
     else this.#all.set(keyId, after);
+  }
+
+  #remove(keyId: string): void {
+    const { owner, fingerprint } = this.#all.get(keyId)?.facts ?? {};
+    this.#all.delete(keyId);
+    if (owner?.kind === 'person') this.#byAddress.remove(owner.address.toLowerCase(), keyId);
+    if (fingerprint !== undefined) this.#byFingerprint.remove(fingerprint, keyId);
   }
 
   #add(keyId: string, key: OwnKey): void {

@@ -37,7 +37,13 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
     const before = this.#all.get(fingerprint);
     const change = decodeEvent<PartnerKeyEvent>(partnerKeyDecider, event);
     const after = partnerKeyDecider.evolve(before ?? partnerKeyDecider.zero, change);
-    if (after.status === 'absent') return;
+    if (after.status === 'absent') {
+      for (const address of before?.facts.addresses ?? [])
+        this.#byAddress.remove(address.toLowerCase(), fingerprint);
+      this.#all.delete(fingerprint);
+      this.#untrusted.delete(fingerprint);
+      return;
+    }
     const { facts } = after;
     const isSame = facts === before?.facts;
     this.#put({

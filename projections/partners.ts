@@ -14,7 +14,8 @@ export class PartnersProjection implements Projection<ReadonlyMap<string, Partne
     const key = streamId(event, 'partner');
     if (key === null) return;
     const change = decodeEvent<PartnerEvent>(partnerDecider, event);
-    this.#byKey.set(key, partnerDecider.evolve(this.#byKey.get(key) ?? partnerDecider.zero, change));
+    if (change.type === 'PartnerErased') this.#byKey.delete(key);
+    else this.#byKey.set(key, partnerDecider.evolve(this.#byKey.get(key) ?? partnerDecider.zero, change));
   }
 
   save(): ReadonlyMap<string, Partner> {

@@ -108,8 +108,9 @@ export class PdfProjection implements Projection<SavedPdf> {
     return this.#pairs.get(idOf(sender, recipient)) ?? pdfPairDecider.zero;
   }
 
-  pairs(): Iterable<PdfPair> {
-    return this.#pairs.values();
+  /** Not those whose passwords were erased. */
+  *pairs(): Iterable<PdfPair> {
+    for (const pair of this.#pairs.values()) if (pair.passwords.length > 0) yield pair;
   }
 
   invitation(sender: string, recipient: string): PdfInvitation {

@@ -5,6 +5,7 @@ import { ApiTokensProjection } from './api-tokens.ts';
 import { ApprovalsProjection } from './approvals.ts';
 import { AuthoritiesProjection } from './authorities.ts';
 import { CertificatesProjection } from './certificates.ts';
+import { CheckpointStampsProjection } from './checkpoint-stamps.ts';
 import { ClientCertificatesProjection } from './client-certificates.ts';
 import { CloudServersProjection } from './cloud-servers.ts';
 import { DeputiesProjection } from './deputies.ts';
@@ -13,6 +14,7 @@ import { DirectoriesProjection } from './directories.ts';
 import { DirectoryProjection } from './directory.ts';
 import { DkimProjection } from './dkim.ts';
 import { DoorProjection } from './door.ts';
+import { ErasuresProjection } from './erasures.ts';
 import { ExternalIssuingProjection } from './external-issuing.ts';
 import { GatewaysProjection } from './gateways.ts';
 import { KeySearchProjection } from './key-search.ts';
@@ -65,6 +67,8 @@ export class ReadModels implements Projection<SavedModels> {
   readonly directory = new DirectoryProjection();
   readonly directories = new DirectoriesProjection();
   readonly clientCertificates = new ClientCertificatesProjection();
+  readonly erasures = new ErasuresProjection();
+  readonly checkpointStamps = new CheckpointStampsProjection();
   readonly deputies = new DeputiesProjection();
   readonly notices = new NoticesProjection();
   readonly cloudServers = new CloudServersProjection();
@@ -105,6 +109,8 @@ export class ReadModels implements Projection<SavedModels> {
       this.directory,
       this.directories,
       this.clientCertificates,
+      this.erasures,
+      this.checkpointStamps,
       this.deputies,
       this.notices,
       this.cloudServers,

@@ -64,6 +64,8 @@ export type CertificateCommand =
     } & CertificateFacts)
   | { readonly type: 'TrustCertificate'; readonly at: Instant }
   | { readonly type: 'DistrustCertificate'; readonly at: Instant }
+  /** With its owner. One that our own authority issued stays known, so that it answers for it, but is in no list. */
+  | { readonly type: 'EraseCertificate'; readonly at: Instant }
   | { readonly type: 'RevokeCertificate'; readonly reason: RevocationReason; readonly at: Instant };
 
 export type CertificateEvent =
@@ -79,6 +81,7 @@ export type CertificateEvent =
     } & CertificateFacts)
   | { readonly type: 'CertificateTrusted'; readonly at: Instant }
   | { readonly type: 'CertificateDistrusted'; readonly at: Instant }
+  | { readonly type: 'CertificateErased'; readonly at: Instant }
   | { readonly type: 'CertificateRevoked'; readonly reason: RevocationReason; readonly at: Instant };
 
 export type CertificateRefusal =
@@ -134,6 +137,7 @@ export const certificateDecider: Decider<
     CertificateTrusted: 1,
     CertificateDistrusted: 1,
     CertificateRevoked: 1,
+    CertificateErased: 1,
   },
 };
 
@@ -147,6 +151,8 @@ function decide(
     const { authorityId, at } = command;
     return accept({ type: 'CertificateIssued', authorityId, ...factsOf(command), at });
   }
+  if (command.type === 'EraseCertificate')
+    return certificate.status === 'absent' ? accept() : accept({ type: 'CertificateErased', at: command.at });
   if (certificate.status === 'absent') return refuse('unknown');
   if (certificate.status === 'revoked') {
     return command.type === 'RevokeCertificate' ? accept() : refuse('revoked'); // Revocation is final.
@@ -194,6 +200,8 @@ function evolve(certificate: Certificate, event: CertificateEvent): Certificate 
   }
   if (certificate.status === 'absent') return certificate;
   switch (event.type) {
+    case 'CertificateErased':
+      return certificate.origin === 'own-ca' ? certificate : { status: 'absent' };
     case 'CertificateTrusted':
       return { ...certificate, trust: 'trusted', trustSince: event.at };
     case 'CertificateDistrusted':

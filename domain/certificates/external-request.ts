@@ -28,6 +28,8 @@ export interface Patience {
 }
 
 export type ExternalRequestCommand =
+  /** With the person and the key that it is for. */
+  | { readonly type: 'EraseExternalRequest'; readonly at: Instant }
   | ({ readonly type: 'RequestExternally'; readonly at: Instant } & RequestForKey)
   /** `instead`: the `resume` that it goes on from. */
   | ({
@@ -44,6 +46,7 @@ export type ExternalRequestCommand =
     };
 
 export type ExternalRequestEvent =
+  | { readonly type: 'ExternalRequestErased'; readonly at: Instant }
   | ({ readonly type: 'ExternallyRequested'; readonly at: Instant } & RequestForKey)
   | ({ readonly type: 'ExternalRequestPutOff'; readonly at: Instant } & Patience)
   | { readonly type: 'ExternalRequestRefused'; readonly why: string; readonly at: Instant }
@@ -87,6 +90,7 @@ export const externalRequestDecider: Decider<
     ExternalRequestPutOff: 1,
     ExternalRequestRefused: 1,
     ExternalRequestAnswered: 1,
+    ExternalRequestErased: 1,
   },
 };
 
@@ -95,6 +99,8 @@ function decide(
   state: ExternalRequest,
 ): Decision<ExternalRequestEvent, ExternalRequestRefusal> {
   const { at } = command;
+  if (command.type === 'EraseExternalRequest')
+    return state.status === 'none' ? accept() : accept({ type: 'ExternalRequestErased', at });
   if (command.type === 'RequestExternally') {
     const { keyId, request, issuer } = command;
     return accept({ type: 'ExternallyRequested', keyId, request, issuer, at });
@@ -116,6 +122,7 @@ function decide(
 }
 
 function evolve(state: ExternalRequest, event: ExternalRequestEvent): ExternalRequest {
+  if (event.type === 'ExternalRequestErased') return externalRequestDecider.zero;
   if (event.type === 'ExternallyRequested') {
     const { keyId, request, issuer, at } = event;
     const renews = certificateOf(seenBy(state, issuer));

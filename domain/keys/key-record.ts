@@ -57,6 +57,8 @@ export type KeyCommand =
   /** The module of this gateway no longer has the key. */
   | { readonly type: 'WithdrawKeyHandle'; readonly gateway: string; readonly at: Instant }
   | { readonly type: 'RetireKey'; readonly at: Instant }
+  /** With its owner: it reads no old mail either. */
+  | { readonly type: 'EraseKey'; readonly at: Instant }
   | {
       readonly type: 'RevokeKey';
       readonly reason: KeyRevocationReason;
@@ -76,6 +78,7 @@ export type KeyEvent =
   | { readonly type: 'KeyHandleAdded'; readonly gateway: string; readonly uri: string; readonly at: Instant }
   | { readonly type: 'KeyHandleWithdrawn'; readonly gateway: string; readonly at: Instant }
   | { readonly type: 'KeyRetired'; readonly at: Instant }
+  | { readonly type: 'KeyErased'; readonly at: Instant }
   | { readonly type: 'KeyRevoked'; readonly reason: KeyRevocationReason; readonly at: Instant };
 
 export type KeyRefusal = 'already-known' | 'unknown' | 'revoked';
@@ -95,6 +98,7 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
     KeyImported: 1,
     KeyUpdated: 1,
     KeyRetired: 1,
+    KeyErased: 1,
     KeyRevoked: 1,
   },
   schemaOf: (event) => (event.type === 'KeyGenerated' && event.resident ? 2 : 1),
@@ -109,7 +113,7 @@ function decide(command: KeyCommand, key: KeyRecord): Decision<KeyEvent, KeyRefu
     if (key.status !== 'absent') return refuse('already-known');
     return accept({ type: 'KeyImported', ...factsOf(command), origin: command.origin, at: command.at });
   }
-  if (key.status === 'absent') return refuse('unknown');
+  if (key.status === 'absent') return command.type === 'EraseKey' ? accept() : refuse('unknown');
   const { at } = command;
   switch (command.type) {
     case 'AddKeyHandle': {
@@ -122,6 +126,8 @@ function decide(command: KeyCommand, key: KeyRecord): Decision<KeyEvent, KeyRefu
       if (!Object.hasOwn(key.facts.resident ?? {}, gateway)) return accept();
       return accept({ type: 'KeyHandleWithdrawn', gateway, at });
     }
+    case 'EraseKey':
+      return accept({ type: 'KeyErased', at });
     case 'RetireKey':
       if (key.status === 'revoked') return refuse('revoked'); // Revocation is final.
       if (key.status === 'retired') return accept();
@@ -155,6 +161,8 @@ function evolve(key: KeyRecord, event: KeyEvent): KeyRecord {
     }
     case 'KeyUpdated':
       return { ...key, facts: { ...key.facts, publicKey: event.publicKey } };
+    case 'KeyErased':
+      return { status: 'absent' };
     case 'KeyRetired':
       return { ...key, status: 'retired' };
     case 'KeyRevoked':

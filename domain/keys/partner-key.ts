@@ -34,6 +34,7 @@ export type PartnerKeyCommand =
     } & PartnerKeyFacts)
   | { readonly type: 'TrustPartnerKey'; readonly at: Instant }
   | { readonly type: 'DistrustPartnerKey'; readonly at: Instant }
+  | { readonly type: 'ErasePartnerKey'; readonly at: Instant }
   | { readonly type: 'RevokePartnerKey'; readonly at: Instant };
 
 export type PartnerKeyEvent =
@@ -50,6 +51,7 @@ export type PartnerKeyEvent =
     } & PartnerKeyFacts)
   | { readonly type: 'PartnerKeyTrusted'; readonly at: Instant }
   | { readonly type: 'PartnerKeyDistrusted'; readonly at: Instant }
+  | { readonly type: 'PartnerKeyErased'; readonly at: Instant }
   | { readonly type: 'PartnerKeyRevoked'; readonly at: Instant };
 
 export type PartnerKeyRefusal =
@@ -78,11 +80,14 @@ export const partnerKeyDecider: Decider<PartnerKeyCommand, PartnerKeyEvent, Part
     PartnerKeyTrusted: 1,
     PartnerKeyDistrusted: 1,
     PartnerKeyRevoked: 1,
+    PartnerKeyErased: 1,
   },
 };
 
 function decide(command: PartnerKeyCommand, key: PartnerKey): Decision<PartnerKeyEvent, PartnerKeyRefusal> {
   if (command.type === 'ImportPartnerKey') return decideImport(command, key);
+  if (command.type === 'ErasePartnerKey')
+    return key.status === 'absent' ? accept() : accept({ type: 'PartnerKeyErased', at: command.at });
   if (key.status === 'absent') return refuse('unknown');
   if (key.status === 'revoked') {
     return command.type === 'RevokePartnerKey' ? accept() : refuse('revoked'); // Revocation is final.
@@ -136,6 +141,8 @@ function evolve(key: PartnerKey, event: PartnerKeyEvent): PartnerKey {
   }
   if (key.status === 'absent') return key;
   switch (event.type) {
+    case 'PartnerKeyErased':
+      return { status: 'absent' };
     case 'PartnerKeyUpdated':
       return { ...key, facts: factsOf(event) };
     case 'PartnerKeyTrusted':

@@ -53,6 +53,7 @@ export interface Announcement {
 }
 
 export type PartnerCommand =
+  | { readonly type: 'ErasePartner'; readonly at: Instant }
   | ({ readonly type: 'LearnCapabilities'; readonly address: string; readonly at: Instant } & Announcement)
   | {
       readonly type: 'ChooseProfile';
@@ -66,6 +67,7 @@ export type PartnerCommand =
     };
 
 export type PartnerEvent =
+  | { readonly type: 'PartnerErased'; readonly at: Instant }
   | ({
       readonly type: 'PartnerCapabilitiesLearnt';
       readonly address: string;
@@ -95,7 +97,7 @@ export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, Part
   zero: { address: null, announced: null, profile: null },
   decide,
   evolve,
-  schemas: { PartnerCapabilitiesLearnt: 1, PartnerProfileChosen: 2 },
+  schemas: { PartnerCapabilitiesLearnt: 1, PartnerProfileChosen: 2, PartnerErased: 1 },
   schemaOf: (event) => (event.type === 'PartnerProfileChosen' && isNew(event) ? 2 : 1),
 };
 
@@ -135,6 +137,8 @@ const CAPABILITIES_MAX = 64;
 const SETTLED_AFTER_MS = 7 * 86_400_000;
 
 function decide(command: PartnerCommand, partner: Partner): Decision<PartnerEvent, PartnerRefusal> {
+  if (command.type === 'ErasePartner')
+    return partner.address === null ? accept() : accept({ type: 'PartnerErased', at: command.at });
   if (command.capabilities.length > CAPABILITIES_MAX) return refuse('malformed');
   const { address, capabilities, at } = command;
   switch (command.type) {
@@ -182,6 +186,8 @@ function common(before: readonly Capability[], now: readonly Capability[]): read
 
 function evolve(partner: Partner, event: PartnerEvent): Partner {
   switch (event.type) {
+    case 'PartnerErased':
+      return partnerDecider.zero;
     case 'PartnerCapabilitiesLearnt': {
       const { address, capabilities, certificate, signedAt, at } = event;
       return { ...partner, address, announced: { capabilities, certificate, signedAt, learntAt: at } };

@@ -48,6 +48,8 @@ export type PdfPairCommand =
   | { readonly type: 'ShowPdfPassword'; readonly password: number; readonly at: Instant }
   | { readonly type: 'RecordPdfHandOver'; readonly password: number; readonly at: Instant }
   | { readonly type: 'AskPdfNotice'; readonly at: Instant }
+  /** All of them, with the partner: the next PDF gets a new one. */
+  | { readonly type: 'ErasePdfPasswords'; readonly at: Instant }
   | { readonly type: 'RecordPdfNotice'; readonly asked: number; readonly at: Instant }
   | { readonly type: 'SetPdfLanguage'; readonly language: Language; readonly at: Instant };
 
@@ -60,6 +62,7 @@ export type PdfPairEvent =
   | { readonly type: 'PdfPasswordShown'; readonly password: number; readonly at: Instant }
   | { readonly type: 'PdfPasswordHandedOver'; readonly password: number; readonly at: Instant }
   | { readonly type: 'PdfNoticeAsked'; readonly at: Instant }
+  | { readonly type: 'PdfPasswordsErased'; readonly at: Instant }
   | { readonly type: 'PdfNoticeSent'; readonly asked: number; readonly at: Instant }
   | { readonly type: 'PdfLanguageSet'; readonly language: Language; readonly at: Instant };
 
@@ -103,6 +106,7 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
     PdfNoticeAsked: 1,
     PdfNoticeSent: 1,
     PdfLanguageSet: 1,
+    PdfPasswordsErased: 1,
   },
 };
 
@@ -119,6 +123,8 @@ function decide(command: PdfPairCommand, pair: PdfPair): Decision<PdfPairEvent, 
   if (pair.version === 0) return refuse('unknown');
   const { at } = command;
   switch (command.type) {
+    case 'ErasePdfPasswords':
+      return pair.passwords.length === 0 ? accept() : accept({ type: 'PdfPasswordsErased', at });
     case 'VoidPdfPassword':
       if (pair.passwords.at(-1)?.until !== null) return accept();
       return accept({ type: 'PdfPasswordVoided', by: command.by, at });
@@ -187,6 +193,8 @@ function evolve(before: PdfPair, event: PdfPairEvent): PdfPair {
         noticeAsked: null,
       };
     }
+    case 'PdfPasswordsErased':
+      return { ...pair, passwords: [], language: null, noticeAsked: null };
     case 'PdfPasswordVoided':
       return { ...pair, passwords: ended(pair.passwords, event.at), noticeAsked: null };
     case 'PdfPasswordHandedOver':

@@ -61,6 +61,8 @@ export type WebmailAccountCommand =
   | { readonly type: 'RemoveWebmailSecondStep'; readonly at: Instant }
   | { readonly type: 'CloseWebmailAccount'; readonly by: 'operator' | 'partner'; readonly at: Instant }
   | { readonly type: 'ExpireWebmailInvitation'; readonly at: Instant }
+  /** `publicKey`: one that nobody has the private key of. The servers drop what is sealed to another one. */
+  | { readonly type: 'EraseWebmailAccount'; readonly publicKey: Base64Url; readonly at: Instant }
   | { readonly type: 'RecordWebmailChangeTold'; readonly change: number; readonly at: Instant };
 
 export type WebmailAccountEvent =
@@ -76,6 +78,7 @@ export type WebmailAccountEvent =
   | { readonly type: 'WebmailLanguageSet'; readonly language: Language; readonly at: Instant }
   | { readonly type: 'WebmailSecondStepRemoved'; readonly at: Instant }
   | { readonly type: 'WebmailAccountClosed'; readonly by: ClosedBy; readonly at: Instant }
+  | { readonly type: 'WebmailAccountErased'; readonly publicKey: Base64Url; readonly at: Instant }
   /** The webmail servers know the change, and so does the partner. */
   | { readonly type: 'WebmailChangeTold'; readonly change: number; readonly at: Instant };
 
@@ -86,7 +89,7 @@ export interface WebmailAccount {
   readonly address: string;
   readonly name: string;
   readonly publicKey: Base64Url;
-  /** Version of the event that carries the private key. */
+  /** Version of the event that carries the private key; 0: there is none, or it was erased. */
   readonly opened: number;
   readonly openedAt: Instant;
   /** Version of the event that carries the last password from inside; a server takes the highest it has seen. */
@@ -158,6 +161,7 @@ export const webmailAccountDecider: Decider<
     WebmailSecondStepRemoved: 1,
     WebmailAccountClosed: 1,
     WebmailChangeTold: 1,
+    WebmailAccountErased: 1,
   },
 };
 
@@ -176,8 +180,11 @@ function decide(
     }
     case 'ReopenWebmailAccount':
       if (account.status === 'open') return refuse('already-open');
-      if (account.status === 'absent') return refuse('unknown');
+      if (account.opened === 0) return refuse('unknown');
       return accept({ type: 'WebmailAccountReopened', at }, resetOf(command));
+    case 'EraseWebmailAccount':
+      if (account.opened === 0) return accept();
+      return accept({ type: 'WebmailAccountErased', publicKey: command.publicKey, at });
     // What has been done is written down, whatever became of the account meanwhile.
     case 'RecordWebmailChangeTold':
       if (account.untold !== command.change) return accept();
@@ -189,7 +196,13 @@ function decide(
 
 type OfOpenAccount = Exclude<
   WebmailAccountCommand,
-  { readonly type: 'OpenWebmailAccount' | 'ReopenWebmailAccount' | 'RecordWebmailChangeTold' }
+  {
+    readonly type:
+      | 'OpenWebmailAccount'
+      | 'ReopenWebmailAccount'
+      | 'RecordWebmailChangeTold'
+      | 'EraseWebmailAccount';
+  }
 >;
 
 function decideOpen(
@@ -273,6 +286,19 @@ function evolve(before: WebmailAccount, event: WebmailAccountEvent): WebmailAcco
     case 'WebmailAccountClosed': {
       const { by, at } = event;
       return { ...account, status: 'closed', closed: { by, at }, invitedUntil: null, untold: version };
+    }
+    case 'WebmailAccountErased': {
+      const { address, name } = account; // Its servers have to be told.
+      const closed = { by: 'operator', at: event.at } as const;
+      const kept = {
+        address,
+        name,
+        publicKey: event.publicKey,
+        version,
+        secondRemoved: version,
+        untold: version,
+      };
+      return { ...webmailAccountDecider.zero, ...kept, status: 'closed', closed };
     }
     case 'WebmailChangeTold':
       return event.change === account.untold ? { ...account, untold: null, told: event.change } : account;

@@ -3,7 +3,7 @@
  *
  * The file appears under its name when it is complete and synced. It holds what the log holds: secrets as ciphertext.
  */
-import { type FileHandle, open, rename, rm } from 'node:fs/promises';
+import { open, rename, rm } from 'node:fs/promises';
 import type { Position } from '#consensus/event-log.ts';
 import type { SignedHead } from '#consensus/signed-head.ts';
 import type { LedgerPort } from '#node/ledger/port.ts';
@@ -29,7 +29,10 @@ export async function exportLog(ledger: ExportSource, path: string): Promise<Exp
   const made = `${path}.part`;
   const file = await open(made, 'w', 0o600);
   try {
-    const { position, hash, atMs } = await writeExport(ledger, file);
+    const pieces = exportPieces(ledger);
+    let piece = await pieces.next();
+    for (; !piece.done; piece = await pieces.next()) await file.writeFile(piece.value);
+    const { position, hash, atMs } = piece.value;
     await file.sync();
     await file.close();
     await rename(made, path);
@@ -41,7 +44,8 @@ export async function exportLog(ledger: ExportSource, path: string): Promise<Exp
   }
 }
 
-async function writeExport(ledger: ExportSource, file: FileHandle): Promise<SignedHead> {
+/** The text of an export; in the end the head that it ends with. */
+export async function* exportPieces(ledger: ExportSource): AsyncGenerator<string, SignedHead> {
   const { clusterId } = await ledger.identity();
   const head = await ledger.signExport();
   const checkpoints = checkpointsUntil(ledger, head.position);
@@ -56,11 +60,11 @@ async function writeExport(ledger: ExportSource, file: FileHandle): Promise<Sign
       checkpoint = await checkpoints.next();
     }
     if (text.length >= WRITE_CHARS) {
-      await file.writeFile(text);
+      yield text;
       text = '';
     }
   }
-  await file.writeFile(text + headLine('end', head));
+  yield text + headLine('end', head);
   return head;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Checks an exported log, with nothing but the file: every hash, link and signature, every checkpoint, and that it ends
+ * Checks an exported log, with nothing but the file: every hash, link and signature, every checkpoint and time stamp, and that it ends
  * where the ledger said it ends. Names the first position that is wrong.
  *
  * Whoever holds a gateway's signing key can make another history. An auditor who knows the public keys from elsewhere
@@ -12,6 +12,7 @@ import type { Position, StoredEvent } from '#consensus/event-log.ts';
 import { type SignedHead, signedHeadHolds } from '#consensus/signed-head.ts';
 import { ed25519PublicKey, type KeyRing, signatureHolds } from '#consensus/signing.ts';
 import { type ExportHeader, parseHeader, parseLine } from './export-format.ts';
+import { StampCheck, type StampOptions, type StampsReport } from './stamp-check.ts';
 
 const LINE_BYTES_MAX = 16 * 1024 * 1024; // A payload of 1 MiB is at most six times as long in JSON.
 const ED25519_BYTES = 32;
@@ -25,6 +26,7 @@ export interface AuditReport {
   /** Events and checkpoints that were found right. */
   readonly events: string;
   readonly checkpoints: number;
+  readonly stamps: StampsReport;
   /** When the ledger signed the end of this file; null when there is no such end. */
   readonly exportedAtMs: number | null;
   /** Null when all is right. Position 0 is the header. */
@@ -35,9 +37,11 @@ export interface AuditReport {
   } | null;
 }
 
-export interface VerifyOptions {
+export interface VerifyOptions extends StampOptions {
   /** Node id → raw Ed25519 public key in base64url, known from elsewhere. */
   readonly publicKeys?: Readonly<Record<string, string>>;
+  /** For each event that is right, as far as the file has been read. */
+  onEvent?(event: StoredEvent): void;
 }
 
 /** Rejects only when the file cannot be read. */
@@ -62,6 +66,7 @@ class Wrong extends Error {
 class ExportCheck {
   wrong: AuditReport['firstWrong'] = null;
   readonly #options: VerifyOptions;
+  readonly #stamps: StampCheck;
   #header: ExportHeader | null = null;
   #keys: KeyRing = () => null;
   #line = 0;
@@ -73,6 +78,7 @@ class ExportCheck {
 
   constructor(options: VerifyOptions) {
     this.#options = options;
+    this.#stamps = new StampCheck(options);
   }
 
   async line(line: Buffer): Promise<void> {
@@ -98,6 +104,7 @@ class ExportCheck {
       keys,
       events: String(this.#position),
       checkpoints: this.#checkpoints,
+      stamps: this.#stamps.report(),
       exportedAtMs: this.#end?.atMs ?? null,
       firstWrong: this.wrong,
     };
@@ -141,6 +148,9 @@ class ExportCheck {
     }
     if (event.generation < this.#generation) throw new Wrong('is of an older generation');
     if (!(await signatureHolds(event, this.#keys))) throw new Wrong(`is not signed by ${event.node}`);
+    const problem = this.#stamps.take(event, this.#header?.clusterId ?? '');
+    if (problem !== null) throw new Wrong(problem);
+    this.#options.onEvent?.(event);
     this.#position = expected;
     this.#generation = event.generation;
     this.#hash = event.hash;

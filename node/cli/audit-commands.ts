@@ -1,12 +1,24 @@
 /** `sealgate audit …`: export the log, verify an export without any gateway, read it as an auditor. */
-
-import { createHash } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { exportLog } from '#node/audit/export-log.ts';
-import { type AuditReport, verifyExport } from '#node/audit/verify-export.ts';
+import { recordDisclosure } from '#node/audit/record-disclosure.ts';
+import type { AuditReport } from '#node/audit/verify-export.ts';
+import type { X509Certificate } from '#node/crypto/x509/certificate.ts';
+import { answers } from '#node/ipc/answers.ts';
 import type { AuditPort, AuditRow } from '#node/web/audit/audit-port.ts';
-import { withLedger } from './audit-history.ts';
-import { type Command, table, timeText, UsageError } from './command.ts';
 import { momentOrAge } from './written-time.ts';
+import { withLedger } from './audit-history.ts';
+import {
+  type Command,
+  type CommandContext,
+  counted,
+  printable,
+  table,
+  timeText,
+  UsageError,
+} from './command.ts';
 
 const ROWS = 100;
 
@@ -49,11 +61,13 @@ const aboutText = ({ stream, name }: AuditRow): string => {
 };
 
 export const auditExport: Command = {
-  usage: 'audit export FILE',
-  does: 'writes the whole log to a file, signed, so that others can check it',
+  usage: 'audit export FILE [--reason TEXT]',
+  does: 'writes the whole log to a file, signed, so that others can check it; that is recorded',
+  options: ['reason'],
   async run(context) {
     const [file] = context.words;
     if (!file) throw new UsageError('a file is needed');
+    await recordExport(context);
     const done = await withLedger(context, (ledger) => exportLog(ledger, file));
     context.print(done, [
       `${done.events} events written to ${file}`,
@@ -63,38 +77,88 @@ export const auditExport: Command = {
   },
 };
 
+/** By the management, which knows operators. A damaged log may keep that from starting: then the export is needed most. */
+async function recordExport(context: CommandContext): Promise<void> {
+  const { admin, layout, options } = context;
+  const reason = String(options.reason ?? '');
+  if (options.operator !== undefined || (await answers({ path: layout.webSocket }))) {
+    await admin.change('logExport.begin', { reason });
+    return;
+  }
+  const meta = { requestId: randomUUID(), actor: 'cli', reason: printable(reason), atMs: Date.now() };
+  await withLedger(context, async (ledger) => {
+    await ledger.identity(); // Without a ledger nothing is exported, so nothing is to be recorded.
+    await recordDisclosure(
+      { ledger, layout },
+      { type: 'DataExported', what: 'logExport.begin', about: '' },
+      meta,
+    );
+  });
+}
+
 export const auditVerify: Command = {
-  usage: 'audit verify FILE',
+  usage: 'audit verify FILE [--stamp-roots FILE] [--stamps-to FOLDER]',
   does: 'checks such a file, also without a gateway: is the log complete and unchanged? exit code 1 if not',
-  async run({ print, words }) {
+  options: ['stamp-roots', 'stamps-to'],
+  async run({ print, words, options }) {
     const [file] = words;
     if (!file) throw new UsageError('a file is needed');
-    const report = await verifyExport(file);
+    const { 'stamp-roots': roots, 'stamps-to': folder } = options;
+    const { verifyExport } = await import('#node/audit/verify-export.ts');
+    const report = await verifyExport(file, {
+      ...(typeof roots === 'string' && { roots: await rootsIn(roots) }),
+      onStamp(position, text, token) {
+        if (typeof folder !== 'string') return;
+        mkdirSync(folder, { recursive: true });
+        writeFileSync(join(folder, `${position}.txt`), text);
+        writeFileSync(join(folder, `${position}.tst`), token);
+      },
+    });
     print(report, verdictLines(report));
     return report.ok;
   },
 };
 
-function verdictLines({
-  firstWrong,
-  events,
-  checkpoints,
-  exportedAtMs,
-  clusterId,
-  keys,
-}: AuditReport): string[] {
+async function rootsIn(file: string): Promise<X509Certificate[]> {
+  const { certificatesInFile } = await import('#node/crypto/certificate-file.ts');
+  const roots = certificatesInFile(readFileSync(file));
+  if (roots.length === 0) throw new UsageError(`--stamp-roots: ${file} contains no certificate`);
+  return roots;
+}
+
+function verdictLines(report: AuditReport): string[] {
+  const { firstWrong, events, checkpoints, exportedAtMs, clusterId } = report;
   const found = `${events} events and ${checkpoints} checkpoints are right`;
-  const signers = keys.map(({ node, fingerprint }) => `signed by ${node}, key ${fingerprint}`);
   if (firstWrong) {
     const { position, line, problem } = firstWrong;
     const where = position === '0' ? 'the header' : `position ${position}`;
-    return [`DAMAGED OR CHANGED: ${where} (line ${line}): ${problem}`, `before it ${found}`, ...signers];
+    return [
+      `DAMAGED OR CHANGED: ${where} (line ${line}): ${problem}`,
+      `before it ${found}`,
+      ...signerLines(report),
+    ];
   }
   return [
     `complete and unchanged: ${found}, none is missing up to the export of ${timeText(exportedAtMs)}`,
     `log ${clusterId}`,
-    ...signers,
-    'Compare the key with what the gateway itself shows: sealgate audit key',
+    ...stampLines(report),
+    ...signerLines(report),
+  ];
+}
+
+export const signerLines = ({ keys }: AuditReport): string[] => [
+  ...keys.map(({ node, fingerprint }) => `signed by ${node}, key ${fingerprint}`),
+  'Compare the key with what the gateway itself shows: sealgate audit key',
+];
+
+function stampLines({ stamps: { count, last, authorities, areTrusted } }: AuditReport): string[] {
+  if (last === null) return areTrusted ? ['it has no time stamp'] : [];
+  return [
+    `${counted(count, 'time stamp', 'time stamps')}; the last says that events 1 to ${last.position} existed at ${timeText(last.atMs)}`,
+    ...authorities.map(({ name, fingerprint }) => `stamped by ${name}, certificate ${fingerprint}`),
+    areTrusted
+      ? 'the given authorities stand for all stamps'
+      : 'Who stamped was NOT checked: give the roots that you trust with --stamp-roots FILE',
   ];
 }
 

@@ -35,6 +35,7 @@ import { certsExportMany } from './certs-export-many.ts';
 import { certsImport } from './certs-import.ts';
 import { certsImportMany } from './certs-import-many.ts';
 import { keysRecover } from './certs-recover.ts';
+import { CHECKPOINT_STAMP_COMMANDS } from './checkpoint-stamp-commands.ts';
 import { clusterInit, clusterJoin, clusterRecover, clusterStatus, clusterToken } from './cluster-commands.ts';
 import type { Command } from './command.ts';
 import { configCheck } from './config-check.ts';
@@ -53,6 +54,7 @@ import { directoriesAsk } from './directory-lookup-command.ts';
 import { directoriesAdd, directoriesChange } from './directory-settings-commands.ts';
 import { directoriesPreview, directoriesSync } from './directory-sync-commands.ts';
 import { domainsKeys, domainsRenewKeys, domainsRetireKeys } from './domain-keys-commands.ts';
+import { ERASURE_COMMANDS } from './erasure-commands.ts';
 import { policyExplain } from './explain-command.ts';
 import { auditHistory } from './history-command.ts';
 import { hsmBuild, hsmCheck, hsmStatus, hsmUnlock } from './hsm-commands.ts';
@@ -202,6 +204,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'people deputies': deputiesList,
   'people deputy': deputyAppoint,
   'people deputy-end': deputyDismiss,
+  ...ERASURE_COMMANDS,
   operators: operatorsList,
   'operators add': operatorsAdd,
   'operators reset-password': operatorsReset,
@@ -320,6 +323,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'audit export': auditExport,
   'audit verify': auditVerify,
   'audit key': auditKey,
+  ...CHECKPOINT_STAMP_COMMANDS,
   'audit state': auditState,
   'audit diff': auditDiff,
   'audit history': auditHistory,

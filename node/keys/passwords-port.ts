@@ -37,6 +37,8 @@ export interface PasswordsPort {
   checkPdfPassword(request: { stream: string; version: number; password: string }): Promise<boolean>;
   /** For an operator: only behind the event `showing` (PdfPasswordShown) with a reason, recorded just now. */
   showPdfPassword(request: { stream: string; showing: number }): Promise<string>;
+  /** What the webmail servers call the mailbox for the letters of this password; also when it was erased. */
+  pdfMailboxName(request: { stream: string; version: number }): Promise<string>;
   /** Makes the key and the first password of a partner's mailbox. `place` names the event that will carry both. */
   openWebmailAccount(request: {
     address: string;

@@ -194,6 +194,8 @@ export interface KeysPort extends ClusterKeyPort, PasswordsPort {
   lendKey(request: { keyId: string; p12: Uint8Array; password: string; forMs: number }): Promise<void>;
   /** Erases the private keys of an authority for good, on all gateways. Elsewhere they may be in memory for ten minutes. */
   eraseAuthorityKeys(request: { authorityId: string; keyId: string }): Promise<void>;
+  /** Erases the data key of a person or partner for good, on all gateways, and with it all that it seals; forgets `keyIds`. */
+  eraseDataKey(request: { subject: string; keyIds: readonly string[] }): Promise<void>;
   sign(request: { keyId: string; scheme: SignatureScheme; tbs: Uint8Array }): Promise<Uint8Array>;
   /** RSA key transport; always `lengthBytes` octets, random when the padding was wrong. */
   unwrapRsa(request: {

@@ -25,6 +25,10 @@ import { authoritiesPort } from '#node/web/authorities/authorities-adapter.ts';
 import { issuancePort } from '#node/web/authorities/issuance-adapter.ts';
 import { issuersPort } from '#node/web/authorities/issuers-adapter.ts';
 import { certificatesPort } from '#node/web/certificates/certificates-adapter.ts';
+import {
+  checkpointStampAlarms,
+  checkpointStampsPort,
+} from '#node/web/checkpoint-stamps/checkpoint-stamps-adapter.ts';
 import { cloudPort } from '#node/web/cloud/cloud-adapter.ts';
 import { cloudGuidePort } from '#node/web/cloud/cloud-guide-adapter.ts';
 import { cloudTests } from '#node/web/cloud/cloud-tests.ts';
@@ -37,10 +41,13 @@ import type { readings } from '#node/web/directory-sync/readings.ts';
 import { dkimPort } from '#node/web/dkim/dkim-adapter.ts';
 import { domainKeysPort } from '#node/web/domain-keys/domain-keys-adapter.ts';
 import { doorPort } from '#node/web/door/door-adapter.ts';
+import { erasurePort } from '#node/web/erasure/erasure-adapter.ts';
 import { importsPort } from '#node/web/imports/imports-adapter.ts';
 import { keyHomePort } from '#node/web/key-home/key-home-adapter.ts';
 import { keySearchPort } from '#node/web/key-search/key-search-adapter.ts';
 import { tokensPort } from '#node/web/machines/tokens-adapter.ts';
+import { discloseIn } from '#node/web/log-export/disclose.ts';
+import { logExportPort } from '#node/web/log-export/log-download.ts';
 import { mailboxPort } from '#node/web/mailbox/mailbox-adapter.ts';
 import { allTraces } from '#node/web/mails/all-traces.ts';
 import type { askingGateways } from '#node/web/mails/ask-gateways.ts';
@@ -98,6 +105,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
   const cloud = cloudPort(parts, cloudTests(parts, askTraces));
   const alarmSources: AlarmSources = {
     // One line for each topic that has alarms of its own (docs/developing.md).
+    checkpointStamps: checkpointStampAlarms(models),
   };
   const ports: AdminPorts = {
     status: statusPort({ ...parts, cluster }, alarmSources),
@@ -112,6 +120,10 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     directory: directoryPort({ ...parts, fetch, people }),
     directories: directoriesPort(parts),
     deputies: deputiesPort({ ...parts, nowMs }),
+    erasure: erasurePort({ ...parts, authority }),
+    logExport: logExportPort(ledger, nowMs),
+    disclose: discloseIn(parts),
+    checkpointStamps: checkpointStampsPort(parts),
     policy: policyPort(parts, trials),
     decisions: decisionsPort({ ...parts, ask: askTraces, traces: trace, reader, journal, nowMs }),
     queue: guardedRelease({ ...queue, ...digestPort(parts) }, parts),

@@ -9,6 +9,7 @@ import { authoritiesProcedures } from '#node/web/authorities/authorities-procedu
 import { issuanceProcedures } from '#node/web/authorities/issuance-procedures.ts';
 import { issuersProcedures } from '#node/web/authorities/issuers-procedures.ts';
 import { certificatesProcedures } from '#node/web/certificates/certificates-procedures.ts';
+import { checkpointStampsProcedures } from '#node/web/checkpoint-stamps/checkpoint-stamps-procedures.ts';
 import { cloudGuideProcedures } from '#node/web/cloud/cloud-guide-procedures.ts';
 import { cloudProcedures } from '#node/web/cloud/cloud-procedures.ts';
 import { clusterProcedures } from '#node/web/cluster/cluster-procedures.ts';
@@ -19,11 +20,13 @@ import { directoriesProcedures } from '#node/web/directory-sync/directories-proc
 import { dkimProcedures } from '#node/web/dkim/dkim-procedures.ts';
 import { domainKeysProcedures } from '#node/web/domain-keys/domain-keys-procedures.ts';
 import { doorProcedures } from '#node/web/door/door-procedures.ts';
+import { erasureProcedures } from '#node/web/erasure/erasure-procedures.ts';
 import { importsProcedures } from '#node/web/imports/imports-procedures.ts';
 import { keyHomeProcedures } from '#node/web/key-home/key-home-procedures.ts';
 import { keySearchProcedures } from '#node/web/key-search/key-search-procedures.ts';
 import { type ListedProcedure, procedureList } from '#node/web/machines/procedure-list.ts';
 import { tokensProcedures } from '#node/web/machines/tokens-procedures.ts';
+import { logExportProcedures } from '#node/web/log-export/log-export-procedures.ts';
 import { mailboxProcedures } from '#node/web/mailbox/mailbox-procedures.ts';
 import { mailsProcedures } from '#node/web/mails/mails-procedures.ts';
 import { noticesProcedures } from '#node/web/notices/notices-procedures.ts';
@@ -60,6 +63,9 @@ export const adminRouter = router({
   directory: directoryProcedures,
   directories: directoriesProcedures,
   deputies: deputiesProcedures,
+  erasure: erasureProcedures,
+  logExport: logExportProcedures,
+  checkpointStamps: checkpointStampsProcedures,
   policy: policyProcedures,
   decisions: decisionsProcedures,
   pdf: pdfProcedures,

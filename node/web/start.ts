@@ -36,6 +36,7 @@ import { recordReader } from '#node/web/records/record-reader.ts';
 import { watchHandles } from '#node/web/resident-keys/find-handles.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { presentPorts } from './admin-ports.ts';
+import { startAuditChores } from './audit-chores.ts';
 import { startPublicServer } from './publications.ts';
 import { startWebServer } from './web-server.ts';
 
@@ -80,6 +81,7 @@ export const start: StartProcess = async (context) => {
   if (first) console.log(`First sign-in: name ${first.name}, password ${first.password} (shown only now)`);
   const stopHandles = watchHandles(parts);
   const stopSchedules = watchSchedules({ ...parts, nowMs });
+  const stopAuditChores = startAuditChores(sources);
   const stopDigest = watchDigest({ ...parts, queue, nowMs });
   const stopReading = keepSynchronised({ ...reading, leads: () => cluster.leads('directories') });
   return {
@@ -87,6 +89,7 @@ export const start: StartProcess = async (context) => {
       stopHandles();
       stopSchedules();
       stopDigest();
+      await stopAuditChores();
       await stopReading();
       await Promise.all([server.stop(), lists?.stop(), published?.close()]);
       gateways.close();

@@ -25,6 +25,7 @@ import {
 import { securityHeaders } from '#node/web/api/security-headers.ts';
 import { serveMachines } from '#node/web/machines/serve-machines.ts';
 import { mayReadMetrics } from '#node/web/machines/token-caller.ts';
+import { serveLogDownload } from '#node/web/log-export/log-download.ts';
 import type { AllTraces } from '#node/web/mails/all-traces.ts';
 import { type SignIn, signInOf } from '#node/web/operators/sign-in.ts';
 import type { Reach } from '#node/web/organisations/scoped-ports.ts';
@@ -154,6 +155,7 @@ function serveApi(
     if (status >= 500) log.error({ error: error.message, route: request.routeOptions.url }, 'request failed');
     return reply.code(status).send({ error: status >= 500 ? 'internal error' : error.message });
   });
+  serveLogDownload(app, ports.logExport);
   serveHealth(app, {
     status: ports.status,
     signIn,

@@ -55,9 +55,12 @@ export type ShownPassword =
   | { readonly kind: 'done'; readonly password: string }
   | { readonly kind: 'refused'; readonly refusal: 'unknown' | 'already-open' };
 
-/** Newest first. */
+/** Newest first; not those that were erased. */
 export function listAccounts(accounts: Iterable<WebmailAccount>): WebmailAccountRow[] {
-  return [...accounts].map(rowOf).sort((a, b) => b.openedAtMs - a.openedAtMs);
+  return [...accounts]
+    .filter(({ opened }) => opened > 0)
+    .map(rowOf)
+    .sort((a, b) => b.openedAtMs - a.openedAtMs);
 }
 
 /** Another password for an open account; the one before does not open the mailbox any more, and no mail is lost. */

@@ -80,7 +80,7 @@ export async function resetPassword(
   const { reopen, ...rest } = asked;
   let refusal: 'unknown' | 'already-open' | null = null;
   const account = await record(ledger, stream, meta, 'once', async ({ status, opened }, next) => {
-    if (status === 'absent' || (status === 'closed' && !reopen)) refusal = 'unknown';
+    if (opened === 0 || (status === 'closed' && !reopen)) refusal = 'unknown';
     else if (status === 'open' && reopen) refusal = 'already-open';
     if (refusal !== null) return null;
     // In front of it stands that it is opened again.

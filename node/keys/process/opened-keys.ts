@@ -165,6 +165,7 @@ export class OpenedKeys {
     const residence = { ...(made?.success && made.data.resident) };
     let isResident = Object.keys(residence).length > 0;
     for (const { kind, payload } of later) {
+      if (kind === 'KeyErased') throw new KeysError('no-such-key', `key ${keyId} was erased`);
       if (kind === 'KeyHandleAdded') {
         const { gateway, uri } = recordedHandle.parse(parseCanonicalJson(payload));
         residence[gateway] = uri;

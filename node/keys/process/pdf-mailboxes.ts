@@ -16,6 +16,17 @@ const PKCS8_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex'); // 
 const NAME_DIGITS = 32; // As that of an account.
 const KNOWN_MAX = 1000; // A lock takes a third of a second.
 
+export async function pdfMailboxName(
+  webmail: Pick<WebmailKeys, 'nameKey'>,
+  stream: string,
+  version: number,
+): Promise<string> {
+  const nameKey = await webmail.nameKey();
+  const name = createHmac('sha256', nameKey).update(`${stream}#${version}`).digest('hex');
+  nameKey.fill(0);
+  return name.slice(0, NAME_DIGITS);
+}
+
 export class PdfMailboxes {
   readonly #passwords: Pick<PdfPasswords, 'open'>;
   readonly #vaultKeys: Pick<VaultKeys, 'existingDataKey'>;
@@ -44,18 +55,18 @@ export class PdfMailboxes {
 
   async #make(stream: string, version: number, place: string): Promise<PdfMailbox> {
     const { password, made, subject } = await this.#passwords.open(stream, version);
+    const name = await pdfMailboxName(this.#webmail, stream, version);
     const dataKey = await this.#vaultKeys.existingDataKey(subject);
-    const nameKey = await this.#webmail.nameKey();
     const seed = createHmac('sha256', dataKey).update(`pdf mailbox 1\n${place}`).digest();
     const privateKey = Buffer.concat([PKCS8_PREFIX, seed]);
     try {
       return {
-        name: createHmac('sha256', nameKey).update(place).digest('hex').slice(0, NAME_DIGITS),
+        name,
         publicKey: rawPublicKey(boxPrivateKey(privateKey)),
         lock: await lockWithPassword(password, privateKey, made),
       };
     } finally {
-      for (const secret of [dataKey, nameKey, seed, privateKey]) secret.fill(0);
+      for (const secret of [dataKey, seed, privateKey]) secret.fill(0);
     }
   }
 }

@@ -22,6 +22,7 @@ import { importOpenPgpKey, type MadeOpenPgpKey, makeOpenPgpKey } from './openpgp
 import { openPackets } from './openpgp-packet.ts';
 import { sessionKeyOf } from './openpgp-session.ts';
 import { signatureValue } from './openpgp-signing.ts';
+import { pdfMailboxName } from './pdf-mailboxes.ts';
 import type { PdfPasswords } from './pdf-passwords.ts';
 import { keyFromPkcs12, keysToPkcs12, listPkcs12 } from './pkcs12-files.ts';
 import {
@@ -127,6 +128,10 @@ export function privateKeys(parts: KeysParts): KeysPort {
     exportOpenPgp: async ({ keyId, publicKey, passphrase }) =>
       lockedOpenPgpKey(openPgpOf(await keys.get(keyId)), publicKey, passphrase),
     ...authorityKeys(keys, vault),
+    async eraseDataKey({ subject, keyIds }) {
+      await vault.delete(`data-key/${subject}`);
+      for (const keyId of keyIds) keys.forget(keyId);
+    },
     async sign({ keyId, scheme, tbs }) {
       const key = await keys.get(keyId);
       if (key.form !== 'resident') return signWith(key, scheme, tbs);
@@ -175,6 +180,7 @@ export function privateKeys(parts: KeysParts): KeysPort {
     makePdfPassword: ({ form, bits, subject, place }) => passwords.make(form, bits, subject, place),
     sealPdfPassword: ({ password, subject, place }) => passwords.seal(password, subject, place),
     checkPdfPassword: ({ stream, version, password }) => passwords.check(stream, version, password),
+    pdfMailboxName: ({ stream, version }) => pdfMailboxName(webmail, stream, version),
     showPdfPassword: ({ stream, showing }) => passwords.show(stream, showing),
     openWebmailAccount: ({ address, form, bits, place }) => webmail.open(address, form, bits, place),
     resetWebmailPassword: ({ stream, opened, form, bits, place }) =>

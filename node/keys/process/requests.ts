@@ -104,6 +104,10 @@ export const REQUESTS = {
     forMs: z.number().int().positive().max(LENT_MS_MAX),
   }),
   eraseAuthorityKeys: z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), keyId }),
+  eraseDataKey: z.strictObject({
+    subject: subject.regex(/^(person|partner|import)\//),
+    keyIds: z.array(keyId),
+  }),
   sign: z.strictObject(sign),
   unwrapRsa: z.strictObject(unwrapRsa),
   deriveSharedSecret: z.strictObject(deriveSharedSecret),
@@ -137,6 +141,7 @@ export const REQUESTS = {
   makePdfPassword: z.strictObject({ ...newPassword, subject: pdfSubject, place: pdfPlace }),
   sealPdfPassword: z.strictObject({ password: pdfPassword, subject: pdfSubject, place: pdfPlace }),
   checkPdfPassword: z.strictObject({ stream: pdfStream, version, password: pdfPassword }),
+  pdfMailboxName: z.strictObject({ stream: pdfStream, version }),
   showPdfPassword: z.strictObject({ stream: pdfStream, showing: version }),
   openWebmailAccount: z.strictObject({
     address: z.string().min(3).max(320),

@@ -38,8 +38,8 @@ const typed = <Command extends { readonly type: string }>(type: Command['type'])
 export const factSchema = z.discriminatedUnion('of', [
   z.object({
     of: z.literal('partner'),
-    command: z.custom<PartnerCommand>(
-      (value) => typeof (value as PartnerCommand | null)?.address === 'string',
+    command: z.custom<Extract<PartnerCommand, { readonly address: string }>>(
+      (value) => typeof (value as { address?: unknown } | null)?.address === 'string',
     ),
     meta,
   }),

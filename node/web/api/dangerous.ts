@@ -14,6 +14,7 @@ export const DANGEROUS: ReadonlySet<string> = new Set([
   'authorities.saveKey',
   'authorities.removeKey',
   'devices.issueCertificate',
+  'erasure.erase',
   'keyHome.move',
 
   // Passwords are shown.

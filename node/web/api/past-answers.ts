@@ -15,6 +15,7 @@ export const AS_IT_WAS = names(`
   authorities.list authorities.requests
   certificates.list certificates.get certificates.export certificates.exportMany certificates.conflicts
   certificates.endings certificates.ownerNotices certificates.recoverable
+  checkpointStamps.state
   cloud.list cloudGuide.get cloudGuide.usualHosts
   deputies.list
   devices.list
@@ -23,6 +24,7 @@ export const AS_IT_WAS = names(`
   dkim.state
   domainKeys.list
   door.state
+  erasure.list
   issuance.profiles issuance.reissue issuance.countReissue
   issuers.list
   keySearch.state
@@ -55,8 +57,10 @@ export const ONLY_NOW = names(`
   directory.about directory.person directory.preview
   dkim.look
   door.explain door.refused
+  erasure.preview erasure.proof
   imports.state imports.unfinished imports.report
   keyHome.status
+  logExport.begin
   mailbox.list mailbox.get
   mails.list mails.get
   policy.explain policy.explainFile

@@ -11,6 +11,7 @@ import { z } from 'zod';
 import { type Actor, AdminRefusal, type RefusalCode } from './admin-request.ts';
 import type { AdminContext } from './context.ts';
 import { refuseUnconfirmed } from './dangerous.ts';
+import { disclosureOf } from './disclosures.ts';
 import { mayCall } from './may-call.ts';
 import { AS_IT_WAS, AT_ANY_TIME } from './past-answers.ts';
 
@@ -137,11 +138,25 @@ const withLogLine = t.middleware(async ({ path, ctx, next }) => {
   return result;
 });
 
+/** Before `withMoment`: what is taken out of the past is recorded in the present. */
+const withDisclosure = t.middleware(async ({ path, ctx, getRawInput, next }) => {
+  const result = await next();
+  const told = result.ok ? disclosureOf(path, await getRawInput()) : null;
+  if (told) await ctx.ports.disclose(told.disclosure, actorOf(ctx, told.reason));
+  return result;
+});
+
 export const router = t.router;
-export const read = t.procedure.meta({ changes: false }).use(withRefusals).use(withAccess).use(withMoment);
+export const read = t.procedure
+  .meta({ changes: false })
+  .use(withRefusals)
+  .use(withAccess)
+  .use(withDisclosure)
+  .use(withMoment);
 export const change = t.procedure
   .meta({ changes: true })
   .use(withLogLine)
   .use(withRefusals)
   .use(withAccess)
+  .use(withDisclosure)
   .use(withMoment);

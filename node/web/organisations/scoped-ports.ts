@@ -35,6 +35,7 @@ export function scopedReach(
         list: async () => (await ports.organisations.list()).filter(({ name }) => name === organisation),
       },
       tokens: ports.tokens, // Its procedures look at the caller's organisation.
+      disclose: ports.disclose,
       queue: scopedQueue(ports.queue, scope),
       directory: { names: async () => namesWithin(models, scope) },
       people: scopedPeople(ports.people, scope),

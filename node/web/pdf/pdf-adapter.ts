@@ -107,7 +107,7 @@ function templateDomain({ models }: PortParts, text: string): string {
 function allPairs({ models }: PortParts): PdfPair[] {
   const pairs = [...models.pdf.pairs()];
   const invited = [...models.pdf.openInvitations()].filter(
-    ({ sender, recipient }) => models.pdf.pair(sender, recipient).version === 0,
+    ({ sender, recipient }) => models.pdf.pair(sender, recipient).passwords.length === 0,
   );
   const empty = pdfPairDecider.zero;
   return [

@@ -33,6 +33,7 @@ import { demoDirectories } from './demo-directories.ts';
 import { demoDirectory } from './demo-directory.ts';
 import { demoDkim } from './demo-dkim.ts';
 import { demoDoor } from './demo-door.ts';
+import { demoErasure } from './demo-erasure.ts';
 import { demoImports } from './demo-imports.ts';
 import { demoIssuance } from './demo-issuance.ts';
 import { demoIssuers } from './demo-issuers.ts';
@@ -482,6 +483,7 @@ export function demoPorts(state: DemoState): AdminPorts {
     },
     tokens: demoTokens(NOW, done),
     timeStamps: demoTimeStamps(NOW, done),
+    ...demoErasure(NOW, done),
     dkim: demoDkim(NOW, done),
     door: demoDoor(NOW, done),
     queue: {

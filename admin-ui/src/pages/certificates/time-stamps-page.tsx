@@ -15,6 +15,7 @@ import { Teaching } from '../../parts/teaching.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useMay } from '../../session/use-session.ts';
 import { KeyPages } from './key-pages.tsx';
+import { LogStampsCard } from './log-stamps-card.tsx';
 import { TimeStampServerDialog } from './time-stamp-server-dialog.tsx';
 import { TimeStampServerLine } from './time-stamp-server-line.tsx';
 
@@ -80,6 +81,7 @@ export function TimeStampsPage() {
           </Stack>
         )}
       </Waiting>
+      {may('checkpointStamps.state') && <LogStampsCard />}
       {editing !== null && (
         <TimeStampServerDialog
           server={editing === 'new' ? null : editing}

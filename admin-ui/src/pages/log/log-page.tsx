@@ -20,6 +20,7 @@ import { WaitingLines } from '../../parts/waiting.tsx';
 import { eventColumns } from './event-columns.ts';
 import { EventLine } from './event-line.tsx';
 import { LogTabs } from './log-tabs.tsx';
+import { LogExportCard } from './log-export-card.tsx';
 
 const TYPING_MS = 250;
 const PAGE_ROWS = 50;
@@ -109,6 +110,7 @@ export function LogPage() {
         )}
       </Surface>
       <MoreButton label={t('log.older')} query={query} />
+      <LogExportCard />
     </>
   );
 }

@@ -21,6 +21,7 @@ import { DirectoryCard } from './directory-card.tsx';
 import { DomainsCard } from './domains-card.tsx';
 import { EnrollDialog } from './enroll-dialog.tsx';
 import { EnrollListDialog } from './enroll-list-dialog.tsx';
+import { ErasureCard } from './erasure-card.tsx';
 import { PersonCard } from './person-card.tsx';
 
 export function PeoplePage() {
@@ -52,6 +53,7 @@ export function PeoplePage() {
       {may('people.list') && <PeopleList />}
       {may('directory.lists') && <DirectoryCard />}
       {may('directory.person') && <PersonCard />}
+      {may('erasure.list') && <ErasureCard />}
       <EnrollListDialog opened={listing} onClose={() => setListing(false)} />
       <EnrollDialog opened={enrolling} onClose={() => setEnrolling(false)} />
     </>

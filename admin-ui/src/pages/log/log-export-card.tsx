@@ -1,0 +1,45 @@
+/** The whole log as a signed file. The browser fetches it by itself, so it may be of any size. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { Surface } from '../../parts/surface.tsx';
+import { useMay } from '../../session/use-session.ts';
+
+async function download(reason: string): Promise<void> {
+  const link = document.createElement('a');
+  link.href = (await api.logExport.begin.mutate({ reason })).path;
+  link.download = '';
+  link.click();
+}
+
+export function LogExportCard() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const [asking, setAsking] = useState(false);
+  if (!may('logExport.begin')) return null;
+  return (
+    <Surface title={t('logExport.title')}>
+      <Stack gap="sm">
+        <Text size="sm" c="dimmed">
+          {t('logExport.text')}
+        </Text>
+        <Group>
+          <Button variant="default" onClick={() => setAsking(true)}>
+            {t('logExport.action')}
+          </Button>
+        </Group>
+      </Stack>
+      <ReasonDialog
+        opened={asking}
+        title={t('logExport.action')}
+        explanation={t('logExport.ask')}
+        action={t('logExport.download')}
+        needed={false}
+        onClose={() => setAsking(false)}
+        onConfirm={download}
+      />
+    </Surface>
+  );
+}

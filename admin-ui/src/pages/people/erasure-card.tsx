@@ -1,0 +1,129 @@
+/** Erasure of what is held about an address: the way to its preview, and the erasures so far with their statements. */
+import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { type FormEvent, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { Mark } from '../../parts/mark.tsx';
+import { ErrorNotice } from '../../parts/notice.tsx';
+import { RowList } from '../../parts/row-list.tsx';
+import { saveFile } from '../../parts/save-file.ts';
+import { Surface } from '../../parts/surface.tsx';
+import { dayOf } from '../../parts/time.tsx';
+import { useMay } from '../../session/use-session.ts';
+import { ErasurePreview } from './erasure-preview.tsx';
+
+type ErasureRow = Awaited<ReturnType<typeof api.erasure.list.query>>[number];
+
+const UNDER_WAY_MS = 2000;
+
+export function ErasureCard() {
+  const may = useMay();
+  return (
+    <>
+      {may('erasure.preview') && <ErasureQuestion />}
+      <Erasures />
+    </>
+  );
+}
+
+function ErasureQuestion() {
+  const { t } = useTranslation();
+  const [typed, setTyped] = useState('');
+  const look = useMutation({ mutationFn: () => api.erasure.preview.query({ address: typed }) });
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    look.mutate();
+  };
+  const type = (text: string): void => {
+    setTyped(text);
+    look.reset(); // A preview never stands below another address.
+  };
+  return (
+    <Surface title={t('erasure.title')}>
+      <Stack gap="sm">
+        <Text size="sm" c="dimmed">
+          {t('erasure.text')}
+        </Text>
+        <form onSubmit={submit}>
+          <Group align="flex-end" gap="sm">
+            <TextInput
+              label={t('erasure.address')}
+              value={typed}
+              onChange={(event) => type(event.currentTarget.value)}
+              autoComplete="off"
+              flex="1 1 220px"
+              required
+            />
+            <Button type="submit" variant="default" loading={look.isPending}>
+              {t('erasure.look')}
+            </Button>
+          </Group>
+        </form>
+        <ErrorNotice error={look.error} />
+        <div aria-live="polite">
+          {look.data && <ErasurePreview preview={look.data} onDone={() => type('')} />}
+        </div>
+      </Stack>
+    </Surface>
+  );
+}
+
+function Erasures() {
+  const { t } = useTranslation();
+  const { data: rows = [], error } = useQuery({
+    queryKey: ['erasures'],
+    queryFn: () => api.erasure.list.query(),
+    refetchInterval: ({ state }) =>
+      state.data?.some(({ position }) => position === null) ? UNDER_WAY_MS : false,
+  });
+  if (rows.length === 0) return <ErrorNotice error={error} />;
+  return (
+    <Surface title={t('erasure.list')} flush>
+      <RowList
+        name={t('erasure.list')}
+        rows={rows}
+        columns={[
+          { label: t('approvals.about.address'), value: (row) => row.address },
+          { label: t('erasure.when'), value: (row) => row.atMs, isTime: true },
+          { label: t('erasure.who'), value: (row) => row.actor, filter: true },
+          { label: t('erasure.why'), value: (row) => row.reason },
+        ]}
+        line={(row) => <ErasureLine key={`${row.address} ${row.position}`} row={row} />}
+      />
+    </Surface>
+  );
+}
+
+function ErasureLine({ row: { address, position, atMs, actor, reason } }: { row: ErasureRow }) {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const save = useMutation({
+    mutationFn: () => api.erasure.proof.query({ address, position }),
+    onSuccess: saveFile,
+  });
+  return (
+    <Group className="sg-row" justify="space-between" gap="sm">
+      <div style={{ minWidth: 0, flex: '1 1 200px', overflowWrap: 'anywhere' }}>
+        <Text size="sm" fw={600}>
+          {address}
+        </Text>
+        <Text size="xs" c="dimmed">
+          {[dayOf(atMs, i18n.language), actor, reason].join(' · ')}
+        </Text>
+        <ErrorNotice error={save.error} />
+      </div>
+      {position === null && <Mark tone="warn">{t('erasure.underWay')}</Mark>}
+      {position !== null && may('erasure.proof') && (
+        <Button
+          size="xs"
+          variant="default"
+          aria-label={t('erasure.proofOf', { address })}
+          onClick={() => save.mutate()}
+        >
+          {t('erasure.proof')}
+        </Button>
+      )}
+    </Group>
+  );
+}

@@ -1,0 +1,91 @@
+/** What an erasure would take, cause and leave; and its confirmation, by typing the address. */
+import { Button, Checkbox, Group, Stack, Text, Title } from '@mantine/core';
+import { useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { Notice } from '../../parts/notice.tsx';
+import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { useToast } from '../../parts/toast.tsx';
+import { useMay } from '../../session/use-session.ts';
+
+interface PreviewProps {
+  readonly preview: Awaited<ReturnType<typeof api.erasure.preview.query>>;
+  onDone(): void;
+}
+
+export function ErasurePreview({ preview, onDone }: PreviewProps) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const toast = useToast();
+  const [asking, setAsking] = useState(false);
+  const [despiteWaiting, setDespite] = useState(false);
+  const { address, goes, follows, remains, otherAddresses, waiting } = preview;
+  const mayWait = waiting.mails + waiting.silent.length > 0;
+  const erase = async (reason: string): Promise<void> => {
+    await api.erasure.erase.mutate({ address, confirm: address, despiteWaiting, reason });
+    toast(t('erasure.done', { address }));
+    await client.invalidateQueries(); // Nearly every list may have had something of it.
+  };
+  return (
+    <Stack gap="sm">
+      {goes.length === 0 && <Notice tone="calm">{t('erasure.nothing', { address })}</Notice>}
+      <Points
+        title={t('erasure.goesTitle')}
+        lines={goes.map(({ kind, count }) => `${t(`erasure.goes.${kind}`)}: ${count}`)}
+      />
+      <Points title={t('erasure.followsTitle')} lines={follows.map((one) => t(`erasure.follows.${one}`))} />
+      <Points
+        title={t('erasure.remainsTitle')}
+        lines={remains.map(({ kind, count, names }) =>
+          t(`erasure.remains.${kind}`, { number: count, names: names.join(', ') }),
+        )}
+      />
+      <Points title={t('erasure.othersTitle')} lines={otherAddresses} />
+      {goes.length > 0 && may('erasure.erase') && (
+        <Group>
+          <Button color="red.9" onClick={() => setAsking(true)}>
+            {t('erasure.begin')}
+          </Button>
+        </Group>
+      )}
+      <ReasonDialog
+        opened={asking}
+        title={t('erasure.title')}
+        explanation={t('erasure.sure', { address })}
+        action={t('erasure.action')}
+        dangerous
+        word={address}
+        blocked={mayWait && !despiteWaiting}
+        onClose={() => setAsking(false)}
+        onConfirm={erase}
+        onDone={onDone}
+      >
+        {mayWait && (
+          <Checkbox
+            label={t('erasure.despite')}
+            checked={despiteWaiting}
+            onChange={(event) => setDespite(event.currentTarget.checked)}
+          />
+        )}
+      </ReasonDialog>
+    </Stack>
+  );
+}
+
+function Points({ title, lines }: { title: string; lines: readonly string[] }) {
+  if (lines.length === 0) return null;
+  return (
+    <div>
+      <Title order={3} size="sm">
+        {title}
+      </Title>
+      <Text component="ul" size="sm" className="sg-long" my={4} pl="lg">
+        {lines.map((line) => (
+          <li key={line}>{line}</li>
+        ))}
+      </Text>
+    </div>
+  );
+}

@@ -1,0 +1,49 @@
+/** Time stamps of the log: how often, the last one, and whether anything has happened that none covers. */
+import {
+  type CheckpointStampsChosen,
+  STAMP_POLICY_STREAM,
+  STAMPS_STREAM,
+  type StampEvent,
+  type Stamps,
+  stampPolicyDecider,
+  stampsDecider,
+} from '#domain/audit/checkpoint-stamp.ts';
+import { decodeEvent } from '#domain/decider.ts';
+import type { Projection, RecordedEvent } from './recorded-event.ts';
+
+interface SavedStamps {
+  readonly everyMinutes: number | null;
+  readonly stamps: Stamps;
+  readonly lastChange: bigint;
+}
+
+export class CheckpointStampsProjection implements Projection<SavedStamps> {
+  everyMinutes = stampPolicyDecider.zero;
+  stamps = stampsDecider.zero;
+  /** Position of the last event that is not about a stamp itself. */
+  #lastChange = 0n;
+
+  apply(event: RecordedEvent): void {
+    if (event.stream === STAMPS_STREAM) {
+      this.stamps = stampsDecider.evolve(this.stamps, decodeEvent<StampEvent>(stampsDecider, event));
+      return;
+    }
+    this.#lastChange = event.position;
+    if (event.stream === STAMP_POLICY_STREAM)
+      this.everyMinutes = decodeEvent<CheckpointStampsChosen>(stampPolicyDecider, event).everyMinutes;
+  }
+
+  get hasUnstamped(): boolean {
+    return this.#lastChange > BigInt(this.stamps.last?.position ?? 0);
+  }
+
+  save(): SavedStamps {
+    return { everyMinutes: this.everyMinutes, stamps: this.stamps, lastChange: this.#lastChange };
+  }
+
+  restore({ everyMinutes, stamps, lastChange }: SavedStamps): void {
+    this.everyMinutes = everyMinutes;
+    this.stamps = stamps;
+    this.#lastChange = lastChange;
+  }
+}
