@@ -20,27 +20,29 @@ const FORMAT_VERSION = 1;
 const position = z.string().regex(/^\d{1,20}$/);
 const hex = z.string().regex(/^[0-9a-f]{64}$/);
 const octets = z.string().regex(/^[A-Za-z0-9_-]*$/);
+/** Half a surrogate pair would be hashed as U+FFFD: two notations of one event. */
+const wellFormed = z.string().refine((text) => text.isWellFormed());
 const count = z.number().int().nonnegative();
 
 const headerSchema = z.strictObject({
   format: z.literal(FORMAT_NAME),
   version: z.literal(FORMAT_VERSION),
-  clusterId: z.string(),
+  clusterId: wellFormed,
   keys: z.record(z.string(), octets),
 });
 
 const eventSchema = z.strictObject({
   position,
   generation: count,
-  stream: z.string(),
+  stream: wellFormed,
   streamVersion: count,
-  kind: z.string(),
+  kind: wellFormed,
   schema: count,
   atMs: count,
-  actor: z.string(),
-  reason: z.string(),
-  id: z.string(),
-  node: z.string(),
+  actor: wellFormed,
+  reason: wellFormed,
+  id: wellFormed,
+  node: wellFormed,
   payload: z.union([z.string(), z.strictObject({ base64url: octets })]),
   prev: hex,
   hash: hex,
@@ -48,12 +50,12 @@ const eventSchema = z.strictObject({
 });
 
 const headSchema = z.strictObject({
-  clusterId: z.string(),
+  clusterId: wellFormed,
   generation: count,
   position,
   hash: hex,
   atMs: count,
-  node: z.string(),
+  node: wellFormed,
   signature: octets,
 });
 

@@ -23,9 +23,9 @@ import {
   SYSTEM_USER_HEADER,
 } from '#node/web/api/request-guard.ts';
 import { securityHeaders } from '#node/web/api/security-headers.ts';
+import { serveLogDownload } from '#node/web/log-export/log-download.ts';
 import { serveMachines } from '#node/web/machines/serve-machines.ts';
 import { mayReadMetrics } from '#node/web/machines/token-caller.ts';
-import { serveLogDownload } from '#node/web/log-export/log-download.ts';
 import type { AllTraces } from '#node/web/mails/all-traces.ts';
 import { type SignIn, signInOf } from '#node/web/operators/sign-in.ts';
 import type { Reach } from '#node/web/organisations/scoped-ports.ts';
