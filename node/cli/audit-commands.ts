@@ -8,7 +8,6 @@ import type { AuditReport } from '#node/audit/verify-export.ts';
 import type { X509Certificate } from '#node/crypto/x509/certificate.ts';
 import { answers } from '#node/ipc/answers.ts';
 import type { AuditPort, AuditRow } from '#node/web/audit/audit-port.ts';
-import { momentOrAge } from './written-time.ts';
 import { withLedger } from './audit-history.ts';
 import {
   type Command,
@@ -19,6 +18,7 @@ import {
   timeText,
   UsageError,
 } from './command.ts';
+import { momentOrAge } from './written-time.ts';
 
 const ROWS = 100;
 

@@ -19,8 +19,8 @@ import { Teaching } from '../../parts/teaching.tsx';
 import { WaitingLines } from '../../parts/waiting.tsx';
 import { eventColumns } from './event-columns.ts';
 import { EventLine } from './event-line.tsx';
-import { LogTabs } from './log-tabs.tsx';
 import { LogExportCard } from './log-export-card.tsx';
+import { LogTabs } from './log-tabs.tsx';
 
 const TYPING_MS = 250;
 const PAGE_ROWS = 50;
