@@ -33,6 +33,9 @@ const PACKAGES = {
   'samba-dsdb-modules': '/usr/share/doc/samba-dsdb-modules',
   'samba-vfs-modules': '/usr/share/doc/samba-vfs-modules',
   'samba-ad-provision': '/usr/share/samba/setup/ad-schema',
+  prometheus: 'promtool',
+  rsyslog: '/usr/sbin/rsyslogd',
+  'rsyslog-gnutls': '/usr/share/doc/rsyslog-gnutls',
   unbound: '/usr/sbin/unbound',
   ldnsutils: 'ldns-signzone',
   python3: 'python3',
@@ -54,6 +57,8 @@ function found(program) {
 const SERVICES = {
   'etcd-server': 'etcd',
   slapd: 'slapd',
+  prometheus: 'prometheus',
+  rsyslog: 'rsyslog',
   samba: ['smbd', 'nmbd', 'samba-ad-dc'],
   unbound: 'unbound',
 };

@@ -170,6 +170,8 @@ const FORMATS: readonly ReadonlySet<string>[] = [
     DkimSigningBegun
     DkimSigningStopped
     MailChecksChosen
+    AlarmChannelRemoved
+    AlarmChannelSet
     ConnectionRulesSet
     ReceiveLimitsSet
     QueuedMailReturned

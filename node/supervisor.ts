@@ -3,6 +3,7 @@
  *
  * A process that needs another one (keys the ledger, receive the spool key) waits for it by itself.
  */
+
 import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { bracketed } from '#node/config/bracketed.ts';
@@ -12,6 +13,7 @@ import { ownFolder } from '#node/owner/own-part.ts';
 import { isWanted, PROCESS_NAMES } from '#node/owner/process-table.ts';
 import { serveRestarts } from '#node/owner/serve-restarts.ts';
 import type { ProcessContext, RunningProcess } from '#node/process/running-process.ts';
+import { endForwarding } from '#node/syslog/forward-log.ts';
 
 const MEMBER_LOOK_MS = 500; // After `sealgate cluster init`.
 
@@ -62,6 +64,7 @@ export async function superviseGateway(
       clearInterval(watching);
       await restarts.close();
       for (const kept of [...processes.values()].reverse()) await kept.stop();
+      await endForwarding();
     },
   };
 }

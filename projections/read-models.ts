@@ -1,6 +1,8 @@
 /**
  * All read models of one process, fed together, so that every answer is of one log position.
  */
+
+import { AlarmChannelsProjection } from './alarm-channels.ts';
 import { ApiTokensProjection } from './api-tokens.ts';
 import { ApprovalsProjection } from './approvals.ts';
 import { AuthoritiesProjection } from './authorities.ts';
@@ -75,6 +77,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly devices = new DevicesProjection();
   readonly dkim = new DkimProjection();
   readonly door = new DoorProjection();
+  readonly alarmChannels = new AlarmChannelsProjection();
   readonly webmail = new WebmailProjection();
   /** The last position that was applied; 0 before the first event. */
   position = 0n;
@@ -118,6 +121,7 @@ export class ReadModels implements Projection<SavedModels> {
       this.dkim,
       this.door,
       this.webmail,
+      this.alarmChannels,
     ];
   }
 

@@ -85,6 +85,7 @@ import {
 } from './key-server-commands.ts';
 import { clusterDrain, clusterLeave, clusterRemove } from './leave-commands.ts';
 import { MAIL_FLOW_COMMANDS } from './mail-flow-commands.ts';
+import { MONITORING_COMMANDS } from './monitoring-commands.ts';
 import {
   organisationsAdd,
   organisationsDomain,
@@ -318,6 +319,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'cluster stop-engine': clusterStopEngine,
   'witness join': witnessJoin,
   'witness start': witnessStart,
+  ...MONITORING_COMMANDS,
   trace: traceList,
   audit: auditList,
   'audit export': auditExport,

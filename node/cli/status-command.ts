@@ -59,6 +59,9 @@ export const statusCommand: Command = {
         ({ name, value, inSettings }) =>
           `limit  ${name}: ${valueText(value)}, as the log says (sealgate.yaml: ${valueText(inSettings)})`,
       ),
+      ...(status.hasMailDomain
+        ? []
+        : ['to do  there is no mail domain yet, so all mail from outside is refused: sealgate domains add']),
       ...alarms.map((a) => `${a.severity === 'red' ? '!!' : '! '} ${a.sentence}`),
     ]);
     return alarms.length === 0;

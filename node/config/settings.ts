@@ -3,10 +3,12 @@
  *
  * Units are last in a name. Defaults are the try-out's: unprivileged ports on the loopback, nothing leaves the machine.
  */
+
 import { z } from 'zod';
 import { parseMailbox } from '#domain/address/address.ts';
 import { clusterSettings } from './cluster-settings.ts';
 import { hsmSettings } from './hsm-settings.ts';
+import { alarmSettings, logSettings } from './monitoring-settings.ts';
 import { sendSettings } from './send-settings.ts';
 import { filePath, port, portalFilePath, programPath } from './setting-schemas.ts';
 import { isRange, rangeList, writtenHost } from './written-settings.ts';
@@ -260,6 +262,8 @@ export const settingsSchema = z.strictObject({
     })
     .prefault({}),
   hsm: hsmSettings.optional(),
+  logs: logSettings.prefault({}),
+  alarms: alarmSettings.prefault({}),
   /** Files that add ciphers and profiles; `sha256` is that of the file, as a word that somebody has looked at it. */
   extensions: z
     .array(z.strictObject({ file: filePath, sha256: z.string().regex(/^[0-9a-f]{64}$/i, '64 hex digits') }))

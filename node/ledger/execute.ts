@@ -98,7 +98,7 @@ export function wasRecorded(stored: readonly StoredEvent[], meta: CommandMeta): 
 }
 
 /** RFC 9562 §5.8: a UUID version 8 of the request and the event's number in it. */
-function eventId(requestId: string, index: number): string {
+export function eventId(requestId: string, index: number): string {
   const octets = createHash('sha256').update(`${index}|${requestId}`).digest().subarray(0, 16);
   octets[6] = (octets[6]! & 0x0f) | 0x80;
   octets[8] = (octets[8]! & 0x3f) | 0x80;

@@ -4,10 +4,12 @@
  * A process that dies is started again after a wait that doubles from BACKOFF_MIN_MS to BACKOFF_MAX_MS and is forgotten after it has
  * run for STEADY_MS. Nothing of a mail is lost meanwhile: it is on disk.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import type { ProcessContext } from '#node/process/running-process.ts';
 import { SUPERVISOR_VARIABLE } from '#node/process/started-by.ts';
+import { forwardLog, passLines } from '#node/syslog/forward-log.ts';
 import { type ProcessName, permissionsOf } from './process-table.ts';
 
 const BACKOFF_MIN_MS = 100;
@@ -79,9 +81,10 @@ export function keptProcess(
     const startedAtMs = performance.now();
     const options = permissionsOf(name, context.settings, context.layout);
     child = spawn(process.execPath, [...heapOf(name), ...options, main, name, ...args], {
-      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+      stdio: ['ignore', 'inherit', forwardLog(context) ? 'pipe' : 'inherit', 'ipc'],
       env: environmentOf(name, context, options.length > 0),
     });
+    if (child.stderr) passLines(child.stderr);
     child.once('message', (news) => tell(news as StartNews));
     child.on('error', (error) => log.error({ process: name, error: error.message }, 'cannot start'));
     child.on('exit', (code, signal) => {

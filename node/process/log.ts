@@ -1,11 +1,43 @@
 /**
- * The operators' log of one process: JSON lines on standard error.
+ * The operators' log of one process: JSON lines on standard error; for the journal of systemd each with its priority in front.
  *
  * Never given: bodies, subjects, passwords, keys, PINs. Addresses only where a line is useless without them.
  */
+import { fstatSync } from 'node:fs';
 import pino, { type Logger } from 'pino';
 
 export type Log = Logger;
+
+/** Of syslog (RFC 5424 §6.2.1), by the tens of pino's level: trace, debug, info, warn, error, fatal. */
+const SEVERITIES = [7, 7, 6, 4, 3, 2];
+const ERROR = 3;
+
+let stderr: { readonly stream: pino.DestinationStream; readonly isJournal: boolean } | undefined;
+let copy: ((line: string) => void) | undefined;
+
+/** What is no line of the log comes from a process that crashes. */
+export function severityOf(line: string): number {
+  return SEVERITIES[Number(/^\{"level":(\d)0,/.exec(line)?.[1]) - 1] ?? ERROR;
+}
+
+/** systemd.exec(5): JOURNAL_STREAM, and SyslogLevelPrefix. */
+function isJournal(): boolean {
+  if (process.env.JOURNAL_STREAM === undefined) return false;
+  const { dev, ino } = fstatSync(2);
+  return process.env.JOURNAL_STREAM === `${dev}:${ino}`;
+}
+
+/** With its line end. */
+export function writeLogLine(line: string): void {
+  stderr ??= { stream: pino.destination({ dest: 2, sync: true }), isJournal: isJournal() };
+  stderr.stream.write(stderr.isJournal ? `<${severityOf(line)}>${line}` : line);
+  copy?.(line);
+}
+
+/** Every line of this process goes there, too. */
+export function copyLogLines(to: (line: string) => void): void {
+  copy = to;
+}
 
 export function processLog(name: string): Log {
   return pino(
@@ -15,6 +47,6 @@ export function processLog(name: string): Log {
       base: { process: name },
       timestamp: pino.stdTimeFunctions.isoTime,
     },
-    pino.destination({ dest: 2, sync: true }),
+    { write: writeLogLine },
   );
 }

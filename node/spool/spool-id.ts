@@ -41,3 +41,10 @@ export function spoolIdOfFile(name: string): string | null {
 export function spoolIdIn(name: string): string | null {
   return BEGINS_WITH_SPOOL_ID.exec(name)?.[0] ?? null;
 }
+
+/** When the mail began to arrive; null for what is no spooled mail. */
+export function spooledAtMs(spoolId: string): number | null {
+  if (!SPOOL_ID.test(spoolId)) return null;
+  const time = spoolId.slice(-TIME_CHARS - RANDOM_CHARS, -RANDOM_CHARS);
+  return [...time].reduce((ms, char) => ms * 32 + CROCKFORD.indexOf(char), 0);
+}

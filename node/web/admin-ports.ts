@@ -14,6 +14,9 @@ import { askedPeople } from '#node/protect/answers/asked-people.ts';
 import { certificateJudge } from '#node/protect/answers/certificate-judge.ts';
 import type { openJournal } from '#node/trace/journal.ts';
 import type { validateClient } from '#node/validate/client.ts';
+import type { AlarmWatch } from '#node/web/alarms/alarm-watch.ts';
+import { alarmsPort } from '#node/web/alarms/alarms-adapter.ts';
+import { channelAlarms } from '#node/web/alarms/channel-alarms.ts';
 import type { AlarmSources } from '#node/web/api/alarm-source.ts';
 import type { AdminPorts } from '#node/web/api/context.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
@@ -74,6 +77,7 @@ import { webmailPort } from '#node/web/webmail/webmail-adapter.ts';
 /** What the ports are made of: one set of read models, one clock, and the clients that the process keeps open. */
 export interface PortSources extends PortParts {
   readonly nowMs: () => number;
+  readonly alarmWatch: AlarmWatch;
   readonly cluster: ReturnType<typeof clusterClient>;
   readonly others: ReturnType<typeof othersClient>;
   readonly fetch: ReturnType<typeof fetchClient>;
@@ -106,9 +110,11 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
   const alarmSources: AlarmSources = {
     // One line for each topic that has alarms of its own (docs/developing.md).
     checkpointStamps: checkpointStampAlarms(models),
+    channels: channelAlarms(parts),
   };
   const ports: AdminPorts = {
     status: statusPort({ ...parts, cluster }, alarmSources),
+    alarms: alarmsPort(parts),
     certificates: certificatesPort({ ...parts, judge, authority }),
     imports: importsPort(parts),
     approvals: approvalsPort({ ...parts, nowMs }),

@@ -2,6 +2,7 @@
  * The router of the management: one name for each topic. The page and the command line import its type, nothing else.
  */
 
+import { alarmsProcedures } from '#node/web/alarms/alarms-procedures.ts';
 import { router } from '#node/web/api/trpc.ts';
 import { approvalsProcedures } from '#node/web/approvals/approvals-procedures.ts';
 import { auditProcedures } from '#node/web/audit/audit-procedures.ts';
@@ -48,6 +49,7 @@ import { webmailProcedures } from '#node/web/webmail/webmail-procedures.ts';
 export const adminRouter = router({
   session: sessionProcedures,
   status: statusProcedures,
+  alarms: alarmsProcedures,
   mails: mailsProcedures,
   queue: queueProcedures,
   tlsOut: tlsOutProcedures,

@@ -4,11 +4,14 @@
  * No address, subject or name of a person is in a label. Metrics are for the machine's own collector: asked from
  * elsewhere (or through a proxy) they need a session.
  */
+
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import { AdminRefusal } from '#node/web/api/admin-request.ts';
 import { CLUSTER_CONDITIONS } from '#node/web/cluster/cluster-condition.ts';
 import type { ClusterGlance } from '#node/web/cluster/cluster-port.ts';
+import type { FlowTally } from '#node/web/mails/flow-tally.ts';
+import { flowMetrics } from '#node/web/metrics/flow-metrics.ts';
 import type { SignIn } from '#node/web/operators/sign-in.ts';
 import { isReady } from '#node/web/status/alarms.ts';
 import type { GatewayStatus, StatusPort } from '#node/web/status/status-port.ts';
@@ -16,6 +19,7 @@ import { toldAlarms } from '#node/web/status/told-alarms.ts';
 
 export interface HealthSources {
   readonly status: StatusPort;
+  readonly flow: Pick<FlowTally, 'totals'>;
   readonly signIn: SignIn;
   /** True when the request carries a session, or came over the machine's own socket. */
   isSignedIn(request: FastifyRequest): Promise<boolean>;
@@ -27,9 +31,16 @@ function isLocal(request: FastifyRequest): boolean {
   return /^(::1|127\.|::ffff:127\.)/.test(remoteAddress ?? '') && forwarded === undefined;
 }
 
+/** Gauges of the library that end in `_total`, as only counters may. Boards may use their names, so they lose their type instead. */
+const MISNAMED = ['handles', 'requests', 'resources'];
+
 export function serveHealth(app: FastifyInstance, sources: HealthSources): void {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry, prefix: 'sealgate_web_' });
+  for (const name of MISNAMED)
+    Object.assign(registry.getSingleMetric(`sealgate_web_nodejs_active_${name}_total`) ?? {}, {
+      type: 'untyped',
+    });
   const record = gatewayGauges(registry);
 
   app.get('/healthz', (_request, reply) => reply.type('text/plain').send('ok\n'));
@@ -48,7 +59,8 @@ export function serveHealth(app: FastifyInstance, sources: HealthSources): void 
       return reply.code(403).type('text/plain').send('metrics are for this machine\n');
     }
     record(await statusOrNull(sources.status), sources.signIn);
-    return reply.type(registry.contentType).send(await registry.metrics());
+    const flow = flowMetrics(await sources.flow.totals());
+    return reply.type(registry.contentType).send(`${await registry.metrics()}\n${flow}`);
   });
 }
 
@@ -81,7 +93,9 @@ function gatewayGauges(registry: Registry): (status: GatewayStatus | null, signI
   const open = gauge('sessions', 'Open sessions of operators');
   const recordCluster = clusterGauges(gauge);
   const recordWebmail = webmailGauges(gauge);
+  const recordConcerns = concernGauges(gauge);
   return (status, signIn) => {
+    recordConcerns(status);
     recordCluster(status?.cluster ?? null);
     recordWebmail(status?.webmail ?? null);
     ready.set(Number(status !== null && isReady(status)));
@@ -107,6 +121,21 @@ function gatewayGauges(registry: Registry): (status: GatewayStatus | null, signI
     queue.set({ state: 'fresh' }, status.queue.waiting - status.queue.deferred);
     queue.set({ state: 'deferred' }, status.queue.deferred);
     age.set(status.queue.oldestMs === null ? 0 : Math.max(0, (Date.now() - status.queue.oldestMs) / 1000));
+  };
+}
+
+/** Alarms as they are at this moment, and what ends. */
+function concernGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void {
+  const alarms = gauge('alarms', 'Alarms at this moment, however new', ['code', 'severity']);
+  const ends = gauge('expiry_timestamp_seconds', 'When the first certificate, key or list of a kind ends', [
+    'kind',
+  ]);
+  return (status) => {
+    for (const one of [alarms, ends]) one.reset();
+    if (status === null) return;
+    for (const { code, severity } of toldAlarms(status, Date.now())) alarms.inc({ code, severity });
+    for (const [kind, atMs] of Object.entries(status.firstEndsMs))
+      ends.set({ kind }, Math.floor(atMs / 1000));
   };
 }
 

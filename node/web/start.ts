@@ -18,6 +18,8 @@ import { serveAnswers } from '#node/publish/answers/serve-answers.ts';
 import { type Publications, publicationAt } from '#node/publish/lists/serve-publications.ts';
 import { openJournal } from '#node/trace/journal.ts';
 import { validateClient } from '#node/validate/client.ts';
+import { alarmWatch } from '#node/web/alarms/alarm-watch.ts';
+import { keepWatch } from '#node/web/alarms/keep-watch.ts';
 import { otherGateways } from '#node/web/api/other-gateways.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
 import { keepSynchronised } from '#node/web/directory-sync/keep-synchronised.ts';
@@ -61,13 +63,19 @@ export const start: StartProcess = async (context) => {
   });
   const parts: PortParts = { ...context, ledger, keys, models, feed };
   const reader = recordReader(layout);
-  const held = await heldTraces(layout, log, heldRecords(reader, models));
+  const held = await heldTraces(
+    layout,
+    log,
+    heldRecords(reader, models),
+    (address) => models.people.domainOf(address) !== null,
+  );
   const gateways = otherGateways(cluster);
   const askTraces = askingGateways(held, others, gateways);
   const looks = heldLooksClient(layout);
   const waiting = ownWaiting({ ...parts, journal, looks });
   const queue = allWaiting(waiting, gateways, others.waiting);
-  const reading = { ...parts, fetch, nowMs, readings: readings() };
+  const watch = alarmWatch({ ...parts, fetch, nowMs, leads: () => cluster.leads('alarms') });
+  const reading = { ...parts, fetch, nowMs, readings: readings(), alarmWatch: watch };
   const sources = { ...reading, cluster, others, validate, journal, reader, askTraces, queue };
   const { ports, trace, within, stop: stopPorts } = presentPorts(sources);
   const traces = await serveTraces(layout, held, (asked) => answerWaiting(waiting, asked), log);
@@ -75,10 +83,11 @@ export const start: StartProcess = async (context) => {
   const publications: Publications = (path) => publicationAt(authorities().authorities, path);
   const lists = await startPublicServer(context, publications);
   const published = settings.publish ? await serveAnswers(layout, publicKeys(models, nowMs), log) : null;
-  const server = await startWebServer(context, { ports, trace, publications, within });
+  const server = await startWebServer(context, { ports, trace, publications, within, flow: held.flow });
   // Last: a page that cannot be served, as when its port is in use, must not use up the password that is shown once.
   const first = await ensureFirstOperator(ledger, { mustChange: !settings.tryOut });
   if (first) console.log(`First sign-in: name ${first.name}, password ${first.password} (shown only now)`);
+  const stopWatch = keepWatch(context, watch, ports.status, held.flow);
   const stopHandles = watchHandles(parts);
   const stopSchedules = watchSchedules({ ...parts, nowMs });
   const stopAuditChores = startAuditChores(sources);
@@ -86,6 +95,7 @@ export const start: StartProcess = async (context) => {
   const stopReading = keepSynchronised({ ...reading, leads: () => cluster.leads('directories') });
   return {
     async stop() {
+      stopWatch();
       stopHandles();
       stopSchedules();
       stopDigest();

@@ -27,6 +27,7 @@ import { serveLogDownload } from '#node/web/log-export/log-download.ts';
 import { serveMachines } from '#node/web/machines/serve-machines.ts';
 import { mayReadMetrics } from '#node/web/machines/token-caller.ts';
 import type { AllTraces } from '#node/web/mails/all-traces.ts';
+import type { FlowTally } from '#node/web/mails/flow-tally.ts';
 import { type SignIn, signInOf } from '#node/web/operators/sign-in.ts';
 import type { Reach } from '#node/web/organisations/scoped-ports.ts';
 import { ADMIN_PROCEDURES, adminRouter } from './admin-router.ts';
@@ -43,6 +44,8 @@ const PAGE_ROOT = fileURLToPath(new URL('../../admin-ui/dist', import.meta.url))
 export interface WebParts {
   readonly ports: AdminPorts;
   readonly trace: AllTraces;
+  /** For the metrics. */
+  readonly flow: Pick<FlowTally, 'totals'>;
   readonly publications: Publications;
   /** Folder of the built page; the one of this tree by default. */
   readonly pageRoot?: string;
@@ -145,7 +148,7 @@ function serveApi(
   entrance: Entrance,
   signIn: SignIn,
   { log }: ProcessContext,
-  { ports, trace, within }: WebParts,
+  { ports, trace, flow, within }: WebParts,
 ): void {
   app.addHook('onRequest', async (_request, reply) => {
     reply.headers(securityHeaders(entrance.tls, null));
@@ -158,6 +161,7 @@ function serveApi(
   serveLogDownload(app, ports.logExport);
   serveHealth(app, {
     status: ports.status,
+    flow,
     signIn,
     isSignedIn: async (request) =>
       (await mayReadMetrics(ports, request.headers.authorization)) ||

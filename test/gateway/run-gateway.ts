@@ -93,7 +93,11 @@ export async function runGateway(
   async function start(): Promise<void> {
     const started = spawn(process.execPath, [program, 'start', '--config', file], {
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, NODE_COMPILE_CACHE: COMPILE_CACHE, SEALGATE_LOG_LEVEL: 'warn' },
+      env: {
+        ...process.env,
+        NODE_COMPILE_CACHE: COMPILE_CACHE,
+        SEALGATE_LOG_LEVEL: process.env.SEALGATE_TEST_LOG_LEVEL ?? 'warn',
+      },
     });
     child = started;
     for (const stream of [started.stdout, started.stderr]) {

@@ -227,6 +227,11 @@ const system = createRoute({
   path: '/system',
   component: FirstSystemPage,
 });
+const alarms = createRoute({
+  getParentRoute: () => root,
+  path: '/system/alarms',
+  component: lazyRouteComponent(() => import('../pages/alarms/alarms-page.tsx'), 'AlarmsPage'),
+});
 const mailbox = createRoute({
   getParentRoute: () => root,
   path: '/mailbox',
@@ -259,6 +264,7 @@ export const router = createRouter({
     flowDoor,
     flowDevices,
     flowDkim,
+    alarms,
     people,
     rules,
     pdf,

@@ -91,12 +91,11 @@ export function openLine(settings: LineSettings, ask: Ask, makePdf: MakePdf): Li
       const file = await openSealedFile<SpoolHeader>(job.path, openBox);
       try {
         const header = done === null ? file.header : withoutDone(file.header, done.recipients);
-        if (header.sendBack) {
-          const report = await sendBackMail({ header, octets: file.octets }, header.sendBack, ports);
-          return { report, record: null };
-        }
         const mail = { header, octets: file.octets };
-        return await runStages(mail, job.again ?? false, ports, { askFacts, check: authentication.check });
+        const { report, record } = header.sendBack
+          ? { report: await sendBackMail(mail, header.sendBack, ports), record: null }
+          : await runStages(mail, job.again ?? false, ports, { askFacts, check: authentication.check });
+        return { report: { ...report, zone: header.session.zone }, record };
       } finally {
         file.close();
       }

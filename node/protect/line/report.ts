@@ -3,8 +3,10 @@
  *
  * Holds addresses, names of rules, reasons; never a subject, a body or a key.
  */
+
 import type { Verdict } from '#domain/mail/verdict.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
+import type { Zone } from '#domain/smtp/envelope.ts';
 import type { DecidingBook } from './facts.ts';
 
 export interface RecipientReport {
@@ -29,6 +31,8 @@ export interface MailReport {
   readonly messageId: string;
   readonly sender: string | null;
   readonly sizeBytes: number;
+  /** Where it came from; absent: the line did not get through with it. */
+  readonly zone?: Zone;
   /**
    * Log position the decision was made under, and of the rule book for the whole mail. With `position` and the `ruleBook` of a
    * recipient the decision about him can be replayed.

@@ -40,6 +40,8 @@ export interface AdminPorts {}
 export interface AdminContext {
   readonly ports: AdminPorts;
   readonly log: Log;
+  /** Of a change: the ids that its events are recorded under, for its line in the operators' log. */
+  readonly requestIds?: string[];
   /** Null before sign-in. */
   readonly caller: Caller | null;
   readonly address: string;

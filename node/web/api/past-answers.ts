@@ -10,6 +10,7 @@ const names = (text: string): ReadonlySet<string> => new Set(text.trim().split(/
 
 /** Answered from the log as it was. The adapter takes its time from `nowMs` or `clockOf`, and needs nothing but the log. */
 export const AS_IT_WAS = names(`
+  alarms.channels
   approvals.list approvals.policy
   audit.events audit.history
   authorities.list authorities.requests
@@ -50,6 +51,7 @@ export const AT_ANY_TIME = names(`
 
 /** Refused: queues, traces, processes, and whatever asks a server. None of it is in the log. */
 export const ONLY_NOW = names(`
+  alarms.history
   authorities.undecided
   cloudGuide.find
   cluster.status cluster.plan cluster.draining cluster.replacePlan
@@ -62,7 +64,7 @@ export const ONLY_NOW = names(`
   keyHome.status
   logExport.begin
   mailbox.list mailbox.get
-  mails.list mails.get
+  mails.list mails.get mails.flow
   policy.explain policy.explainFile
   queue.list queue.queuedEverywhere queue.explainRoute queue.held queue.heldEverywhere queue.outline
   status.overview

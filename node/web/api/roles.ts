@@ -23,9 +23,15 @@ export const PROCEDURE_ACCESS: Readonly<Record<string, Access>> = {
   'session.changePassword': 'anyone',
 
   'status.overview': 'anyone',
+  'alarms.channels': [SYSTEM, AUDITOR],
+  'alarms.history': [SYSTEM, AUDITOR],
+  'alarms.setChannel': [SYSTEM],
+  'alarms.removeChannel': [SYSTEM],
+  'alarms.test': [SYSTEM],
 
   'mails.list': [NETWORK, POLICY, AUDITOR],
   'mails.get': [NETWORK, POLICY, AUDITOR],
+  'mails.flow': [NETWORK, POLICY, SYSTEM, AUDITOR],
   'door.state': [NETWORK, AUDITOR],
   'door.setRules': [NETWORK],
   'door.setLimits': [NETWORK],

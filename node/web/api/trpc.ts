@@ -128,13 +128,19 @@ export function actorOf(ctx: AdminContext, why: string): Actor {
   const { actor, systemUser } = ctx.caller;
   const who = systemUser === undefined ? '' : ` (system user ${systemUser})`;
   const told = who === '' ? why : `${why.slice(0, REASON_CHARS_MAX - who.length)}${who}`.trim();
-  return { actor, reason: told, requestId: randomUUID(), atMs: Date.now() };
+  const requestId = randomUUID();
+  ctx.requestIds?.push(requestId);
+  return { actor, reason: told, requestId, atMs: Date.now() };
 }
 
 const withLogLine = t.middleware(async ({ path, ctx, next }) => {
-  const result = await next();
+  const requestIds: string[] = [];
+  const result = await next({ ctx: { requestIds } });
   const outcome = result.ok ? 'done' : result.error.code;
-  ctx.log.info({ actor: ctx.caller?.actor ?? 'nobody', procedure: path, outcome }, 'command');
+  ctx.log.info(
+    { actor: ctx.caller?.actor ?? 'nobody', procedure: path, outcome, requestId: requestIds[0] },
+    'command',
+  );
   return result;
 });
 

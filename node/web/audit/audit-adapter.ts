@@ -6,6 +6,7 @@
  */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
+import { eventId } from '#node/ledger/execute.ts';
 import type { LedgerPort } from '#node/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { AuditPort, AuditRow } from './audit-port.ts';
@@ -14,6 +15,7 @@ import { historyOf } from './thing-history.ts';
 
 const CHUNK_EVENTS = 500n;
 const SCAN_EVENTS_MAX = 10_000n; // About 100 ms of reading.
+const REQUEST_EVENTS_MAX = 200; // The longest page.
 const VALUE_CHARS_MAX = 160; // A certificate as base64 has 2,000; the auditor wants to see that it is one.
 const PAYLOAD_CHARS_MAX = 100_000;
 
@@ -52,6 +54,12 @@ function rowOf(event: StoredEvent, name: string): AuditRow {
   };
 }
 
+/** The first events of a request, for the `requestId` of a line in the operators' log. */
+function eventIdsOf(search: string): Set<string> {
+  const length = /^[0-9a-f-]{36}$/.test(search) ? REQUEST_EVENTS_MAX : 0;
+  return new Set(Array.from({ length }, (_, index) => eventId(search, index)));
+}
+
 export function auditReader(
   ledger: Pick<LedgerPort, 'head' | 'read' | 'readStream'>,
   models: ReadModels,
@@ -71,6 +79,7 @@ export function auditReader(
     async events(request) {
       const search = request.search.toLowerCase();
       const actor = request.actor.toLowerCase();
+      const ofRequest = eventIdsOf(search);
       const fits = (e: StoredEvent): boolean =>
         isOpen(e) &&
         (request.fromMs === null || e.atMs >= request.fromMs) &&
@@ -80,6 +89,7 @@ export function auditReader(
         (search === '' ||
           request.orKinds?.includes(e.kind) ||
           `#${e.position}` === search ||
+          ofRequest.has(e.id) ||
           `${e.stream} ${nameOf(e.stream)} ${e.kind} ${e.actor} ${e.reason}`.toLowerCase().includes(search));
       const head = await ledger.head();
       let before = request.before === null ? head.position + 1n : BigInt(request.before);

@@ -7,6 +7,7 @@
  * gateway's page ends; a mail has its place at the earliest moment that is known of it, so that no page shows it again.
  */
 
+import { type FlowQuestion, type FlowRow, flowRows, HOUR_MS } from './flow-steps.ts';
 import { type PlainAnswer, plainAnswer } from './plain-answer.ts';
 import { type TimelineEntry, timelineOf } from './timeline.ts';
 import { type MailRow, type MailTrace, rowOf } from './trace-model.ts';
@@ -51,9 +52,17 @@ export interface MailStory {
   readonly silent: readonly SilentGateway[];
 }
 
+export interface MailFlow {
+  readonly stepMs: number;
+  readonly rows: readonly FlowRow[];
+  /** The gateways whose mails are missing in it. */
+  readonly silent: readonly string[];
+}
+
 export interface AllTraces {
   search(request: TraceSearch): Promise<MailPage>;
   get(spoolId: string): Promise<MailStory>;
+  flow(question: FlowQuestion): Promise<MailFlow>;
 }
 
 /** What one gateway answered; null: nothing, in the time it had. */
@@ -83,6 +92,19 @@ export interface TraceView {
 
 const WHOLE: TraceView = { of: (mail) => mail, isFoundBy: () => true };
 
+/** Of all mails: it knows no organisations. */
+async function flowOf(ask: AskGateways, question: FlowQuestion): Promise<MailFlow> {
+  const answers = (await ask(question)).map(({ name, sources }) => ({ name, steps: sources?.[0]?.flow }));
+  return {
+    stepMs: question.stepHours * HOUR_MS,
+    rows: flowRows(
+      question,
+      answers.map(({ steps = [] }) => steps),
+    ),
+    silent: answers.filter(({ steps }) => steps === undefined).map(({ name }) => name),
+  };
+}
+
 export function allTraces(ask: AskGateways, view: TraceView = WHOLE): AllTraces {
   return {
     async search(request) {
@@ -109,6 +131,7 @@ export function allTraces(ask: AskGateways, view: TraceView = WHOLE): AllTraces 
       rows.sort((a, b) => (a.moment < b.moment ? 1 : -1));
       return { rows: rows.map(({ row }) => row), next: end, silent: known.silent };
     },
+    flow: (question) => flowOf(ask, question),
     async get(spoolId) {
       const known = chosen(await ask({ ask: 'parts', spoolIds: [spoolId] }));
       const { parts, gateways, isKnown } = told(known, spoolId);

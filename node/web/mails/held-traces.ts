@@ -2,23 +2,34 @@
  * The traces that lie on this gateway: its own, and the copies of other gateways' that it keeps for them. Answers the
  * questions of trace-question.ts from an index each.
  */
+
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/config/layout.ts';
 import type { Log } from '#node/process/log.ts';
 import { readSeenAuthorities } from '#node/protect/answers/seen-authorities.ts';
 import type { HeldRecords } from '#node/web/records/held-records.ts';
+import type { IsOurs } from './flow-counts.ts';
+import { type FlowTally, openFlowTally } from './flow-tally.ts';
 import { openTraceIndex, type TraceIndex } from './trace-index.ts';
 import type { TraceAnswer, TraceAnswerSource, TraceQuestion } from './trace-question.ts';
 
 const OWNER = /^[a-z0-9-]{1,80}$/;
 
 export interface HeldTraces {
+  /** Of this gateway's own mails. */
+  readonly flow: FlowTally;
   answer(question: TraceQuestion): Promise<TraceAnswer>;
   close(): Promise<void>;
 }
 
-export async function heldTraces(layout: Layout, log: Log, records: HeldRecords): Promise<HeldTraces> {
+export async function heldTraces(
+  layout: Layout,
+  log: Log,
+  records: HeldRecords,
+  isOurs: IsOurs,
+): Promise<HeldTraces> {
+  const flow = openFlowTally(layout, log, isOurs);
   const folders = { journals: layout.trace, index: join(layout.web, 'trace-index') };
   const own = await openTraceIndex(folders, log);
   const copies = new Map<string, Promise<TraceIndex>>();
@@ -43,7 +54,9 @@ export async function heldTraces(layout: Layout, log: Log, records: HeldRecords)
   }
 
   return {
+    flow,
     async answer(question) {
+      if (question.ask === 'flow') return onlyOwn({ flow: await flow.steps(question) });
       if (question.ask === 'authorities') {
         return onlyOwn({ authorities: readSeenAuthorities(layout) });
       }
@@ -53,6 +66,7 @@ export async function heldTraces(layout: Layout, log: Log, records: HeldRecords)
       return { sources: await Promise.all(sources.map(([of, index]) => answerFrom(of, index, question))) };
     },
     async close() {
+      await flow.close();
       for (const index of [own, ...copies.values()]) await (await index).close();
     },
   };

@@ -1,9 +1,11 @@
 /** Procedures about mails that passed, on all gateways: never their content, only their trace. */
+
 import { z } from 'zod';
 import { spoolIdIn } from '#node/spool/spool-id.ts';
 import { meantBy } from '#node/web/api/short-id.ts';
 import { read, router } from '#node/web/api/trpc.ts';
 import type { AllTraces } from './all-traces.ts';
+import { FLOW_RANGES, flowQuestion } from './flow-steps.ts';
 import { MAIL_STATES } from './trace-model.ts';
 import { ROWS_MAX, TEXT_CHARS_MAX, traceFilters } from './trace-question.ts';
 
@@ -28,6 +30,18 @@ export const mailsProcedures = router({
       }),
     )
     .query(({ ctx, input }) => ctx.trace.search(input)),
+
+  flow: read
+    .input(
+      z.strictObject({
+        range: z.enum(FLOW_RANGES).default('24h'),
+        /** Of the reader's clock, so that days begin at midnight there. */
+        aheadOfUtcMinutes: z.number().int().min(-720).max(840).default(0),
+      }),
+    )
+    .query(({ ctx, input }) =>
+      ctx.trace.flow(flowQuestion(input.range, Date.now(), input.aheadOfUtcMinutes)),
+    ),
 
   get: read
     // Also the beginning of an id, or the id of what was made of the mail.

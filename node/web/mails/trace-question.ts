@@ -5,9 +5,11 @@
  * A gateway answers for itself and for those whose copies it has (node/trace/trace-copies.ts); who asks uses a copy only
  * for a gateway that gave no answer. Roles are looked at where the operator is: a question between gateways has none.
  */
+
 import { z } from 'zod';
 import { AUTHORITIES_MAX, seenSchema } from '#node/protect/answers/seen-authorities.ts';
 import type { TriedMails } from '#node/web/records/try-draft.ts';
+import { flowQuestionSchema, flowStepsSchema } from './flow-steps.ts';
 import { MAIL_STATES } from './trace-model.ts';
 import { mailPartsSchema } from './trace-records.ts';
 import { LEFT_WORDS } from './trace-terms.ts';
@@ -40,6 +42,7 @@ export const traceQuestionSchema = z.discriminatedUnion('ask', [
     limit: z.number().int().min(1).max(ROWS_MAX),
   }),
   z.strictObject({ ask: z.literal('parts'), spoolIds: z.array(spoolId).max(ROWS_MAX) }),
+  flowQuestionSchema,
   /** Those of signed mail that nobody has decided on. */
   z.strictObject({ ask: z.literal('authorities') }),
   /** What decisions about a mail saw; `aroundMs`: when it may have been decided. */
@@ -71,6 +74,8 @@ const sourceSchema = z.object({
     .default([]),
   /** Of `authorities`. */
   authorities: z.array(seenSchema).max(AUTHORITIES_MAX).optional(),
+  /** Of `flow`. */
+  flow: flowStepsSchema.optional(),
   /** Of `decisions`. */
   records: z.array(z.string()).optional(),
   /** Of `try-draft`; absent: that gateway does not know this draft yet. */

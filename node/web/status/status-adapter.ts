@@ -1,4 +1,5 @@
 /** Health of the gateway: who answers on its socket or port, what the log says, what waits on disk. */
+
 import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PdfWait } from '#domain/mail/line.ts';
@@ -6,6 +7,7 @@ import { endingSoon, endingsOf } from '#node/ca/endings.ts';
 import type { Layout } from '#node/config/layout.ts';
 import { hsmConsole } from '#node/hsm/client.ts';
 import type { ClusterClient } from '#node/ledger/cluster-client.ts';
+import { isLocked } from '#node/owner/process-lock.ts';
 import { isUp, isWanted, PROCESS_NAMES, type ProcessName } from '#node/owner/process-table.ts';
 import { VERSION } from '#node/process/version.ts';
 import { type LineState, readLineState } from '#node/protect/line-state.ts';
@@ -24,6 +26,8 @@ import { undecidedKeys } from '#projections/undecided-keys.ts';
 import type { GatewayStatus, ProcessStatus, StatusPort } from './status-port.ts';
 import { webmailHealth } from './webmail-health.ts';
 
+const AT_PORTS: readonly ProcessName[] = ['receive', 'portal', 'publish', 'webmail'];
+
 export function statusPort(
   parts: PortParts & { readonly cluster: Pick<ClusterClient, 'view' | 'details'> },
   sources: AlarmSources,
@@ -32,12 +36,19 @@ export function statusPort(
   const hsm = hsmConsole(layout);
   const glance = clusterGlance(parts, parts.cluster);
   const endings = everySoOften(() => endingsOf(parts, Date.now(), 0));
+  const firstEnds = everySoOften(() =>
+    Object.fromEntries(
+      endings()
+        .toReversed()
+        .map(({ what, endsAtMs }) => [what, endsAtMs]),
+    ),
+  );
   return {
-    async status(): Promise<GatewayStatus> {
+    async status(how): Promise<GatewayStatus> {
       const names = PROCESS_NAMES.filter((name) => isWanted(name, settings, layout));
       const processes = await Promise.all(
         names.map(async (name): Promise<ProcessStatus> => {
-          const detail = await faultOf(name);
+          const detail = await faultOf(name, how?.quietly ?? false);
           return { name, state: detail === '' ? 'ready' : 'down', sinceMs: null, detail };
         }),
       );
@@ -72,6 +83,8 @@ export function statusPort(
         line: withPdfWaits(readLineState(layout), held),
         undecidedKeys: { count: undecided.length, address: undecided[0]?.address ?? '' },
         ending: endingSoon(endings(), Date.now()),
+        firstEndsMs: firstEnds(),
+        hasMailDomain: [...parts.models.people.domains()].length > 0,
         cloudDoubt: lastDoubt(layout, Date.now()),
         webmail: webmailHealth(layout, queue),
         approvalsWaiting: approvalsWaiting(parts.models.approvals),
@@ -92,8 +105,10 @@ export function statusPort(
     },
   };
 
-  async function faultOf(name: ProcessName): Promise<string> {
-    if (!(await isUp(name, settings, layout))) return 'does not answer';
+  async function faultOf(name: ProcessName, quietly: boolean): Promise<string> {
+    const runs =
+      quietly && AT_PORTS.includes(name) ? isLocked(layout.root, name) : await isUp(name, settings, layout);
+    if (!runs) return 'does not answer';
     return name === 'receive' && spoolIsBroken(layout) ? 'the disk failed a sync: no mail is accepted' : '';
   }
 

@@ -1,6 +1,7 @@
 /** What the management asks about the gateway itself and its processes. */
 
 import type { Seats } from '#domain/people/seats.ts';
+import type { EndingRow } from '#node/ca/endings.ts';
 import type { IgnoredSetting } from '#node/config/settings.ts';
 import type { HsmState } from '#node/hsm/port.ts';
 import type { ProcessName } from '#node/owner/process-table.ts';
@@ -63,6 +64,10 @@ export interface GatewayStatus {
   readonly undecidedKeys: { readonly count: number; readonly address: string };
   /** What ends soon unless an operator does something: how many, and the first of them. */
   readonly ending: { readonly count: number; readonly name: string; readonly endsAtMs: number } | null;
+  /** When the first of each kind ends, or has ended; not of partners. */
+  readonly firstEndsMs: Readonly<Partial<Record<EndingRow['what'], number>>>;
+  /** Without one, all mail from outside is refused. */
+  readonly hasMailDomain: boolean;
   /** The last connection from the addresses of a cloud that did not prove to be from there; null: none in the last hour. */
   readonly cloudDoubt: { readonly server: string; readonly problem: string } | null;
   /** Null: there is no webmail server. */
@@ -87,5 +92,6 @@ export interface GatewayStatus {
 }
 
 export interface StatusPort {
-  status(): Promise<GatewayStatus>;
+  /** `quietly`: no connection is made to the gateway's own ports, where it would be counted and traced. */
+  status(how?: { readonly quietly: boolean }): Promise<GatewayStatus>;
 }

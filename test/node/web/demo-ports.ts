@@ -23,6 +23,7 @@ import type { DeputyRow } from '#node/web/people/deputies-port.ts';
 import { fittingRows } from '#node/web/queue/held-mails.ts';
 import type { HeldRow, QueueRow } from '#node/web/queue/queue-port.ts';
 import type { GatewayStatus } from '#node/web/status/status-port.ts';
+import { demoAlarms } from './demo-alarms.ts';
 import { type DemoApprovals, demoApprovals, demoApprovalsPort } from './demo-approvals.ts';
 import { demoAuthorities } from './demo-authorities.ts';
 import { demoCloud } from './demo-cloud.ts';
@@ -125,6 +126,8 @@ export const healthy: GatewayStatus = {
   directories: [],
   approvalsWaiting: 0,
   topicAlarms: [],
+  hasMailDomain: true,
+  firstEndsMs: {},
   seats: { taken: 3, limit: null },
   ending: null,
   copies: null,
@@ -482,6 +485,7 @@ export function demoPorts(state: DemoState): AdminPorts {
       choose: async (_, by) => done('chooseResidence', by),
     },
     tokens: demoTokens(NOW, done),
+    alarms: demoAlarms(NOW),
     timeStamps: demoTimeStamps(NOW, done),
     ...demoErasure(NOW, done),
     dkim: demoDkim(NOW, done),

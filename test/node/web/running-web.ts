@@ -49,7 +49,12 @@ export async function runningWeb({
   const log = pino({ level: 'silent' });
   prepare?.(layout);
   const state = demoState();
-  const held = await heldTraces(layout, log, { of: async () => [], tryDraft: async () => undefined });
+  const held = await heldTraces(
+    layout,
+    log,
+    { of: async () => [], tryDraft: async () => undefined },
+    (address) => address.endsWith('@example.org'),
+  );
   const alone: AskGateways = async (question) => [
     { node: '', name: '', sources: (await held.answer(question)).sources },
   ];
@@ -62,6 +67,7 @@ export async function runningWeb({
     {
       ports,
       trace,
+      flow: held.flow,
       // The ports themselves: that these are closed to whoever may not call them is what the tests of procedures look at.
       within: () => ({ ports, trace }),
       publications: () => null,

@@ -22,6 +22,7 @@ describe('webmail in the management', () => {
     real = await realParts();
     const traces = {
       search: async () => ({ rows: [], next: null, silent: [] }),
+      flow: async () => ({ stepMs: 0, rows: [], silent: [] }),
       get: async () => ({ mail: null, silent: [] }),
     };
     port = webmailPort({ ...real.parts, traces });

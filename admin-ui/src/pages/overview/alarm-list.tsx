@@ -1,7 +1,9 @@
 /** What is wrong, each with what to do about it. */
+
 import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Alarm } from '../../api/types.ts';
+import { AlarmLink, alarmWords } from '../../parts/alarm-words.tsx';
 import { Notice } from '../../parts/notice.tsx';
 
 export function AlarmList({ alarms }: { alarms: readonly Alarm[] }) {
@@ -10,14 +12,14 @@ export function AlarmList({ alarms }: { alarms: readonly Alarm[] }) {
   return (
     <Stack gap="xs">
       {alarms.map((alarm) => {
-        const facts = { ...alarm.facts, process: t(`process.${alarm.facts.name}`, '') };
+        const { what, todo } = alarmWords(alarm, t);
         return (
           <Notice
             key={`${alarm.code} ${alarm.facts.name ?? alarm.facts.place ?? ''}`}
             tone={alarm.severity === 'red' ? 'bad' : 'warn'}
-            title={t(`alarm.${alarm.code}.what`, facts)}
+            title={what}
           >
-            {t(`alarm.${alarm.code}.do`, facts)}
+            {todo} <AlarmLink page={alarm.page} />
           </Notice>
         );
       })}

@@ -1,17 +1,21 @@
 /** The first page: is all well, what is wrong and what to do, what runs, what came last. */
+
 import { Group, SimpleGrid, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { Overview } from '../../api/types.ts';
+import { AlarmLink } from '../../parts/alarm-words.tsx';
 import { Notice } from '../../parts/notice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useMay, useSession } from '../../session/use-session.ts';
 import { AlarmList } from './alarm-list.tsx';
 import { ClusterCard } from './cluster-card.tsx';
+import { EndingsCard } from './endings-card.tsx';
 import { Figures } from './figures.tsx';
 import { FirstSteps } from './first-steps.tsx';
+import { FlowCard } from './flow-card.tsx';
 import { LastMails } from './last-mails.tsx';
 import { ProcessList } from './process-list.tsx';
 
@@ -26,6 +30,7 @@ export function OverviewPage() {
     queryFn: () => api.status.overview.query(),
     refetchInterval: REFRESH_MS,
   });
+  const hasLists = may('mails.list') || may('certificates.endings');
   return (
     <>
       <PageHead title={t('overview.title')} lead={t('overview.lead')} />
@@ -36,12 +41,14 @@ export function OverviewPage() {
             <AlarmList alarms={overview.alarms} />
             {session.mailbox && may('mailbox.list') && <FirstSteps />}
             <Figures status={overview.status} />
-            <SimpleGrid
-              cols={{ base: 1, md: may('mails.list') ? 2 : 1 }}
-              spacing="lg"
-              style={{ alignItems: 'start' }}
-            >
-              {may('mails.list') && <LastMails />}
+            {may('mails.flow') && <FlowCard />}
+            <SimpleGrid cols={{ base: 1, md: hasLists ? 2 : 1 }} spacing="lg" style={{ alignItems: 'start' }}>
+              {hasLists && (
+                <Stack gap="lg">
+                  {may('mails.list') && <LastMails />}
+                  {may('certificates.endings') && <EndingsCard />}
+                </Stack>
+              )}
               <Stack gap="lg">
                 {overview.status.cluster && <ClusterCard cluster={overview.status.cluster} />}
                 <ProcessList status={overview.status} />
@@ -62,8 +69,14 @@ function Health({ overview }: { overview: Overview }) {
     : alarms.length > 0
       ? 'warn'
       : 'good';
+  const isReady = status.hasMailDomain || worst !== 'good';
   return (
-    <Notice tone={worst} title={t(`overview.health.${worst}`)}>
+    <Notice tone={isReady ? worst : 'warn'} title={t(`overview.health.${isReady ? worst : 'notReady'}`)}>
+      {!status.hasMailDomain && (
+        <Text size="sm">
+          {t('overview.noDomain')} <AlarmLink page="/people" />
+        </Text>
+      )}
       <Group gap="xs">
         <Text size="sm">{t('overview.who', { node: status.node, version: status.version })}</Text>
         {status.tryOut && <Text size="sm">{t('overview.tryOut')}</Text>}

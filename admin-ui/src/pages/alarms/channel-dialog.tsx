@@ -1,0 +1,91 @@
+/** Adds a channel of alarms, or changes one. */
+import { PasswordInput, TextInput } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { RadioChoice } from '../../parts/radio-choice.tsx';
+import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import type { Channel } from './channel-line.tsx';
+
+interface DialogProps {
+  /** Null: a new one. */
+  readonly channel: Channel | null;
+  readonly taken: readonly Channel[];
+  onClose(): void;
+  onDone(): Promise<void>;
+}
+
+export function ChannelDialog({ channel, taken, onClose, onDone }: DialogProps) {
+  const { t } = useTranslation();
+  const isSealed = channel?.kind === 'webhook'; // Its whole address never comes back.
+  const [name, setName] = useState(channel?.name ?? '');
+  const [kind, setKind] = useState(channel?.kind ?? 'mail');
+  const [target, setTarget] = useState(isSealed ? '' : (channel?.target ?? ''));
+  const [secret, setSecret] = useState('');
+  const [least, setLeast] = useState(channel?.least ?? 'amber');
+  const isTaken = channel === null && taken.some((one) => one.name === name);
+  const given = {
+    ...(target.trim() !== '' && { target }),
+    ...(kind === 'webhook' && secret !== '' && { secret }),
+  };
+  const kinds = {
+    mail: t('alarms.kind.mail'),
+    webhook: t('alarms.kind.webhook'),
+    syslog: t('alarms.kind.syslog'),
+  };
+  return (
+    <ReasonDialog
+      opened
+      title={t(channel ? 'alarms.editTitle' : 'alarms.add')}
+      explanation={t('alarms.dialogText')}
+      action={t('alarms.save')}
+      blocked={name === '' || isTaken || (!isSealed && target.trim() === '')}
+      onClose={onClose}
+      onConfirm={(reason) =>
+        api.alarms.setChannel.mutate({ name, kind, least, ...given, reason }).then(onDone)
+      }
+    >
+      <TextInput
+        data-autofocus
+        label={t('alarms.field.name')}
+        value={name}
+        onChange={(event) => setName(event.currentTarget.value.toLowerCase().replace(/[^a-z0-9]/g, '-'))}
+        error={isTaken && t('alarms.taken')}
+        maxLength={40}
+        readOnly={channel !== null}
+        required
+      />
+      {channel === null && (
+        <RadioChoice<Channel['kind']>
+          label={t('alarms.field.kind')}
+          value={kind}
+          choices={kinds}
+          onChange={setKind}
+        />
+      )}
+      <TextInput
+        label={t('alarms.field.target')}
+        description={t(isSealed ? 'alarms.keeps' : `alarms.target.${kind}`)}
+        value={target}
+        onChange={(event) => setTarget(event.currentTarget.value)}
+        autoComplete="off"
+        required={!isSealed}
+      />
+      {kind === 'webhook' && (
+        <PasswordInput
+          label={t('alarms.field.secret')}
+          description={t('alarms.secretHelp')}
+          value={secret}
+          onChange={(event) => setSecret(event.currentTarget.value)}
+          autoComplete="new-password"
+        />
+      )}
+      <RadioChoice<Channel['least']>
+        label={t('alarms.field.least')}
+        value={least}
+        choices={{ amber: t('alarms.least.amber'), red: t('alarms.least.red') }}
+        onChange={setLeast}
+      />
+    </ReasonDialog>
+  );
+}

@@ -1,0 +1,103 @@
+/** The mail of all gateways over time: how much, how it was protected, and how long it waited. */
+import { SegmentedControl, SimpleGrid, Stack } from '@mantine/core';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { Notice } from '../../parts/notice.tsx';
+import { Surface } from '../../parts/surface.tsx';
+import { Waiting } from '../../parts/waiting.tsx';
+import { Plot, type Series } from './plot.tsx';
+
+type Flow = Awaited<ReturnType<typeof api.mails.flow.query>>;
+type Row = Flow['rows'][number];
+
+const REFRESH_MS = 30_000;
+const DAY_MS = 86_400_000;
+const RANGES = ['24h', '7d', '30d'] as const;
+const WAYS = {
+  smime: 'good',
+  openpgp: 'calm',
+  pdf: 'plum',
+  webmail: 'teal',
+  signed: 'warn',
+  clear: 'bad',
+  untouched: 'grey',
+} as const;
+
+export function FlowCard() {
+  const { t } = useTranslation();
+  const [range, setRange] = useState<(typeof RANGES)[number]>('24h');
+  const query = useQuery({
+    queryKey: ['mails', 'flow', range],
+    queryFn: () => api.mails.flow.query({ range, aheadOfUtcMinutes: -new Date().getTimezoneOffset() }),
+    refetchInterval: REFRESH_MS,
+    placeholderData: keepPreviousData,
+  });
+  const ranges = (
+    <SegmentedControl
+      size="xs"
+      aria-label={t('flowPlots.range')}
+      value={range}
+      onChange={(value) => setRange(value as typeof range)}
+      data={RANGES.map((value) => ({ value, label: t(`flowPlots.ranges.${value}`) }))}
+    />
+  );
+  return (
+    <Surface title={t('flowPlots.title')} aside={ranges}>
+      <Waiting query={query}>{(flow) => <Plots flow={flow} />}</Waiting>
+    </Surface>
+  );
+}
+
+function Plots({ flow: { rows, stepMs, silent } }: { flow: Flow }) {
+  const { t, i18n } = useTranslation();
+  const time = stepMs < DAY_MS ? ({ hour: '2-digit', minute: '2-digit' } as const) : {};
+  const format = new Intl.DateTimeFormat(i18n.language, { day: 'numeric', month: 'short', ...time });
+  // The middle of a day is on that day, also after the clocks have changed.
+  const steps = rows.map(({ fromMs }) => ({
+    fromMs,
+    label: format.format(stepMs < DAY_MS ? fromMs : fromMs + stepMs / 2),
+  }));
+  const of = (name: string, colour: Series['colour'], value: (row: Row) => number | null): Series => ({
+    name: t(`flowPlots.series.${name}`),
+    colour,
+    values: rows.map(value),
+  });
+  const counted = (colours: Partial<Record<keyof Row, Series['colour']>>): Series[] =>
+    Object.entries(colours).map(([name, colour]) =>
+      of(name, colour, (row) => Number(row[name as keyof Row])),
+    );
+  const ways = (direction: 'outgoing' | 'incoming'): Series[] =>
+    Object.entries(WAYS)
+      .filter(([way]) => direction === 'outgoing' || way !== 'untouched')
+      .map(([way, colour]) => of(way, colour, (row) => row[direction][way as keyof typeof WAYS]));
+  const minutes = ({ queueAgeMs }: Row): number | null =>
+    queueAgeMs === null ? null : Math.ceil(queueAgeMs / 60_000);
+  const plots = {
+    accepted: counted({ fromInside: 'good', fromOutside: 'calm' }),
+    sent: counted({ delivered: 'good', deferred: 'warn', bounced: 'bad' }),
+    outgoing: ways('outgoing'),
+    incoming: ways('incoming'),
+    queue: [of('minutes', 'warn', minutes)],
+    door: counted({ refused: 'grey' }),
+  };
+  return (
+    <Stack>
+      {silent.length > 0 && (
+        <Notice tone="warn">{t('flowPlots.silent', { names: silent.join(', ') })}</Notice>
+      )}
+      <SimpleGrid cols={{ base: 1, md: 2 }} spacing="xl" verticalSpacing="lg">
+        {Object.entries(plots).map(([name, series]) => (
+          <Plot
+            key={name}
+            title={t(`flowPlots.plot.${name}`)}
+            whole={name === 'queue' ? 'most' : 'sum'}
+            text={(value) => value.toLocaleString(i18n.language)}
+            {...{ steps, series }}
+          />
+        ))}
+      </SimpleGrid>
+    </Stack>
+  );
+}

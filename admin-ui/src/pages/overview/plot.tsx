@@ -1,0 +1,216 @@
+/**
+ * Stacked columns over time. Each series has a pattern beside its colour; pointer and arrow keys choose a column, whose numbers then
+ * stand in the legend; and the same numbers are there as a table.
+ */
+import { Group, Text, VisuallyHidden } from '@mantine/core';
+import { type KeyboardEvent, useId, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { ExportButton } from '../../parts/export-button.tsx';
+import './plot.css';
+
+const HEIGHT = 120;
+const HATCH = 6;
+/** Of one square of HATCH pixels; the first series is plain. */
+const HATCHES = ['', 'M0 6L6 0', 'M0 3H6', 'M0 0L6 6', 'M3 0V6', 'M0 6L6 0M0 0L6 6', 'M2 3H4'];
+
+export interface Series {
+  readonly name: string;
+  readonly colour: 'good' | 'calm' | 'warn' | 'bad' | 'plum' | 'teal' | 'grey';
+  /** Null: not known. */
+  readonly values: readonly (number | null)[];
+}
+
+interface PlotProps {
+  readonly title: string;
+  /** When each column begins, and what it is called. */
+  readonly steps: readonly { readonly fromMs: number; readonly label: string }[];
+  readonly series: readonly Series[];
+  /** What the legend shows while no column is chosen. */
+  readonly whole: 'sum' | 'most';
+  text(value: number): string;
+}
+
+const sum = (values: readonly (number | null)[]): number =>
+  values.reduce((all: number, one) => all + (one ?? 0), 0);
+
+export function Plot(props: PlotProps) {
+  const { title, steps, series, whole, text } = props;
+  const { t } = useTranslation();
+  const id = useId();
+  const [wanted, setChosen] = useState<number | null>(null);
+  const last = steps.length - 1;
+  const chosen = wanted === null ? null : Math.min(wanted, last);
+  const most = Math.max(0, ...steps.map((_, step) => sum(series.map(({ values }) => values[step] ?? 0))));
+  const shown = ({ values }: Series): string => {
+    const ofAll = whole === 'sum' ? sum(values) : Math.max(...values.map((value) => value ?? 0));
+    const value = chosen === null ? ofAll : (values[chosen] ?? null);
+    return value === null ? '–' : text(value);
+  };
+  const when = chosen === null ? t(`plot.${whole}`) : t('plot.from', { time: steps[chosen]?.label });
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const at = chosen ?? last;
+    const to = {
+      ArrowLeft: at - 1,
+      ArrowDown: at - 1,
+      ArrowRight: at + 1,
+      ArrowUp: at + 1,
+      Home: 0,
+      End: last,
+    }[event.key];
+    if (to === undefined) return;
+    event.preventDefault();
+    setChosen(Math.max(0, Math.min(last, to)));
+  };
+  return (
+    <section className="sg-plot" aria-labelledby={id}>
+      <Group justify="space-between" align="baseline" wrap="nowrap">
+        <Text component="h3" size="sm" fw={600} id={id}>
+          {title}
+        </Text>
+        <Text size="xs" c="dimmed">
+          {most > 0 ? t('plot.top', { value: text(most) }) : t('plot.nothing')}
+        </Text>
+      </Group>
+      <div
+        role="slider"
+        tabIndex={0}
+        aria-label={t('plot.choose', { title })}
+        aria-valuemin={0}
+        aria-valuemax={last}
+        aria-valuenow={chosen ?? last}
+        aria-valuetext={`${when}: ${series.map((one) => `${one.name} ${shown(one)}`).join(', ')}`}
+        onKeyDown={onKeyDown}
+        onFocus={() => setChosen(chosen ?? last)}
+        onBlur={() => setChosen(null)}
+        onPointerLeave={(event) => event.pointerType === 'mouse' && setChosen(null)}
+      >
+        <Columns {...{ id, steps, series, most, chosen }} onPoint={setChosen} />
+      </div>
+      <Group justify="space-between" aria-hidden>
+        <Text size="xs" c="dimmed">
+          {steps[0]?.label}
+        </Text>
+        <Text size="xs" c="dimmed">
+          {t('plot.now')}
+        </Text>
+      </Group>
+      <Text size="xs" fw={600} mt={6}>
+        {when}
+      </Text>
+      <ul>
+        {series.map((one, index) => (
+          <li key={one.name}>
+            <svg width={14} height={14} aria-hidden="true">
+              <rect width={14} height={14} rx={2} fill={`url(#${id}-${index})`} />
+            </svg>
+            {one.name} <b>{shown(one)}</b>
+          </li>
+        ))}
+      </ul>
+      <PlotTable {...props} />
+    </section>
+  );
+}
+
+interface ColumnsProps extends Pick<PlotProps, 'steps' | 'series'> {
+  readonly id: string;
+  readonly most: number;
+  readonly chosen: number | null;
+  onPoint(step: number): void;
+}
+
+/** Widths are in per cent and not by a `viewBox`, so that patterns keep their size. */
+function Columns({ id, steps, series, most, chosen, onPoint }: ColumnsProps) {
+  const across = (columns: number): string => `${(100 * columns) / steps.length}%`;
+  const up = (value: number): number => (most === 0 ? 0 : (HEIGHT * value) / most);
+  return (
+    <svg width="100%" height={HEIGHT} aria-hidden="true">
+      <defs>
+        {series.map(({ name, colour }, index) => (
+          <pattern
+            key={name}
+            id={`${id}-${index}`}
+            width={HATCH}
+            height={HATCH}
+            patternUnits="userSpaceOnUse"
+          >
+            <rect width={HATCH} height={HATCH} fill={`var(--sg-${colour})`} />
+            <path d={HATCHES[index]} />
+          </pattern>
+        ))}
+      </defs>
+      {steps.map(({ fromMs }, step) => {
+        const values = series.map((one) => one.values[step] ?? 0);
+        return (
+          <g key={fromMs} onPointerEnter={() => onPoint(step)}>
+            <rect
+              x={across(step)}
+              width={across(1)}
+              height={HEIGHT}
+              fill={step === chosen ? 'var(--sg-line)' : 'transparent'}
+            />
+            {series.map(({ name }, index) =>
+              values[index] ? (
+                <rect
+                  key={name}
+                  x={across(step + 0.12)}
+                  width={across(0.76)}
+                  y={HEIGHT - up(sum(values.slice(0, index + 1)))}
+                  height={up(values[index])}
+                  fill={`url(#${id}-${index})`}
+                />
+              ) : null,
+            )}
+          </g>
+        );
+      })}
+    </svg>
+  );
+}
+
+function PlotTable({ title, steps, series, text }: PlotProps) {
+  const { t } = useTranslation();
+  const [isOpen, setOpen] = useState(false);
+  const cell = (value: number | null | undefined): string => (typeof value === 'number' ? text(value) : '–');
+  const columns = [
+    { label: t('plot.time'), value: (step: number) => steps[step]?.fromMs ?? null, isTime: true },
+    ...series.map(({ name, values }) => ({ label: name, value: (step: number) => values[step] ?? null })),
+  ];
+  return (
+    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>
+        {t('plot.table')}
+        <VisuallyHidden>: {title}</VisuallyHidden>
+      </summary>
+      {isOpen && (
+        <>
+          {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls has to take the keyboard. */}
+          <div className="sg-plot-table" tabIndex={0}>
+            <table aria-label={title}>
+              <thead>
+                <tr>
+                  {columns.map(({ label }) => (
+                    <th key={label} scope="col">
+                      {label}
+                    </th>
+                  ))}
+                </tr>
+              </thead>
+              <tbody>
+                {steps.map(({ fromMs, label }, step) => (
+                  <tr key={fromMs}>
+                    <th scope="row">{label}</th>
+                    {series.map(({ name, values }) => (
+                      <td key={name}>{cell(values[step])}</td>
+                    ))}
+                  </tr>
+                ))}
+              </tbody>
+            </table>
+          </div>
+          <ExportButton name={title} columns={columns} rows={() => [...steps.keys()]} />
+        </>
+      )}
+    </details>
+  );
+}

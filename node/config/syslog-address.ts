@@ -1,0 +1,18 @@
+/** The address of a syslog server as operators write it: `udp://host`, `tcp://host:601`, `tls://host`, `unix:/dev/log`. Pure. */
+
+/** RFC 5426 §3.3, RFC 5425 §4.1; plain TCP has no port of its own, and servers mostly take 514 (RFC 6587 §3.3). */
+const PORTS = { udp: 514, tcp: 514, tls: 6514 } as const;
+const WRITTEN = /^(udp|tcp|tls):\/\/(?:\[([0-9a-f:.]+)\]|([a-z0-9_.-]+))(?::(\d{1,5}))?$/i;
+
+export type SyslogAddress =
+  | { readonly way: keyof typeof PORTS; readonly host: string; readonly port: number }
+  | { readonly way: 'unix'; readonly path: string };
+
+export function syslogAddress(text: string): SyslogAddress | null {
+  if (text.startsWith('unix:/')) return { way: 'unix', path: text.slice('unix:'.length) };
+  const [, scheme, bracketed, name, written] = WRITTEN.exec(text) ?? [];
+  if (scheme === undefined) return null;
+  const way = scheme.toLowerCase() as keyof typeof PORTS;
+  const port = written === undefined ? PORTS[way] : Number(written);
+  return port < 1 || port > 65_535 ? null : { way, host: bracketed ?? name ?? '', port };
+}

@@ -1,0 +1,128 @@
+/**
+ * Looks at this gateway's alarms again and again, keeps their history, and tells the channels. Every gateway tells its own; those of
+ * the cluster are told by the gateway that holds the lock `alarms`.
+ *
+ * The history lies in a file of this gateway, not in the log: most alarms are needed when the log takes nothing.
+ */
+import { join } from 'node:path';
+import type { AlarmChannel } from '#domain/operators/alarm-channels.ts';
+import { readSaved } from '#node/files/read-saved.ts';
+import { writeDurable } from '#node/files/write-durable.ts';
+import type { Log } from '#node/process/log.ts';
+import type { ToldAlarm } from '#node/web/api/alarm-source.ts';
+import {
+  type AlarmNotice,
+  type AlarmRecord,
+  alarmBook,
+  dueNotices,
+  markOwed,
+  markTold,
+  observe,
+  recordsSchema,
+} from './alarm-book.ts';
+import { alarmCouriers, type CourierParts } from './alarm-couriers.ts';
+import { alarmMessage, testMessage } from './alarm-messages.ts';
+
+const AT_ONCE = 12; // With the longest texts within what `fetch` sends; the rest goes at the next look.
+const AGAIN_MS_MAX = 15 * 60_000; // The wait is as long as the channel has failed, so it doubles up to this.
+
+export interface WatchParts extends CourierParts {
+  readonly log: Log;
+  leads(): Promise<boolean>;
+}
+
+/** How a channel has been for this gateway since the start of `web`. */
+export interface ChannelHealth {
+  readonly sentAtMs: number | null;
+  readonly failure: { readonly sinceMs: number; readonly lastMs: number; readonly problem: string } | null;
+}
+
+export interface AlarmWatch {
+  look(alarms: readonly ToldAlarm[]): Promise<void>;
+  /** Null: it was sent; else what is wrong. */
+  test(channel: AlarmChannel): Promise<string | null>;
+  health(channel: AlarmChannel): ChannelHealth;
+  /** Oldest first. */
+  history(): readonly AlarmRecord[];
+}
+
+export function alarmWatch(parts: WatchParts): AlarmWatch {
+  const { settings, models, log, nowMs } = parts;
+  const file = historyFile(parts);
+  const book = alarmBook(file.read());
+  const couriers = alarmCouriers(parts);
+  // By the channel as the log has it: one that is changed begins anew.
+  const healths = new WeakMap<AlarmChannel, ChannelHealth>();
+  const health = (channel: AlarmChannel): ChannelHealth =>
+    healths.get(channel) ?? { sentAtMs: null, failure: null };
+
+  async function attempt(channel: AlarmChannel, carrying: Promise<void>): Promise<string | null> {
+    const problem = await carrying.then(() => null, problemOf);
+    const { sentAtMs, failure } = health(channel);
+    const lastMs = nowMs();
+    if (problem === null) healths.set(channel, { sentAtMs: lastMs, failure: null });
+    else
+      healths.set(channel, { sentAtMs, failure: { sinceMs: failure?.sinceMs ?? lastMs, lastMs, problem } });
+    if (problem !== null) log.warn({ channel: channel.name, problem }, 'alarms not sent');
+    return problem;
+  }
+
+  async function tell(channel: AlarmChannel, due: readonly AlarmNotice[]): Promise<void> {
+    markOwed(due, channel.name);
+    const { failure } = health(channel);
+    const waitMs = failure === null ? 0 : Math.min(failure.lastMs - failure.sinceMs, AGAIN_MS_MAX);
+    if (due.length === 0 || (failure !== null && nowMs() < failure.lastMs + waitMs)) return;
+    const notices = due.slice(0, AT_ONCE);
+    const messages = notices.map(({ event, record }) => alarmMessage(event, record, settings));
+    if ((await attempt(channel, couriers.carry(channel, messages))) === null)
+      markTold(notices, channel.name, nowMs());
+  }
+
+  return {
+    async look(alarms) {
+      for (const { alarm, endedAtMs } of observe(book, alarms, nowMs(), settings.alarms)) {
+        const facts = { alarm: alarm.code, severity: alarm.severity };
+        if (endedAtMs === null) log.warn(facts, 'alarm raised');
+        else log.info(facts, 'alarm ended');
+      }
+      const channels = models.alarmChannels.all();
+      const due = channels.map((channel) => dueNotices(book, channel, nowMs(), settings.alarms));
+      const isShared = ({ event, record }: AlarmNotice): boolean =>
+        record.alarm.of === 'cluster' && event !== 'ended';
+      // Null: nobody can know. Then what is red is told by each gateway: twice is better than never.
+      const leads = due.flat().some(isShared) && (await parts.leads().catch(() => null));
+      const isOurs = (notice: AlarmNotice): boolean =>
+        !isShared(notice) || (leads ?? notice.record.alarm.severity === 'red');
+      await Promise.all(channels.map((channel, index) => tell(channel, due[index]?.filter(isOurs) ?? [])));
+      for (const { told } of book.records)
+        for (const name of Object.keys(told))
+          if (!channels.some((one) => one.name === name)) delete told[name];
+      file.write(book.records);
+      await couriers.prepare(channels);
+    },
+    test: (channel) =>
+      attempt(channel, couriers.carry(channel, [testMessage(channel.name, settings, nowMs())])),
+    health,
+    history: () => book.records,
+  };
+}
+
+const problemOf = (error: Error & { code?: string }): string =>
+  error.message || (error.code ?? 'no connection');
+
+function historyFile({ layout, log }: Pick<WatchParts, 'layout' | 'log'>) {
+  const path = join(layout.web, 'alarms.json');
+  let written = '[]';
+  return {
+    read: (): AlarmRecord[] => readSaved(path, recordsSchema) ?? [],
+    write(records: readonly AlarmRecord[]): void {
+      const text = JSON.stringify(records);
+      try {
+        if (text !== written) writeDurable(path, text);
+        written = text;
+      } catch (error) {
+        log.error({ error: (error as Error).message }, 'history of alarms not written'); // A full disk has to be told, too.
+      }
+    },
+  };
+}

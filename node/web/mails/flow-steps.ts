@@ -1,0 +1,88 @@
+/** The mail flow over time, as gateways tell it each other and as the plots show it. Pure. */
+import { z } from 'zod';
+import type { FlowCounts } from './flow-counts.ts';
+import { LEFT_AS, type LeftAs } from './trace-terms.ts';
+
+export const HOUR_MS = 3_600_000;
+const STEPS_MAX = 31;
+
+export const FLOW_RANGES = ['24h', '7d', '30d'] as const;
+export type FlowRange = (typeof FLOW_RANGES)[number];
+
+/** As many columns as can be told apart on a phone. */
+const STEPS: Readonly<Record<FlowRange, { readonly stepHours: number; readonly steps: number }>> = {
+  '24h': { stepHours: 1, steps: 24 },
+  '7d': { stepHours: 6, steps: 28 },
+  '30d': { stepHours: 24, steps: 30 },
+};
+
+export const flowQuestionSchema = z.strictObject({
+  ask: z.literal('flow'),
+  /** Since 1970. */
+  firstHour: z.number().int(),
+  stepHours: z.number().int().min(1).max(24),
+  steps: z.number().int().min(1).max(STEPS_MAX),
+});
+export type FlowQuestion = z.infer<typeof flowQuestionSchema>;
+
+/** `queueAgeMs`: the most that the oldest mail of the queue was seen to have; null: nobody looked. */
+const stepSchema = z.object({ counts: z.record(z.string(), z.number()), queueAgeMs: z.number().nullable() });
+export type FlowStep = z.infer<typeof stepSchema>;
+export const flowStepsSchema = z.array(stepSchema).max(STEPS_MAX);
+
+export interface FlowRow {
+  readonly fromMs: number;
+  /** Mails that were accepted, by the side that they came from. */
+  readonly fromInside: number;
+  readonly fromOutside: number;
+  /** Connections, commands and mails that were refused at the door. */
+  readonly refused: number;
+  /** Attempts to hand a mail to the next server. */
+  readonly delivered: number;
+  readonly deferred: number;
+  readonly bounced: number;
+  /** Recipients outside, by how their mail left; recipients inside, by how their mail came. */
+  readonly outgoing: Readonly<Record<LeftAs, number>>;
+  readonly incoming: Readonly<Record<LeftAs, number>>;
+  readonly queueAgeMs: number | null;
+}
+
+/** The last step is the one under way. Steps begin at full hours, and days at the reader's midnight or the full hour next to it. */
+export function flowQuestion(range: FlowRange, nowMs: number, aheadOfUtcMinutes: number): FlowQuestion {
+  const { stepHours, steps } = STEPS[range];
+  const ahead = Math.round(aheadOfUtcMinutes / 60);
+  const last = Math.floor((nowMs / HOUR_MS + ahead) / stepHours) * stepHours - ahead;
+  return { ask: 'flow', firstHour: last - (steps - 1) * stepHours, stepHours, steps };
+}
+
+/** Of several hours, or of several gateways. */
+export function mergeStep(parts: readonly (FlowStep | undefined)[]): FlowStep {
+  const counts: FlowCounts = {};
+  let queueAgeMs: number | null = null;
+  for (const part of parts) {
+    for (const [key, count] of Object.entries(part?.counts ?? {})) counts[key] = (counts[key] ?? 0) + count;
+    if (part && part.queueAgeMs !== null) queueAgeMs = Math.max(queueAgeMs ?? 0, part.queueAgeMs);
+  }
+  return { counts, queueAgeMs };
+}
+
+export function flowRows(question: FlowQuestion, gateways: readonly (readonly FlowStep[])[]): FlowRow[] {
+  return Array.from({ length: question.steps }, (_, step): FlowRow => {
+    const { counts, queueAgeMs } = mergeStep(gateways.map((steps) => steps[step]));
+    const of = (key: string): number => counts[key] ?? 0;
+    const ways = (direction: string) =>
+      Object.fromEntries(LEFT_AS.map((way) => [way, of(`decided ${direction} ${way} passed`)]));
+    return {
+      fromMs: (question.firstHour + step * question.stepHours) * HOUR_MS,
+      fromInside: of('received inside'),
+      fromOutside: of('received outside'),
+      refused: of('refused'),
+      delivered: of('sent delivered'),
+      deferred: of('sent deferred'),
+      bounced: of('sent bounced'),
+      outgoing: ways('outgoing') as FlowRow['outgoing'],
+      incoming: ways('incoming') as FlowRow['incoming'],
+      queueAgeMs,
+    };
+  });
+}

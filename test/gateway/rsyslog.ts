@@ -1,0 +1,95 @@
+/** A real rsyslog in a scratch folder, on free ports of the loopback and a socket of its own: it writes down how it has read each message. */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { readTextIfThere } from '#node/files/read-if-there.ts';
+import { answers } from '#node/ipc/answers.ts';
+import { freePort } from '../free-port.ts';
+import { until } from './until.ts';
+
+const WAIT_MS = 120_000;
+
+export interface Heard {
+  /** As `mail.warning`. */
+  readonly priority: string;
+  /** 1: RFC 5424. */
+  readonly version: string;
+  readonly app: string;
+  readonly id: string;
+  readonly text: string;
+}
+
+export type Rsyslog = Awaited<ReturnType<typeof rsyslog>>;
+
+/** Not started yet. */
+export async function rsyslog() {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-rsyslog-'));
+  const at = (name: string): string => join(folder, name);
+  const [udp, tcp, tls] = await Promise.all([freePort(), freePort(), freePort()]);
+  const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', at('key.pem')];
+  const names = ['-subj', '/CN=logs', '-addext', 'subjectAltName=IP:127.0.0.1'];
+  execFileSync('openssl', ['req', '-x509', ...key, ...names, '-out', at('cert.pem')], { stdio: 'ignore' });
+  const lines = [
+    `global(workDirectory="${folder}" DefaultNetstreamDriverCAFile="${at('cert.pem')}"`,
+    `  DefaultNetstreamDriverCertFile="${at('cert.pem')}" DefaultNetstreamDriverKeyFile="${at('key.pem')}")`,
+    'module(load="imudp") module(load="imptcp") module(load="imuxsock" SysSock.Use="off")',
+    'module(load="imtcp" StreamDriver.Name="gtls" StreamDriver.Mode="1" StreamDriver.AuthMode="anon")',
+    `input(type="imudp" address="127.0.0.1" port="${udp}")`,
+    `input(type="imptcp" address="127.0.0.1" port="${tcp}")`,
+    `input(type="imtcp" address="127.0.0.1" port="${tls}")`,
+    `input(type="imuxsock" socket="${at('log')}" useSpecialParser="off")`,
+    'template(name="read" type="string" string="%pri-text% %protocol-version% %app-name% %msgid% %msg%\\n")',
+    `action(type="omfile" file="${at('heard')}" template="read")`,
+  ];
+  writeFileSync(at('conf'), lines.join('\n'));
+  let stop = async (): Promise<void> => {};
+  const heard = (): Heard[] =>
+    [...(readTextIfThere(at('heard')) ?? '').matchAll(/^(\S+) (\S+) (\S+) (\S+) (.*)\n/gm)].map(
+      ([, priority = '', version = '', app = '', id = '', text = '']) => ({
+        priority,
+        version,
+        app,
+        id,
+        text,
+      }),
+    );
+  const addresses = {
+    udp: `udp://127.0.0.1:${udp}`,
+    tcp: `tcp://127.0.0.1:${tcp}`,
+    tls: `tls://127.0.0.1:${tls}`,
+  };
+  return {
+    addresses: { ...addresses, unix: `unix:${at('log')}` },
+    caFile: at('cert.pem'),
+    heard,
+    async start(): Promise<void> {
+      const child = spawn('/usr/sbin/rsyslogd', ['-n', '-f', at('conf'), '-i', at('pid')], {
+        stdio: 'ignore',
+      });
+      const gone = once(child, 'exit');
+      stop = async () => void (child.kill('SIGKILL') && (await gone));
+      const listens = async (): Promise<boolean> =>
+        existsSync(at('log')) &&
+        (await answers({ host: '127.0.0.1', port: tcp })) &&
+        answers({ host: '127.0.0.1', port: tls });
+      await until(listens, WAIT_MS, () => 'rsyslog does not listen');
+    },
+    /** Waits for a message of the gateway with all these in its text. */
+    async message(...words: string[]): Promise<Heard> {
+      const find = () =>
+        heard().find(({ app, text }) => app === 'sealgate' && words.every((word) => text.includes(word)));
+      await until(
+        () => find() !== undefined,
+        WAIT_MS,
+        () => `no ${words} in ${JSON.stringify(heard())}`,
+      );
+      return find() as Heard;
+    },
+    async remove(): Promise<void> {
+      await stop();
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
+}
