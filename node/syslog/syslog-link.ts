@@ -160,18 +160,18 @@ async function byLogger(path: string, sender: Sender): Promise<SyslogLink> {
   const link = overStream(child.stdin, (message) => [
     Buffer.from(`${priorityOf(sender, message)}${cut(message.text)}\n`),
   ]);
-  // It complains and goes on, so its first word ends it.
+  // It complains and goes on, so its first line ends it.
   let complaint = '';
   child.stderr.on('data', (piece: Buffer) => {
-    complaint ||= piece.toString('utf8').split('\n')[0] ?? '';
-    child.kill();
+    complaint += piece.toString('utf8');
+    if (complaint.includes('\n')) child.kill();
   });
   await once(child, 'spawn');
   const ended = new Promise((resolve) => child.once('close', resolve));
   const told = async (error: Error): Promise<never> => {
     child.kill('SIGKILL');
     await ended; // Its complaint may come after its pipe has broken.
-    throw complaint === '' ? error : new Error(complaint);
+    throw complaint === '' ? error : new Error(complaint.split('\n')[0]);
   };
   return { ...link, send: (messages) => link.send(messages).catch(told), destroy: () => void child.kill() };
 }
