@@ -18,6 +18,12 @@ const SIDE: Readonly<Record<SideSpace, number>> = { vault: 0x76, checkpoints: 0x
 export const HEAD_KEY = Buffer.from('mhead');
 export const META_KEY = Buffer.from('mmeta');
 
+/** All keys whose value is the position of an event. */
+export const INDEX_RANGES = [STREAM, ID].map((space) => ({
+  gte: Buffer.of(space),
+  lt: Buffer.of(space + 1),
+}));
+
 export function eventKey(position: Position): Buffer {
   const key = Buffer.allocUnsafe(9);
   key[0] = EVENT;

@@ -5,6 +5,7 @@
  *
  * Opening does not refuse a damaged log: what is whole can be read, nothing is written, and `status` says what is wrong.
  */
+
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { Checkpoints, type LogClock, SYSTEM_CLOCK } from './checkpoints.ts';
@@ -22,6 +23,7 @@ import type {
 import { streamEvents, verifiedPieces } from './level-read.ts';
 import type { LevelStore, StoreOptions } from './level-store.ts';
 import type { LocalLog, VaultStore } from './local-log.ts';
+import { copyOfLog, type LogPiece } from './log-copy.ts';
 import { type ScrubReport, scrubStore } from './scrub.ts';
 import { type SignedHead, signHead } from './signed-head.ts';
 import type { KeyRing, Signer } from './signing.ts';
@@ -98,6 +100,10 @@ export abstract class LevelLog implements LocalLog {
   signExport(): SignedHead {
     const { clusterId, signer, clock = SYSTEM_CLOCK } = this.#options;
     return signHead('export', this.store.state, { clusterId, signer, atMs: clock.nowMs() });
+  }
+
+  copy(): AsyncGenerator<LogPiece> {
+    return copyOfLog(this.store);
   }
 
   scrub(options: { unhurried: boolean }): Promise<ScrubReport> {

@@ -1,7 +1,9 @@
 /**
  * The event log with what lies beside it on this gateway: what the ledger serves, whichever engine orders the events.
  */
+
 import type { EventLog, Position, StoredEvent } from './event-log.ts';
+import type { LogPiece } from './log-copy.ts';
 import type { ScrubReport } from './scrub.ts';
 import type { SignedHead } from './signed-head.ts';
 
@@ -31,6 +33,8 @@ export interface LocalLog extends EventLog {
   readPieces(from: Position, to?: Position): AsyncIterable<StoredEvent[]>;
   /** The head of now, signed for an export: says where the log ended and when. */
   signExport(): SignedHead;
+  /** Events, vault and checkpoints as they are now, for a backup. */
+  copy(): AsyncIterable<LogPiece>;
   /** Looks through the whole log once. Damage is also told by `status` from then on. */
   scrub(options: { unhurried: boolean }): Promise<ScrubReport>;
 }

@@ -25,6 +25,7 @@ const PACKAGES = {
   e2fsprogs: '/sbin/mke2fs',
   'etcd-server': '/usr/bin/etcd',
   qpdf: 'qpdf',
+  age: 'age',
   'poppler-utils': 'pdftotext',
   'mupdf-tools': 'mutool',
   slapd: '/usr/sbin/slapd',
@@ -107,6 +108,24 @@ if (missing.length > 0) {
   }
   console.error(`Installing Debian packages for the tests: ${missing.join(' ')} …`);
   install(missing);
+}
+/** The S3 server of the tests. Debian 12's rclone has none; without it the tests of S3 are skipped, and say so. */
+const RCLONE = `${ROOT}/.build/rclone`;
+if (!existsSync(`${RCLONE}/bin/rclone`) && found('micromamba')) {
+  console.error('Installing rclone from conda-forge for the tests …');
+  const words = [
+    'create',
+    '-y',
+    '-q',
+    '-p',
+    RCLONE,
+    '--override-channels',
+    '-c',
+    'conda-forge',
+    'rclone>=1.66',
+  ];
+  if (spawnSync('micromamba', words, { stdio: ['ignore', 'ignore', 'inherit'] }).status !== 0)
+    console.error('rclone could not be installed: the tests of backups in S3 are skipped.');
 }
 ensureInstalled({ withTools: true });
 ensurePageBuilt();

@@ -56,6 +56,10 @@ const FORMATS: readonly ReadonlySet<string>[] = [
     AuthorityCreated:2
     AuthorityKeyLent
     AuthorityKeyRemoved
+    BackupBegun
+    BackupEnded
+    BackupPlanSet
+    BackupRestored
     AuthorityRequestDropped
     AuthorityRequested
     CompanyKeyChosen

@@ -6,6 +6,7 @@ import { AlarmChannelsProjection } from './alarm-channels.ts';
 import { ApiTokensProjection } from './api-tokens.ts';
 import { ApprovalsProjection } from './approvals.ts';
 import { AuthoritiesProjection } from './authorities.ts';
+import { BackupsProjection } from './backups.ts';
 import { CertificatesProjection } from './certificates.ts';
 import { CheckpointStampsProjection } from './checkpoint-stamps.ts';
 import { ClientCertificatesProjection } from './client-certificates.ts';
@@ -64,6 +65,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly apiTokens = new ApiTokensProjection();
   readonly keySearch = new KeySearchProjection();
   readonly timeStamps = new TimeStampsProjection();
+  readonly backups = new BackupsProjection();
   readonly externalIssuing = new ExternalIssuingProjection();
   readonly organisations = new OrganisationsProjection();
   readonly directory = new DirectoryProjection();
@@ -107,6 +109,7 @@ export class ReadModels implements Projection<SavedModels> {
       this.apiTokens,
       this.keySearch,
       this.timeStamps,
+      this.backups,
       this.externalIssuing,
       this.organisations,
       this.directory,

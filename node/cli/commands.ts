@@ -15,6 +15,7 @@ import {
   authoritiesTrust,
   authoritiesUseKey,
 } from './authorities-commands.ts';
+import { BACKUP_COMMANDS } from './backup-commands.ts';
 import {
   certsAssign,
   certsDistrust,
@@ -306,6 +307,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'timestamps set': timestampsSet,
   'timestamps try': timestampsTry,
   'timestamps remove': timestampsRemove,
+  ...BACKUP_COMMANDS,
   cluster: clusterStatus,
   'cluster status': clusterStatus,
   'cluster init': clusterInit,

@@ -160,6 +160,10 @@ export interface Layout {
   readonly clusterFile: string;
   /** Data of the etcd members, one folder a generation, with process id and log. */
   readonly etcd: string;
+  /** Where a backup is unpacked, to be tested or put in place; empty or absent otherwise. */
+  readonly unpacked: string;
+  /** Which backup this folder was made of, until the log has it. Written by `sealgate restore`, read by `web`. */
+  readonly restored: string;
   /** Copies of mails that other gateways accepted: one folder an owner. Only `peer`. */
   readonly shadow: string;
   /** Counts of copies, for `web`. Written by `peer`. */
@@ -256,6 +260,8 @@ export function layoutOf(root: string): Layout {
     cluster: at('cluster'),
     clusterFile: at('cluster', 'cluster.json'),
     etcd: at('etcd'),
+    unpacked: at('unpacked'),
+    restored: at('web', 'restored.json'),
     shadow: at('shadow'),
     shadowCounts: at('shadow', 'counts.json'),
     traceCopies: at('trace-copies'),

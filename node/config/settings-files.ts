@@ -11,6 +11,31 @@ export function withFilesFrom<T>(folder: string, schema: z.ZodType<T>, value: T)
   return resolved(schema as unknown as Schema, value, folder) as T;
 }
 
+export interface NamedPath {
+  /** `['send', 'routes', 0, 'passwordFile']` */
+  readonly entry: readonly (string | number)[];
+  readonly path: string;
+}
+
+/** The files and folders that settings name, but no programs. */
+export function pathsIn<T>(schema: z.ZodType<T>, value: T): NamedPath[] {
+  return named(schema as unknown as Schema, value, []);
+}
+
+function named(schema: Schema | undefined, value: unknown, entry: NamedPath['entry']): NamedPath[] {
+  if (!schema || value === undefined || value === '') return [];
+  if (schema === (filePath as unknown) || schema === (portalFilePath as unknown))
+    return [{ entry, path: value as string }];
+  const { def } = schema._zod;
+  if ('innerType' in def) return named(def.innerType as Schema, value, entry);
+  if (def.type === 'array')
+    return (value as unknown[]).flatMap((item, at) => named(def.element as Schema, item, [...entry, at]));
+  if (def.type !== 'object') return [];
+  return Object.entries(value as object).flatMap(([key, part]) =>
+    named(def.shape[key] as Schema | undefined, part, [...entry, key]),
+  );
+}
+
 function resolved(schema: Schema, value: unknown, folder: string): unknown {
   if (value === undefined || value === '') return value; // An empty path is none.
   if (schema === (filePath as unknown)) return resolve(folder, value as string);

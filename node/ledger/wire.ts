@@ -38,6 +38,8 @@ export interface LedgerCalls {
 export interface LedgerStreams {
   subscribe: { from: Position };
   readStream: { stream: string };
+  /** Items are `LogPiece`s. */
+  copy: null;
   'cluster.follow': null;
 }
 

@@ -27,6 +27,9 @@ import { pastSources } from '#node/web/audit/past-sources.ts';
 import { authoritiesPort } from '#node/web/authorities/authorities-adapter.ts';
 import { issuancePort } from '#node/web/authorities/issuance-adapter.ts';
 import { issuersPort } from '#node/web/authorities/issuers-adapter.ts';
+import { backupPort } from '#node/web/backup/backup-adapter.ts';
+import { backupAlarms } from '#node/web/backup/backup-alarms.ts';
+import type { BackupRunner } from '#node/web/backup/backup-runner.ts';
 import { certificatesPort } from '#node/web/certificates/certificates-adapter.ts';
 import {
   checkpointStampAlarms,
@@ -83,6 +86,7 @@ export interface PortSources extends PortParts {
   readonly fetch: ReturnType<typeof fetchClient>;
   readonly validate: ReturnType<typeof validateClient>;
   readonly journal: ReturnType<typeof openJournal>;
+  readonly backups: BackupRunner;
   readonly reader: ReturnType<typeof recordReader>;
   readonly askTraces: ReturnType<typeof askingGateways>;
   readonly queue: Omit<AdminPorts['queue'], keyof ReturnType<typeof digestPort>>;
@@ -111,6 +115,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     // One line for each topic that has alarms of its own (docs/developing.md).
     checkpointStamps: checkpointStampAlarms(models),
     channels: channelAlarms(parts),
+    backup: backupAlarms(parts),
   };
   const ports: AdminPorts = {
     status: statusPort({ ...parts, cluster }, alarmSources),
@@ -140,6 +145,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     domainKeys: domainKeysPort({ ...parts, authority }),
     residentKeys: residentKeysPort({ ...parts, cluster }),
     timeStamps: timeStampsPort({ ...parts, fetch, judge, nowMs }),
+    backups: backupPort(parts, () => ports.status.status()),
     dkim: dkimPort({ ...parts, fetch }),
     door: doorPort(parts),
     operators: operatorsPort(parts),

@@ -9,6 +9,7 @@ import { auditProcedures } from '#node/web/audit/audit-procedures.ts';
 import { authoritiesProcedures } from '#node/web/authorities/authorities-procedures.ts';
 import { issuanceProcedures } from '#node/web/authorities/issuance-procedures.ts';
 import { issuersProcedures } from '#node/web/authorities/issuers-procedures.ts';
+import { backupProcedures } from '#node/web/backup/backup-procedures.ts';
 import { certificatesProcedures } from '#node/web/certificates/certificates-procedures.ts';
 import { checkpointStampsProcedures } from '#node/web/checkpoint-stamps/checkpoint-stamps-procedures.ts';
 import { cloudGuideProcedures } from '#node/web/cloud/cloud-guide-procedures.ts';
@@ -74,6 +75,7 @@ export const adminRouter = router({
   notices: noticesProcedures,
   residentKeys: residentKeysProcedures,
   timeStamps: timeStampsProcedures,
+  backups: backupProcedures,
   dkim: dkimProcedures,
   door: doorProcedures,
   operators: operatorsProcedures,

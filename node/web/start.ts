@@ -22,6 +22,7 @@ import { alarmWatch } from '#node/web/alarms/alarm-watch.ts';
 import { keepWatch } from '#node/web/alarms/keep-watch.ts';
 import { otherGateways } from '#node/web/api/other-gateways.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
+import { backupRunner } from '#node/web/backup/backup-runner.ts';
 import { keepSynchronised } from '#node/web/directory-sync/keep-synchronised.ts';
 import { readings } from '#node/web/directory-sync/readings.ts';
 import { askingGateways } from '#node/web/mails/ask-gateways.ts';
@@ -75,7 +76,8 @@ export const start: StartProcess = async (context) => {
   const waiting = ownWaiting({ ...parts, journal, looks });
   const queue = allWaiting(waiting, gateways, others.waiting);
   const watch = alarmWatch({ ...parts, fetch, nowMs, leads: () => cluster.leads('alarms') });
-  const reading = { ...parts, fetch, nowMs, readings: readings(), alarmWatch: watch };
+  const backups = backupRunner({ ...parts, nowMs });
+  const reading = { ...parts, fetch, nowMs, readings: readings(), alarmWatch: watch, backups };
   const sources = { ...reading, cluster, others, validate, journal, reader, askTraces, queue };
   const { ports, trace, within, stop: stopPorts } = presentPorts(sources);
   const traces = await serveTraces(layout, held, (asked) => answerWaiting(waiting, asked), log);
@@ -88,6 +90,7 @@ export const start: StartProcess = async (context) => {
   const first = await ensureFirstOperator(ledger, { mustChange: !settings.tryOut });
   if (first) console.log(`First sign-in: name ${first.name}, password ${first.password} (shown only now)`);
   const stopWatch = keepWatch(context, watch, ports.status, held.flow);
+  backups.keepPlan();
   const stopHandles = watchHandles(parts);
   const stopSchedules = watchSchedules({ ...parts, nowMs });
   const stopAuditChores = startAuditChores(sources);
@@ -97,6 +100,7 @@ export const start: StartProcess = async (context) => {
     async stop() {
       stopWatch();
       stopHandles();
+      await backups.stop();
       stopSchedules();
       stopDigest();
       await stopAuditChores();

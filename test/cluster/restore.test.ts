@@ -1,8 +1,9 @@
 /** Backups of gateways of a cluster, put on empty machines: a follower, and all that is left of a cluster. */
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, rmSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { newAgeKey } from '#node/backup/format/age-file.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import { stopEngines } from './etcd-leash.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from './run-cluster.ts';
@@ -10,6 +11,8 @@ import { addDomain, cli, ScratchCluster, succeeds } from './run-cluster.ts';
 let cluster: ScratchCluster;
 let first: Gateway;
 let second: Gateway;
+let target: string;
+let keyFile: string;
 
 before(async () => {
   cluster = await ScratchCluster.start();
@@ -17,27 +20,37 @@ before(async () => {
   first = cluster.first;
   second = await cluster.join('gateway');
   for (const gateway of [first, second]) await cluster.whole(gateway);
+  target = join(cluster.folder, 'backups');
+  keyFile = join(cluster.folder, 'backup.key');
+  mkdirSync(target);
+  const { privateKey, publicKey } = await newAgeKey();
+  writeFileSync(keyFile, privateKey);
+  const plan = ['--keys', publicKey, '--to', target, '--every-hours', '0', '--reason', 'test'];
+  await succeeds(cli(second.settingsFile, 'backup', 'set', ...plan));
 });
 after(() => cluster?.remove());
 
-/** As docs/clustering.md says: of a gateway that is stopped, whole, without the engine. */
-function backup({ layout }: Gateway): string {
-  const copy = join(cluster.folder, `backup-${basename(layout.root)}-${performance.now()}`);
-  cpSync(layout.root, copy, { recursive: true, filter: (path) => path !== layout.etcd });
-  return copy;
+/** While it runs; the name of the backup. */
+async function backup({ settingsFile }: Gateway): Promise<string> {
+  const { out: told } = await succeeds(cli(settingsFile, 'backup', 'now', '--reason', 'test'));
+  assert.match(told, /a private key signed/);
+  return told.slice(0, told.indexOf(':'));
 }
 
-function restore(copy: string, { layout }: Gateway): void {
+async function restore(name: string, { layout, settingsFile }: Gateway): Promise<void> {
   rmSync(layout.root, { recursive: true });
-  cpSync(copy, layout.root, { recursive: true });
+  const { out: told } = await succeeds(
+    cli(settingsFile, 'restore', target, '--name', name, '--key', keyFile),
+  );
+  assert.match(told, /member of a cluster/);
 }
 
 describe('the backup of a gateway', () => {
   it('that follows is put on an empty machine, starts, and catches up', async () => {
+    const copy = await backup(second);
     await second.stop();
-    const copy = backup(second);
     await addDomain(first, 'after-the-backup.example');
-    restore(copy, second);
+    await restore(copy, second);
     await second.start();
     await cluster.appears(second, 'after-the-backup.example');
     await addDomain(second, 'from-the-restored.example');
@@ -45,11 +58,11 @@ describe('the backup of a gateway', () => {
   });
 
   it('brings a cluster back of which nothing else is left, in a new generation', async () => {
+    const copy = await backup(first);
     await first.stop();
-    const copy = backup(first);
     await second.stop();
     await stopEngines(first.layout);
-    restore(copy, first);
+    await restore(copy, first);
     assert.ok(!existsSync(first.layout.etcd));
     await first.start();
     await cluster.settled(first, ({ writable }) => !writable);

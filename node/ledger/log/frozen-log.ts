@@ -19,6 +19,7 @@ export function frozenLog(log: LevelEventLog, obstacle: LogObstacle, reason: () 
     checkpoints: log.checkpoints,
     notices: log.notices,
     signExport: () => log.signExport(),
+    copy: () => log.copy(),
     scrub: (options) => log.scrub(options),
     status: (): LogStatus => ({
       ...log.status(),

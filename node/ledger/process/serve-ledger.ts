@@ -53,6 +53,9 @@ export function ledgerService(
     streams: {
       subscribe: ({ from }: LedgerStreams['subscribe'], push, signal) => pushTail(log, from, push, signal),
       readStream: ({ stream }: LedgerStreams['readStream'], push) => pushStream(log, stream, push),
+      async copy(_: LedgerStreams['copy'], push) {
+        for await (const piece of log.copy()) await push(piece);
+      },
       'cluster.follow': (_: LedgerStreams['cluster.follow'], push, signal) =>
         pushViews(cluster, push, signal),
     },

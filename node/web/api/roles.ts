@@ -254,6 +254,12 @@ export const PROCEDURE_ACCESS: Readonly<Record<string, Access>> = {
   'timeStamps.set': [CERTIFICATES],
   'timeStamps.remove': [CERTIFICATES],
 
+  'backups.state': [SYSTEM, AUDITOR],
+  'backups.stored': [SYSTEM, AUDITOR],
+  'backups.set': [SYSTEM],
+  'backups.start': [SYSTEM],
+  'backups.supportBundle': [SYSTEM, AUDITOR],
+
   'dkim.state': [NETWORK, AUDITOR],
   'dkim.look': [NETWORK, AUDITOR],
   'dkim.make': [NETWORK],

@@ -26,6 +26,7 @@ import type { GatewayStatus } from '#node/web/status/status-port.ts';
 import { demoAlarms } from './demo-alarms.ts';
 import { type DemoApprovals, demoApprovals, demoApprovalsPort } from './demo-approvals.ts';
 import { demoAuthorities } from './demo-authorities.ts';
+import { demoBackups } from './demo-backups.ts';
 import { demoCloud } from './demo-cloud.ts';
 import { leaving, pairWithWitness, replacementOf, withoutMember } from './demo-cluster.ts';
 import { demoDecisions } from './demo-decisions.ts';
@@ -488,6 +489,7 @@ export function demoPorts(state: DemoState): AdminPorts {
     alarms: demoAlarms(NOW),
     timeStamps: demoTimeStamps(NOW, done),
     ...demoErasure(NOW, done),
+    backups: demoBackups(NOW, done),
     dkim: demoDkim(NOW, done),
     door: demoDoor(NOW, done),
     queue: {

@@ -1,0 +1,112 @@
+/**
+ * The whole store at one position, as pieces of octets, while it is written to; and a store made of such pieces.
+ *
+ * Only entries that stand are copied, never LevelDB's files: those may still hold what was replaced in the vault.
+ *
+ *   piece = (u32 key length | u32 value length | key | value)*
+ */
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { LogError, type Position } from './event-log.ts';
+import { HeadFile } from './head-file.ts';
+import { type KeyRange, LevelDatabase, type WriteOperation } from './level-database.ts';
+import { eventKey, HEAD_KEY, INDEX_RANGES, META_KEY, readPosition, sideRange } from './level-keys.ts';
+import type { LevelStore } from './level-store.ts';
+import { decodeState, encodeState } from './log-state.ts';
+
+const PIECE_ENTRIES = 2000; // Or a megabyte, where LevelDB ends a read by itself.
+const LENGTHS_BYTES = 8;
+
+type Entries = readonly (readonly [Buffer, Buffer])[];
+
+export interface LogPiece {
+  /** The same in all pieces of one copy. */
+  readonly position: Position;
+  readonly octets: Uint8Array;
+}
+
+/** Throws `log-damaged` rather than copy a log that is known to be so. */
+export async function* copyOfLog(store: LevelStore): AsyncGenerator<LogPiece> {
+  // Between two writes. Only what can change is read from a snapshot, and first: while one is held, erased values stay on disk.
+  const { state, meta, sides } = await store.exclusive(async () => {
+    if (store.damage) throw new LogError('log-damaged', store.damage.reason, store.damage.position);
+    const meta = (await store.db.get(META_KEY)) ?? Buffer.alloc(0);
+    const spaces = ['vault', 'checkpoints'] as const;
+    const sides = spaces.map((space) => store.db.everything(sideRange(space), PIECE_ENTRIES));
+    return { state: store.state, meta, sides };
+  });
+  const { position } = state;
+  const piece = (entries: Entries): LogPiece => ({ position, octets: encodePiece(entries) });
+  try {
+    for (const side of sides) for await (const entries of side) yield piece(entries);
+  } finally {
+    // A generator that has not begun would not close its snapshot.
+    for (const side of sides) await side.next().finally(() => side.return(undefined));
+  }
+  for await (const entries of paged(store.db, { gte: eventKey(1n), lte: eventKey(position) }))
+    yield piece(entries);
+  for (const range of INDEX_RANGES) {
+    for await (const entries of paged(store.db, range))
+      yield piece(entries.filter(([, value]) => (readPosition(value) ?? 0n) <= position));
+  }
+  yield piece([
+    [META_KEY, meta],
+    [HEAD_KEY, encodeState(state)],
+  ]);
+}
+
+async function* paged(db: LevelDatabase, range: KeyRange): AsyncGenerator<Entries> {
+  for (let { gte } = range; ; ) {
+    const entries = await db.entries({ ...range, gte }, PIECE_ENTRIES);
+    const last = entries.at(-1);
+    if (!last) return;
+    yield entries;
+    gte = Buffer.concat([last[0], Buffer.of(0)]);
+  }
+}
+
+function encodePiece(entries: Entries): Buffer {
+  return Buffer.concat(
+    entries.flatMap(([key, value]) => {
+      const lengths = Buffer.alloc(LENGTHS_BYTES);
+      lengths.writeUInt32BE(key.length, 0);
+      lengths.writeUInt32BE(value.length, 4);
+      return [lengths, key, value];
+    }),
+  );
+}
+
+function decodePiece(piece: Buffer): WriteOperation[] {
+  const operations: WriteOperation[] = [];
+  for (let at = 0; at < piece.length; ) {
+    const keyAt = at + LENGTHS_BYTES;
+    if (keyAt > piece.length) throw new LogError('log-damaged', 'a piece of the log is cut off');
+    const valueAt = keyAt + piece.readUInt32BE(at);
+    at = valueAt + piece.readUInt32BE(at + 4);
+    if (at > piece.length) throw new LogError('log-damaged', 'a piece of the log is cut off');
+    operations.push({ type: 'put', key: piece.subarray(keyAt, valueAt), value: piece.subarray(valueAt, at) });
+  }
+  return operations;
+}
+
+export interface LogFromCopy {
+  add(piece: Buffer): Promise<void>;
+  /** Behind the last piece. Whether the log is whole is for the scrub to say. */
+  finish(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** `folder` as for `LevelStore`; it holds no log yet. */
+export async function logFromCopy(folder: string): Promise<LogFromCopy> {
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  const db = await LevelDatabase.open(join(folder, 'log'));
+  return {
+    add: (piece) => db.write(decodePiece(piece)),
+    async finish() {
+      const state = decodeState((await db.get(HEAD_KEY)) ?? Buffer.alloc(0));
+      if (!state) throw new LogError('log-damaged', 'the copy of the log has no head');
+      await (await HeadFile.open(join(folder, 'head'), state)).close();
+    },
+    close: () => db.close(),
+  };
+}

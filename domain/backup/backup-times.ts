@@ -1,0 +1,43 @@
+/** When a gateway makes its next backup, when its last one is too old, and which ones it removes. */
+import type { Instant } from '../decider.ts';
+import type { PlannedBackups } from './backup-plan.ts';
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const SUNDAY_MS = 3 * DAY_MS; // The first one after 1970 began: weekly backups are made on Sundays.
+const AGAIN_MS = HOUR_MS; // After a failure: a store that was away for a moment costs no whole day.
+const LATE_MS = 2 * HOUR_MS; // Time for a large backup, and for one more attempt.
+/** Whatever their age: a gateway that was off for months must not remove all that it has with its first new backup. */
+const KEPT_MIN = 3;
+
+/** When they began; null: there is none. */
+export interface LastBackups {
+  readonly testedAt: Instant | null;
+  readonly triedAt: Instant | null;
+}
+
+/** May lie in the past. Null: only when somebody asks. */
+export function nextBackupAt(planned: PlannedBackups, { testedAt, triedAt }: LastBackups): Instant | null {
+  const { plan, redirectedAt } = planned;
+  if (plan.everyHours === 0) return null;
+  if (triedAt === null || triedAt < redirectedAt) return redirectedAt;
+  if (testedAt === null || testedAt < triedAt) return triedAt + AGAIN_MS;
+  const everyMs = plan.everyHours * HOUR_MS;
+  const firstMs = SUNDAY_MS + plan.atHourUtc * HOUR_MS;
+  return firstMs + (Math.floor((testedAt - firstMs) / everyMs) + 1) * everyMs;
+}
+
+export function isBackupOld({ plan, scheduledAt }: PlannedBackups, testedAt: Instant | null, now: Instant) {
+  if (plan.everyHours === 0) return false;
+  if (testedAt === null) return now - scheduledAt > LATE_MS;
+  return now - testedAt > plan.everyHours * HOUR_MS + LATE_MS;
+}
+
+export function expiredBackups<Stored extends { readonly madeAtMs: Instant }>(
+  stored: readonly Stored[],
+  keepDays: number,
+  now: Instant,
+): Stored[] {
+  const older = stored.toSorted((a, b) => b.madeAtMs - a.madeAtMs).slice(KEPT_MIN);
+  return older.filter(({ madeAtMs }) => now - madeAtMs > keepDays * DAY_MS);
+}

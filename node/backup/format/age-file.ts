@@ -1,0 +1,94 @@
+/** The outside of a backup: gzip, encrypted in the format of age (age-encryption.org/v1) to X25519 keys. Both ways as streams. */
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { constants, createGunzip, createGzip } from 'node:zlib';
+import { BackupError, damagedBackup } from './backup-error.ts';
+
+const MAGIC = Buffer.from('age-encryption.org/v1\n');
+const PIECE_BYTES = 64 * 1024; // As a chunk of age.
+
+const age = () => import('age-encryption');
+
+export async function newAgeKey(): Promise<{ privateKey: string; publicKey: string }> {
+  const { generateX25519Identity, identityToRecipient } = await age();
+  const privateKey = await generateX25519Identity();
+  return { privateKey, publicKey: await identityToRecipient(privateKey) };
+}
+
+/** With its checksum right, and usable. Only X25519: every version of age opens that. */
+export async function isAgePublicKey(text: string): Promise<boolean> {
+  if (!/^age1[02-9ac-hj-np-z]{58}$/.test(text)) return false;
+  const encrypter = new (await age()).Encrypter();
+  try {
+    encrypter.addRecipient(text);
+    await encrypter.encrypt('');
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Those of a file as `age-keygen` writes it. */
+export const agePrivateKeysIn = (text: string): string[] =>
+  text.match(/^AGE-SECRET-KEY-1[0-9A-Z]{58}\b/gm) ?? [];
+
+/** `fill` writes the content; each `write` waits while the reader is behind. What `fill` throws is thrown to the reader. */
+export async function* sealed(
+  publicKeys: readonly string[],
+  fill: (write: (octets: Uint8Array) => Promise<void>) => Promise<void>,
+): AsyncGenerator<Uint8Array> {
+  const encrypter = new (await age()).Encrypter();
+  for (const key of publicKeys) encrypter.addRecipient(key);
+  // Sealed mails do not shrink at all, and traces do at the lowest level.
+  const gzip = createGzip({ level: constants.Z_BEST_SPEED, chunkSize: PIECE_BYTES });
+  const encrypted = await encrypter.encrypt(ReadableStream.from<Uint8Array>(gzip));
+  const write = (octets: Uint8Array): Promise<void> =>
+    new Promise((resolve, reject) => gzip.write(octets, (error) => (error ? reject(error) : resolve())));
+  fill(write).then(
+    () => gzip.end(),
+    (error: Error) => gzip.destroy(error),
+  );
+  yield* encrypted;
+}
+
+/** Only what is authenticated comes out. That nothing is missing at the end is known when the last piece has come. */
+export async function* opened(
+  source: AsyncIterable<Uint8Array>,
+  privateKeys: readonly string[],
+): AsyncGenerator<Buffer> {
+  const decrypter = new (await age()).Decrypter();
+  try {
+    for (const key of privateKeys) decrypter.addIdentity(key);
+  } catch {
+    throw new BackupError('The private key has a typing error. Take another copy of it.');
+  }
+  let readBytes = 0;
+  let sourceError: unknown = null;
+  async function* watched(): AsyncGenerator<Uint8Array> {
+    try {
+      for await (const piece of source) {
+        const expected = MAGIC.subarray(readBytes, readBytes + piece.length);
+        if (!expected.equals(piece.subarray(0, expected.length)))
+          throw new BackupError('This is not a backup of Sealgate: it is not encrypted with age.');
+        readBytes += piece.length;
+        yield piece;
+      }
+    } catch (error) {
+      sourceError = error;
+      throw error;
+    }
+  }
+  try {
+    const packed = await decrypter.decrypt(ReadableStream.from(watched()));
+    const gunzip = createGunzip({ chunkSize: PIECE_BYTES });
+    pipeline(Readable.from(packed, { objectMode: false }), gunzip).catch(() => {}); // `gunzip` throws it below.
+    yield* gunzip;
+  } catch (error) {
+    if (sourceError) throw sourceError;
+    if (!(error as Error).message.startsWith('no identity matched'))
+      throw damagedBackup(`found within its first ${readBytes} bytes`);
+    throw new BackupError(
+      'This key does not open the backup. Take the private key of a public key that was set when the backup was made.',
+    );
+  }
+}

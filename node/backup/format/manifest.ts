@@ -1,0 +1,89 @@
+/**
+ * The entries of a backup, and its last one: the manifest, signed by the gateway.
+ *
+ * Anybody can encrypt to a public key, so age alone does not say who made a backup. The manifest holds the digest of all
+ * entries before it, and is signed with the key that signs the gateway's events.
+ */
+import { createHash, verify } from 'node:crypto';
+import { z } from 'zod';
+import { ed25519PublicKey, type Signer } from '#consensus/signing.ts';
+import { BackupError, damagedBackup } from './backup-error.ts';
+
+export const ENTRY = {
+  /** Files of the data folder, by their path in it. */
+  data: 'data/',
+  /** Pieces of the log (consensus/log-copy.ts), numbered. */
+  log: 'log/',
+  settings: 'settings/sealgate.yaml',
+  /** Files that the settings name, numbered as in the manifest. */
+  named: 'settings/files/',
+  manifest: 'manifest.json',
+} as const;
+
+export const BACKUP_FORMAT = 1;
+const FINGERPRINT_CHARS = 32; // 128 bits: nobody finds a second key with the same.
+/** No event and no checkpoint begins like this, so the signature passes for nothing else. */
+const SIGNED_AS = 'sealgate backup manifest\n';
+
+const namedFile = z.object({ entry: z.array(z.union([z.string(), z.number()])).min(1), path: z.string() });
+
+const manifestSchema = z.object({
+  format: z.literal(BACKUP_FORMAT),
+  name: z.string(),
+  gateway: z.string(),
+  hostname: z.string(),
+  version: z.string(),
+  madeAtMs: z.number(),
+  position: z.string().regex(/^\d{1,20}$/),
+  /** Raw Ed25519, base64url. */
+  publicKey: z.base64url().length(43),
+  /** SHA-256 of the tar stream before the manifest, hex. */
+  digest: z.string(),
+  /** Paths below `data/` whose files changed while they were read: they count as absent. */
+  withdrawn: z.array(z.string()),
+  named: z.array(namedFile),
+  /** Named by the settings, and not in the backup. */
+  leftOut: z.array(namedFile),
+});
+
+export type Manifest = z.infer<typeof manifestSchema>;
+
+const signedSchema = z.object({ manifest: z.string(), signature: z.base64url() });
+
+export function signedManifest(manifest: Manifest, signer: Signer): Buffer {
+  const text = JSON.stringify(manifest);
+  const signature = Buffer.from(signer.sign(Buffer.from(SIGNED_AS + text))).toString('base64url');
+  return Buffer.from(JSON.stringify({ manifest: text, signature }));
+}
+
+/** `digest`: of what was read before it. */
+export function checkedManifest(octets: Buffer, digest: string): Manifest {
+  const signed = signedSchema.safeParse(jsonOf(octets.toString('utf8')));
+  if (!signed.success) throw damagedBackup('its manifest cannot be read');
+  const told = jsonOf(signed.data.manifest) as { format?: number } | null;
+  if ((told?.format ?? 0) > BACKUP_FORMAT)
+    throw new BackupError('A newer version of Sealgate made this backup. Install that version first.');
+  const { data: manifest } = manifestSchema.safeParse(told);
+  if (!manifest) throw damagedBackup('its manifest cannot be read');
+  const key = ed25519PublicKey(Buffer.from(manifest.publicKey, 'base64url'));
+  const signature = Buffer.from(signed.data.signature, 'base64url');
+  if (
+    manifest.digest !== digest ||
+    !verify(null, Buffer.from(SIGNED_AS + signed.data.manifest), key, signature)
+  )
+    throw new BackupError('This backup was changed after the gateway signed it. Do not use it.');
+  return manifest;
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}
+
+/** What an operator notes down, to know this gateway's backups later. */
+export function signerFingerprint(publicKey: Uint8Array): string {
+  return createHash('sha256').update(publicKey).digest('hex').slice(0, FINGERPRINT_CHARS);
+}

@@ -1,0 +1,67 @@
+/**
+ * The process of one backup. `web` starts it, and sees only encrypted octets: this one reads the gateway's keys, and opens no
+ * connection but to `ledger`.
+ *
+ *   order ─▶ backup to standard output ─▶ (`web` stores it, and fetches it back) ─▶ restore test from standard input ─▶ end
+ *
+ * The backup is encrypted to one more key, which is made here and ends with this process. So the stored file can be
+ * tested although the gateway never has an operator's private key.
+ */
+import { once } from 'node:events';
+import { rmSync, statfsSync } from 'node:fs';
+import { pipeline } from 'node:stream/promises';
+import { newAgeKey, sealed } from '#node/backup/format/age-file.ts';
+import { BackupError } from '#node/backup/format/backup-error.ts';
+import { layoutOf } from '#node/config/layout.ts';
+import { loadSettings } from '#node/config/load-settings.ts';
+import { type Settings, settingsSchema } from '#node/config/settings.ts';
+import type { JobNews, JobOrder } from './job-messages.ts';
+import { proveBackup } from './prove-backup.ts';
+import { unpackBackup, unpackedLayout } from './unpack-backup.ts';
+import { writeBackup } from './write-backup.ts';
+
+const MEGABYTE = 1024 * 1024;
+
+const tell = (news: JobNews): Promise<unknown> => new Promise((told) => process.send?.(news, told));
+
+async function run({ data, settingsFile, name, madeAtMs, publicKeys }: JobOrder): Promise<void> {
+  // As the file is now: it may have been changed since the gateway started.
+  const settings =
+    settingsFile === null ? { ...settingsSchema.parse({}), data } : loadSettings(settingsFile, data);
+  const own = await newAgeKey();
+  let plainBytes = 0;
+  const backup = sealed([...publicKeys, own.publicKey], async (write) => {
+    plainBytes = await writeBackup({ settings, name, madeAtMs }, write);
+  });
+  await pipeline(backup, process.stdout);
+  await tell({ kind: 'written' });
+  await once(process.stdin, 'readable');
+  refuseFullDisk(settings, plainBytes);
+  const { unpacked } = layoutOf(data);
+  const manifest = await unpackBackup(
+    { source: process.stdin, privateKeys: [own.privateKey] },
+    unpacked,
+    false,
+  );
+  await tell({ kind: 'proved', proof: await proveBackup(unpackedLayout(unpacked), manifest) });
+}
+
+/** A test must not take the room that mail needs. */
+function refuseFullDisk({ data, receive }: Settings, plainBytes: number): void {
+  const { bavail, bsize } = statfsSync(data);
+  const neededBytes = plainBytes + 2 * receive.freeBytesMin;
+  if (bavail * bsize >= neededBytes) return;
+  const megabytes = Math.ceil(neededBytes / MEGABYTE);
+  throw new BackupError(`The test needs ${megabytes} MB of free space in ${data}. Make room.`);
+}
+
+process.once('message', (order: JobOrder) => {
+  // Also when `web` has died: what is unpacked holds keys that may be erased later.
+  process.once('disconnect', () => {
+    rmSync(layoutOf(order.data).unpacked, { recursive: true, force: true, maxRetries: 3 });
+    process.exit(1);
+  });
+  void run(order)
+    .catch((error: Error) => tell({ kind: 'problem', problem: error.message }))
+    .finally(() => process.exit(0));
+});

@@ -1,0 +1,76 @@
+/** Starts the process of one backup (job.ts), and passes its encrypted octets on. */
+import { spawn } from 'node:child_process';
+import { on } from 'node:events';
+import { rm } from 'node:fs/promises';
+import { constants, setPriority } from 'node:os';
+import { pipeline } from 'node:stream/promises';
+import { fileURLToPath } from 'node:url';
+import type { BackupProof } from '#domain/backup/backup-run.ts';
+import { BackupError } from '#node/backup/format/backup-error.ts';
+import { layoutOf } from '#node/config/layout.ts';
+import type { JobNews, JobOrder } from './job-messages.ts';
+
+const PROGRAM = fileURLToPath(new URL('./job.ts', import.meta.url));
+
+export interface BackupJob {
+  /** Ends without an error only when the backup is complete. */
+  written(): AsyncIterable<Uint8Array>;
+  /** Restores what has come back from the store into a scratch folder. */
+  test(stored: AsyncIterable<Uint8Array>): Promise<BackupProof>;
+  /** Ends the process, and removes the scratch folder. */
+  end(): Promise<void>;
+}
+
+export async function startJob(order: JobOrder, signal: AbortSignal): Promise<BackupJob> {
+  const clear = () => rm(layoutOf(order.data).unpacked, { recursive: true, force: true });
+  await clear();
+  const child = spawn(process.execPath, ['--max-semi-space-size=4', PROGRAM], {
+    stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
+    killSignal: 'SIGKILL',
+    signal,
+  });
+  const gone = new Promise((resolve) =>
+    child.once('exit', resolve).on('error', () => child.pid ?? resolve(null)),
+  );
+  const messages = on(child, 'message', { close: ['disconnect'] });
+  // At once: Node throws away the output of a child that has ended while nobody reads.
+  const output = child.stdout!.on('readable', () => {});
+  if (child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL); // Mail goes first.
+  child.send(order, () => {}); // If it has died, the missing news say so.
+
+  async function news(): Promise<JobNews> {
+    const [told] = ((await messages.next()).value ?? []) as [JobNews?];
+    if (!told) throw new BackupError('The process of the backup ended early. Read the log messages of web.');
+    if (told.kind === 'problem') throw new BackupError(told.problem);
+    return told;
+  }
+
+  return {
+    async *written() {
+      yield* output;
+      await news();
+    },
+    async test(stored) {
+      let storeError: unknown = null;
+      async function* watched(): AsyncGenerator<Uint8Array> {
+        try {
+          for await (const piece of stored) yield piece;
+        } catch (error) {
+          if (error instanceof BackupError) storeError = error;
+          throw error;
+        }
+      }
+      // A pipe breaks when the process has found a fault, which it tells.
+      await pipeline(watched(), child.stdin!).catch(() => {});
+      if (storeError) throw storeError;
+      const told = await news();
+      if (told.kind !== 'proved') throw new Error(`the process of the backup said ${told.kind}`);
+      return told.proof;
+    },
+    async end() {
+      child.kill('SIGKILL');
+      await gone;
+      await clear();
+    },
+  };
+}

@@ -1,0 +1,203 @@
+/**
+ * Backups in a store that speaks the API of Amazon S3, with the bucket in the path. Each request is signed (Signature
+ * Version 4) with the digest of its body. A backup of more than one part goes as a multipart upload, one part in memory.
+ *
+ * Of the store's answers only the status and the code of an error are told. A redirect is not followed.
+ */
+import { createHash } from 'node:crypto';
+import { BackupError } from '#node/backup/format/backup-error.ts';
+import { type BackupStore, backupsAmong } from './backup-store.ts';
+
+const PART_BYTES = 16 * 1024 * 1024; // S3 takes 10,000 parts: 160 GB.
+const REQUEST_MS = 10 * 60_000; // A part at 30 kB/s.
+const ABORT_MS = 10_000; // It may hold up the end of the process.
+const ANSWER_BYTES_MAX = 4 * 1024 * 1024; // A list of 1,000 objects has a tenth of it.
+const PAGES_MAX = 1000;
+const RETRIES = 3; // Of an answer 5xx or 429.
+/** A bucket and a prefix of characters that need no escape in a path, in a query or in XML. */
+const PATH = /^\/([a-z0-9][a-z0-9._-]{1,62})((?:\/[\w.-]+)*)\/?$/;
+
+const REMEDIES: Readonly<Record<string, string>> = {
+  SignatureDoesNotMatch: 'Check the secret key and the region.',
+  InvalidAccessKeyId: 'Check the access key ID.',
+  AccessDenied: 'The key must be allowed to list, read, write and delete there.',
+  NoSuchBucket: 'Make the bucket, or correct its name.',
+  RequestTimeTooSkewed: 'Set the clock of this machine.',
+};
+
+export interface S3Access {
+  /** `https://host/bucket/prefix` */
+  readonly url: string;
+  readonly region: string;
+  readonly accessKeyId: string;
+  readonly secretKey: string;
+}
+
+export function s3Address(text: string): { bucketUrl: string; prefix: string } {
+  const url = URL.parse(text);
+  const [, bucket, prefix = ''] = PATH.exec(url?.pathname ?? '') ?? [];
+  if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search || !bucket) {
+    throw new BackupError(
+      'Write the address as https://host/bucket or https://host/bucket/folder, with letters, digits, dots and hyphens.',
+    );
+  }
+  return { bucketUrl: `${url.origin}/${bucket}`, prefix: prefix === '' ? '' : `${prefix.slice(1)}/` };
+}
+
+interface S3Request {
+  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
+  readonly name?: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly body?: Buffer<ArrayBuffer>;
+  readonly signal?: AbortSignal;
+}
+
+type Ask = (request: S3Request) => Promise<Response>;
+
+export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
+  const { prefix } = s3Address(access.url);
+  const ask = asking(access, stop);
+  return {
+    put: (name, content) => upload(ask, name, partsOf(content)),
+    async *get(name) {
+      // No time limit for the whole; `fetch` gives up after five minutes of silence.
+      const { body } = await ask({ method: 'GET', name, signal: stop });
+      try {
+        yield* body ?? [];
+      } catch (error) {
+        throw unreachable(error);
+      }
+    },
+    async list() {
+      const files: { name: string; sizeBytes: number }[] = [];
+      let next = {};
+      for (let page = 0; page < PAGES_MAX; page++) {
+        const query = { 'list-type': '2', prefix: `${prefix}sealgate-`, ...next };
+        const xml = await textOf(await ask({ method: 'GET', query }));
+        if (!xml.includes('<ListBucketResult')) throw notS3();
+        for (const one of xml.split('<Contents>').slice(1))
+          files.push({ name: tagIn(one, 'Key').slice(prefix.length), sizeBytes: Number(tagIn(one, 'Size')) });
+        if (tagIn(xml, 'IsTruncated') !== 'true') return backupsAmong(files);
+        next = { 'continuation-token': tagIn(xml, 'NextContinuationToken') };
+      }
+      throw notS3();
+    },
+    remove: async (name) => void (await textOf(await ask({ method: 'DELETE', name }))),
+  };
+}
+
+function asking({ url, region, accessKeyId, secretKey }: S3Access, stop: AbortSignal): Ask {
+  const { bucketUrl, prefix } = s3Address(url);
+  return async ({ method, name, query = {}, body, signal }) => {
+    const { AwsClient } = await import('aws4fetch');
+    const client = new AwsClient({
+      accessKeyId,
+      secretAccessKey: secretKey,
+      service: 's3',
+      region,
+      retries: RETRIES,
+    });
+    const search = Object.entries(query).map(([key, value]) => `${key}=${encodeURIComponent(value)}`);
+    const address = new URL(name === undefined ? bucketUrl : `${bucketUrl}/${prefix}${name}`);
+    address.search = search.join('&');
+    const headers = {
+      'x-amz-content-sha256': createHash('sha256')
+        .update(body ?? '')
+        .digest('hex'),
+    };
+    const until = signal ?? AbortSignal.any([stop, AbortSignal.timeout(REQUEST_MS)]);
+    const answer = await client
+      .fetch(address.href, { method, headers, body: body ?? null, redirect: 'manual', signal: until })
+      .catch((error: Error) => Promise.reject(unreachable(error)));
+    if (!answer.ok) throw refusal(answer.status, await textOf(answer));
+    return answer;
+  };
+}
+
+async function upload(
+  ask: Ask,
+  name: string,
+  parts: AsyncGenerator<Buffer<ArrayBuffer>, undefined>,
+): Promise<void> {
+  let { value: body = Buffer.alloc(0) } = await parts.next();
+  if (body.length < PART_BYTES) return void (await textOf(await ask({ method: 'PUT', name, body })));
+  const uploadId = tagIn(
+    await textOf(await ask({ method: 'POST', name, query: { uploads: '' } })),
+    'UploadId',
+  );
+  if (uploadId === '') throw notS3();
+  try {
+    const listed: string[] = [];
+    while (body.length > 0) {
+      const partNumber = String(listed.length + 1);
+      const answer = await ask({ method: 'PUT', name, query: { partNumber, uploadId }, body });
+      await textOf(answer);
+      listed.push(
+        `<Part><PartNumber>${partNumber}</PartNumber><ETag>${answer.headers.get('etag')}</ETag></Part>`,
+      );
+      body = (await parts.next()).value ?? Buffer.alloc(0);
+    }
+    const all = Buffer.from(`<CompleteMultipartUpload>${listed.join('')}</CompleteMultipartUpload>`);
+    // This answer begins with 200 before the store knows whether it succeeds.
+    const xml = await textOf(await ask({ method: 'POST', name, query: { uploadId }, body: all }));
+    if (!xml.includes('<CompleteMultipartUploadResult')) throw refusal(200, xml);
+  } catch (error) {
+    const signal = AbortSignal.timeout(ABORT_MS);
+    await ask({ method: 'DELETE', name, query: { uploadId }, signal }).catch(() => {}); // The first error counts.
+    throw error;
+  }
+}
+
+/** All but the last are full, and that one comes only when `content` has ended well. Each is valid until the next. */
+async function* partsOf(content: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer<ArrayBuffer>, undefined> {
+  const part = Buffer.alloc(PART_BYTES);
+  let filled = 0;
+  for await (const piece of content) {
+    for (let at = 0; at < piece.length; ) {
+      const taken = piece.subarray(at, at + PART_BYTES - filled);
+      part.set(taken, filled);
+      filled += taken.length;
+      at += taken.length;
+      if (filled < PART_BYTES) continue;
+      yield part;
+      filled = 0;
+    }
+  }
+  yield part.subarray(0, filled);
+}
+
+async function textOf({ body }: Response): Promise<string> {
+  const pieces: Uint8Array[] = [];
+  let bytes = 0;
+  try {
+    for await (const piece of body ?? []) {
+      bytes += piece.length;
+      if (bytes > ANSWER_BYTES_MAX) break;
+      pieces.push(piece);
+    }
+  } catch (error) {
+    throw unreachable(error);
+  }
+  if (bytes > ANSWER_BYTES_MAX) throw notS3();
+  return Buffer.concat(pieces).toString('utf8');
+}
+
+const tagIn = (xml: string, tag: string): string =>
+  (new RegExp(`<${tag}>([^<]*)<`).exec(xml)?.[1] ?? '').replaceAll('&amp;', '&');
+
+const notS3 = (): BackupError => new BackupError('The answer is not that of an S3 store. Check the address.');
+
+function refusal(status: number, xml: string): BackupError {
+  const code = /^\w{1,60}$/.exec(tagIn(xml, 'Code'))?.[0] ?? '';
+  const remedy = Object.hasOwn(REMEDIES, code)
+    ? REMEDIES[code]
+    : 'Check the address, the region and the keys.';
+  return new BackupError(`The S3 store refused (${`${status} ${code}`.trim()}). ${remedy}`);
+}
+
+function unreachable(error: unknown): BackupError {
+  const { name, cause } = error as Error & { cause?: { code?: string } };
+  return new BackupError(
+    `The S3 store cannot be reached (${cause?.code ?? name}). Check its address, its certificate and the network.`,
+  );
+}

@@ -1,0 +1,79 @@
+/** The plan for backups, and the last backups of each gateway. */
+import {
+  BACKUP_PLAN_STREAM,
+  type BackupPlanSet,
+  backupPlanDecider,
+  type PlannedBackups,
+} from '#domain/backup/backup-plan.ts';
+import {
+  BACKUP_STREAMS,
+  type BackupEvent,
+  type BackupRun,
+  backupDecider,
+} from '#domain/backup/backup-run.ts';
+import { decodeEvent } from '#domain/decider.ts';
+import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
+
+const RUNS_KEPT = 60; // Of one gateway: two months of daily backups. The log has all.
+
+export interface NamedRun extends BackupRun {
+  readonly name: string;
+}
+
+interface Saved {
+  readonly planned: PlannedBackups | null;
+  /** Newest first. */
+  readonly runs: readonly NamedRun[];
+}
+
+export class BackupsProjection implements Projection<Saved> {
+  #state: Saved = { planned: null, runs: [] };
+
+  apply(event: RecordedEvent): void {
+    const { planned, runs } = this.#state;
+    if (event.stream === BACKUP_PLAN_STREAM) {
+      const set = decodeEvent<BackupPlanSet>(backupPlanDecider, event);
+      this.#state = { planned: backupPlanDecider.evolve(planned, set), runs };
+    }
+    const name = streamId(event, BACKUP_STREAMS);
+    if (name === null) return;
+    const at = runs.findIndex((run) => run.name === name);
+    const run = backupDecider.evolve(runs[at] ?? null, decodeEvent<BackupEvent>(backupDecider, event));
+    if (!run) return;
+    if (at >= 0) this.#state = { planned, runs: runs.with(at, { ...run, name }) };
+    else {
+      const tested = this.lastTested(run.gateway);
+      const dropped = this.of(run.gateway).slice(RUNS_KEPT - 1);
+      const kept = runs.filter((one) => one === tested || !dropped.includes(one));
+      this.#state = { planned, runs: [{ ...run, name }, ...kept] };
+    }
+  }
+
+  get planned(): PlannedBackups | null {
+    return this.#state.planned;
+  }
+
+  /** Of all gateways, newest first. */
+  get runs(): readonly NamedRun[] {
+    return this.#state.runs;
+  }
+
+  of(gateway: string): NamedRun[] {
+    return this.#state.runs.filter((run) => run.gateway === gateway);
+  }
+
+  /** The newest one that a restore has worked with. */
+  lastTested(gateway: string): NamedRun | null {
+    return (
+      this.of(gateway).find(({ end }) => end?.outcome === 'tested' || end?.outcome === 'restored') ?? null
+    );
+  }
+
+  save(): Saved {
+    return this.#state;
+  }
+
+  restore(saved: Saved): void {
+    this.#state = saved;
+  }
+}

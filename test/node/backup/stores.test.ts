@@ -1,0 +1,98 @@
+/** What every store of backups does: a folder, and a real S3 server. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { after, before, describe, it } from 'node:test';
+import { backupName } from '#node/backup/format/backup-name.ts';
+import type { BackupStore } from '#node/backup/stores/backup-store.ts';
+import { folderStore } from '#node/backup/stores/folder-store.ts';
+import { s3Address, s3Store } from '#node/backup/stores/s3-store.ts';
+import { NO_S3_SERVER, type S3Server, s3Server } from './s3-server.ts';
+
+const MEGABYTE = 1024 * 1024;
+const NEVER = new AbortController().signal;
+const nameAt = (second: number): string => backupName('gateway-1-5f3a09c2', second * 1000);
+
+async function* pieces(octets: Buffer, fault?: Error): AsyncGenerator<Buffer> {
+  for (let at = 0; at < octets.length; at += 70_000) yield octets.subarray(at, at + 70_000);
+  if (fault) throw fault;
+}
+
+function contract(given: () => { store: BackupStore; folder: string }): void {
+  const large = randomBytes(17 * MEGABYTE); // Two parts.
+  const names = async (): Promise<string[]> => (await given().store.list()).map(({ name }) => name);
+
+  it('gives back what it was given, small or large, and lists the newest first', async () => {
+    const { store } = given();
+    assert.deepEqual(await names(), []);
+    for (const [second, octets] of [randomBytes(1000), large].entries()) {
+      await store.put(nameAt(second), pieces(octets));
+      assert.ok(octets.equals(await buffer(store.get(nameAt(second)))));
+    }
+    assert.deepEqual(
+      (await store.list()).map(({ madeAtMs, sizeBytes }) => [madeAtMs, sizeBytes]),
+      [
+        [1000, large.length],
+        [0, 1000],
+      ],
+    );
+  });
+
+  it('keeps nothing of a backup that breaks off', async () => {
+    const { store, folder } = given();
+    for (const octets of [randomBytes(1000), large])
+      await assert.rejects(store.put(nameAt(2), pieces(octets, new Error('broke off'))), /broke off/);
+    assert.deepEqual(readdirSync(folder).sort(), [nameAt(0), nameAt(1)]);
+  });
+
+  it('removes one, and does not tell of other files', async () => {
+    writeFileSync(join(given().folder, 'sealgate-notes.txt'), 'not a backup');
+    await given().store.remove(nameAt(0));
+    assert.deepEqual(await names(), [nameAt(1)]);
+  });
+}
+
+describe('a folder', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-backups-'));
+  after(() => rmSync(folder, { recursive: true }));
+  contract(() => ({ store: folderStore(folder), folder }));
+
+  it('is not made when it is missing, as a mount may be', async () => {
+    const put = folderStore(join(folder, 'missing')).put(nameAt(3), pieces(randomBytes(10)));
+    await assert.rejects(put, /Make the folder, or mount it/);
+  });
+});
+
+describe('an S3 store', { skip: NO_S3_SERVER }, () => {
+  let server: S3Server;
+  before(async () => {
+    server = await s3Server();
+  });
+  after(() => server?.stop());
+  contract(() => ({ store: s3Store(server.access, NEVER), folder: server.folder }));
+
+  it('refuses a wrong secret, and the message says what to check', async () => {
+    const store = s3Store({ ...server.access, secretKey: 'wrong' }, NEVER);
+    await assert.rejects(store.list(), /403 SignatureDoesNotMatch\)\. Check the secret key/);
+  });
+
+  it('says when the bucket is missing', async () => {
+    const url = server.access.url.replace('bucket', 'other');
+    await assert.rejects(s3Store({ ...server.access, url }, NEVER).list(), /NoSuchBucket/);
+  });
+});
+
+describe('the address of an S3 store', () => {
+  it('has a bucket, and neither a password nor a query', () => {
+    const wrong = [
+      'https://s3.example',
+      'https://a:b@s3.example/bucket',
+      'https://s3.example/bucket?x',
+      's3://bucket/one',
+    ];
+    for (const text of wrong) assert.throws(() => s3Address(text), /Write the address as/, text);
+  });
+});
