@@ -1,4 +1,5 @@
 /** Settings that no read model holds, because whoever needs one reads its stream: folded here for the state of a past moment. */
+import { BACKUP_PLAN_STREAM, backupPlanDecider, placeOf } from '#domain/backup/backup-plan.ts';
 import { certificateProfileDecider } from '#domain/certificates/certificate-profile.ts';
 import { ISSUING_STREAM, issuingDecider } from '#domain/certificates/issuing.ts';
 import { OWNER_NOTICE_STREAM, ownerNoticeDecider } from '#domain/certificates/owner-notice.ts';
@@ -38,6 +39,11 @@ const SETTINGS: readonly Setting[] = [
     servers,
     requests: requests.map(({ authorityId }) => authorityId),
   })),
+  setting(
+    BACKUP_PLAN_STREAM,
+    backupPlanDecider,
+    (planned) => planned && { ...planned.plan, target: placeOf(planned.plan.target) },
+  ),
   setting(OWNER_NOTICE_STREAM, ownerNoticeDecider, ({ wanted }) => ({ wanted })),
   setting(REISSUE_STREAM, reissueDecider, (reissue) =>
     reissue.status === 'none' ? null : { state: reissue.status, plan: reissue.plan, people: reissue.people },

@@ -55,7 +55,7 @@ const backupShow: Command = {
     print(state, [
       `to         ${plan.target.kind === 'folder' ? plan.target.path : plan.target.url}`,
       ...plan.keys.map((key) => `for key    ${key}`),
-      `signed by  ${state.signer} (${state.gateway})`,
+      ...(state.signer === null ? [] : [`signed by  ${state.signer} (${state.gateway})`]),
       `next       ${state.nextAtMs === null ? 'only when asked for' : `${timeText(state.nextAtMs)} UTC, every ${plan.everyHours} h`}`,
       `kept       ${plan.keepDays} days`,
       '',

@@ -30,7 +30,7 @@ import { submit } from './submit.ts';
 import { alice, bob, pkcs7, type ThreatStage, threatStage } from './threat-stage.ts';
 import { until } from './until.ts';
 
-const WAIT_MS = 180_000;
+const WAIT_MS = 120_000;
 const DAY_MS = 86_400_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-backup-'));
 const [keyFile, secretFile, statusKeyFile] = ['backup.key', 's3.secret', 'status.key'].map((name) =>
@@ -70,12 +70,17 @@ const send = (to: string): Promise<string> =>
     mail: `From: ${alice}\r\nSubject: canary-subject\r\n\r\nhi\r\n`,
   });
 
-async function holdMailForTheBoard(): Promise<void> {
+async function publishRules(): Promise<void> {
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
   const book = DEFAULT_RULE_BOOK;
+  const plain = {
+    name: 'plain',
+    when: { recipient: '*@down.example' },
+    passes: [{ actions: [{ do: 'nothing' }] }],
+  };
   const rule = { name: 'board', when: { recipient: 'board@*' }, passes: [{ actions: [{ do: 'hold' }] }] };
   await gateway.admin.change('policy.saveDraft', {
-    book: { ...book, rules: [rule, ...book.rules] },
+    book: { ...book, rules: [rule, plain, ...book.rules] },
     version,
   });
   await gateway.admin.change('policy.publish', { version: version + 1, reason: 'canary-reason' });
@@ -96,7 +101,7 @@ before(async () => {
   place = s3
     ? [s3.access.url, '--access-key-id', s3.access.accessKeyId, '--secret-file', secretFile]
     : [files];
-  await holdMailForTheBoard();
+  await publishRules();
   await send(bob);
   await gateway.arrival(bob);
   await send('frida@down.example');
@@ -213,7 +218,7 @@ describe('a restore', () => {
       '--key',
       keyFile,
       '--signer',
-      signer,
+      signer ?? '',
       '--data',
       gateway.layout.root,
     );

@@ -77,6 +77,11 @@ const timeStamps = createRoute({
   path: '/certificates/time-stamps',
   component: lazyRouteComponent(() => import('../pages/certificates/time-stamps-page.tsx'), 'TimeStampsPage'),
 });
+const backup = createRoute({
+  getParentRoute: () => root,
+  path: '/system/backup',
+  component: lazyRouteComponent(() => import('../pages/backup/backup-page.tsx'), 'BackupPage'),
+});
 const certificate = createRoute({
   getParentRoute: () => root,
   path: '/certificates/$technology/$fingerprint',
@@ -260,6 +265,7 @@ export const router = createRouter({
     importMany,
     ending,
     timeStamps,
+    backup,
     flowTls,
     flowDoor,
     flowDevices,

@@ -14,6 +14,7 @@ export const AS_IT_WAS = names(`
   approvals.list approvals.policy
   audit.events audit.history
   authorities.list authorities.requests
+  backups.state
   certificates.list certificates.get certificates.export certificates.exportMany certificates.conflicts
   certificates.endings certificates.ownerNotices certificates.recoverable
   checkpointStamps.state
@@ -53,6 +54,7 @@ export const AT_ANY_TIME = names(`
 export const ONLY_NOW = names(`
   alarms.history
   authorities.undecided
+  backups.stored backups.supportBundle
   cloudGuide.find
   cluster.status cluster.plan cluster.draining cluster.replacePlan
   decisions.replay decisions.compare

@@ -58,7 +58,7 @@ const AREAS = {
       pdf.statistics webmail.statistics`,
   },
   cluster: { role: 'system-operator', has: 'cluster keyHome' },
-  system: { role: 'system-operator', has: 'mailbox' },
+  system: { role: 'system-operator', has: 'backups mailbox' },
   log: { role: null, has: 'audit' },
   operators: { role: null, has: 'operators roles' },
 } as const satisfies Record<string, Area>;

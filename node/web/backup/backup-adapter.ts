@@ -38,14 +38,13 @@ export function backupPort(parts: Parts, status: () => Promise<GatewayStatus>): 
   const { models, settings, ledger, backups: runner } = parts;
   return {
     async state() {
-      const { publicKey } = await ledger.identity().catch(refuse);
+      const identity = parts.past ? null : await ledger.identity().catch(refuse);
       const { planned, runs } = models.backups;
-      const { progress } = runner;
       return {
         gateway: settings.node,
-        signer: signerFingerprint(publicKey),
+        signer: identity && signerFingerprint(identity.publicKey),
         plan: planned && rowOf(planned.plan),
-        running: runs.some(({ name }) => name === progress?.name) ? progress : null,
+        running: parts.past ? null : runner.progress,
         ...backupStanding(parts, parts.nowMs()),
         runs,
       };

@@ -40,8 +40,8 @@ export interface BackupProgress {
 export interface BackupState {
   /** The one that answers; what follows is about it, but for `plan` and `runs`. */
   readonly gateway: string;
-  /** The fingerprint that its backups are signed by. */
-  readonly signer: string;
+  /** The fingerprint that its backups are signed by; null at a past moment. */
+  readonly signer: string | null;
   readonly plan: BackupPlanRow | null;
   readonly running: BackupProgress | null;
   readonly nextAtMs: number | null;

@@ -9,8 +9,8 @@ import { arch, availableParallelism, freemem, loadavg, release, totalmem, type, 
 import { VERSION } from '#node/process/version.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
 import { zipOf } from '#node/web/certificates/zip-file.ts';
-import { alarmsOf } from '#node/web/status/alarms.ts';
 import type { GatewayStatus } from '#node/web/status/status-port.ts';
+import { toldAlarms } from '#node/web/status/told-alarms.ts';
 import type { BackupPort } from './backup-port.ts';
 
 const EVENTS_MAX = 1000n; // Some days of a gateway's life, and 150 kB.
@@ -68,7 +68,7 @@ export async function supportBundle(
       ...{ memoryBytes: totalmem(), freeMemoryBytes: freemem(), upSeconds: uptime() },
     },
     status: withoutTexts(status, STATUS_TEXTS),
-    alarms: alarmsOf(status, nowMs).map(({ code, severity }) => ({ code, severity })),
+    alarms: toldAlarms(status, nowMs).map(({ code, severity }) => ({ code, severity })),
     settings: withoutTexts(parts.settings, SETTINGS_TEXTS),
     // The bundle is needed most when something is broken.
     events: status.log && (await newestEvents(parts, BigInt(status.log.head)).catch(() => null)),

@@ -10,6 +10,7 @@ import { Notice } from '../../parts/notice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useMay, useSession } from '../../session/use-session.ts';
+import { BackupCard } from '../backup/backup-card.tsx';
 import { AlarmList } from './alarm-list.tsx';
 import { ClusterCard } from './cluster-card.tsx';
 import { EndingsCard } from './endings-card.tsx';
@@ -51,6 +52,7 @@ export function OverviewPage() {
               )}
               <Stack gap="lg">
                 {overview.status.cluster && <ClusterCard cluster={overview.status.cluster} />}
+                {may('backups.state') && <BackupCard />}
                 <ProcessList status={overview.status} />
               </Stack>
             </SimpleGrid>

@@ -4,6 +4,7 @@ import { FirstTab, type PageTab, PageTabs } from '../../parts/page-tabs.tsx';
 export const SYSTEM_TABS: readonly PageTab[] = [
   // One line for each page: { to, name, needs }.
   { to: '/system/alarms', name: 'alarms', needs: 'alarms.channels' },
+  { to: '/system/backup', name: 'backup', needs: 'backups.state' },
 ];
 
 export const SystemTabs = () => <PageTabs topic="system" tabs={SYSTEM_TABS} />;

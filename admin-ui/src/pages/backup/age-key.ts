@@ -1,0 +1,44 @@
+/** A key of age, made in this browser: its private half never reaches the gateway. */
+
+const ALPHABET = 'qpzry9x8gf2tvdw0s3jn54khce6mua7l';
+const GENERATOR = [0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3];
+const KEY_BYTES = 32;
+
+/** Bech32 (BIP 173), in which age writes its keys. */
+function bech32(prefix: string, octets: Uint8Array): string {
+  const bits = [...octets].map((octet) => octet.toString(2).padStart(8, '0')).join('');
+  const words = (bits.match(/.{1,5}/g) ?? []).map((word) => Number.parseInt(word.padEnd(5, '0'), 2));
+  const codes = [...prefix].map((char) => char.charCodeAt(0));
+  let sum = 1;
+  for (const word of [
+    ...codes.map((c) => c >> 5),
+    0,
+    ...codes.map((c) => c & 31),
+    ...words,
+    0,
+    0,
+    0,
+    0,
+    0,
+    0,
+  ]) {
+    const top = sum >> 25;
+    sum = GENERATOR.reduce(
+      (all, one, at) => ((top >> at) & 1 ? all ^ one : all),
+      ((sum & 0x1ffffff) << 5) ^ word,
+    );
+  }
+  const check = [25, 20, 15, 10, 5, 0].map((shift) => ((sum ^ 1) >> shift) & 31);
+  return `${prefix}1${[...words, ...check].map((word) => ALPHABET[word]).join('')}`;
+}
+
+/** `file`: as `age-keygen` writes it. Rejects where the page has no TLS, or the browser no X25519. */
+export async function newAgeKey(): Promise<{ publicKey: string; file: string }> {
+  const pair = (await crypto.subtle.generateKey('X25519', true, ['deriveBits'])) as CryptoKeyPair;
+  const publicKey = bech32('age', new Uint8Array(await crypto.subtle.exportKey('raw', pair.publicKey)));
+  const secret = new Uint8Array(await crypto.subtle.exportKey('pkcs8', pair.privateKey)).slice(-KEY_BYTES); // RFC 8410 §7
+  return {
+    publicKey,
+    file: `# public key: ${publicKey}\n${bech32('age-secret-key-', secret).toUpperCase()}\n`,
+  };
+}
