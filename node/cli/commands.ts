@@ -1,5 +1,6 @@
 /** All commands by their words. One table, however long: help and look-up read it in this order. */
 
+import { APPLY_COMMANDS } from './apply-commands.ts';
 import { approvalsDecide, approvalsDemand, approvalsList } from './approvals-commands.ts';
 import { auditExport, auditKey, auditList, auditVerify } from './audit-commands.ts';
 import { auditDiff, auditState } from './audit-history.ts';
@@ -160,6 +161,7 @@ import { clusterStopEngine, witnessJoin, witnessStart } from './witness-commands
 export const COMMANDS: Readonly<Record<string, Command>> = {
   status: statusCommand,
   'config check': configCheck,
+  ...APPLY_COMMANDS,
   'hsm status': hsmStatus,
   'hsm check': hsmCheck,
   'hsm unlock': hsmUnlock,
