@@ -138,11 +138,11 @@ export const cloudCertificate: Command = {
   },
 };
 
-const wordCommand = (does: 'changeWord' | 'dropOldWord', done: string) => async (context: CommandContext) => {
+const wordCommand = (procedure: string, done: string) => async (context: CommandContext) => {
   const [name, use] = context.words;
   if (!name || !WORD_USES.some((one) => one === use))
     throw new UsageError(`a name, and one of ${WORD_USES.join(', ')}`);
-  await context.admin.change(`cloud.${does}`, { name, use, reason: needed(context, 'reason') });
+  await context.admin.change(procedure, { name, use, reason: needed(context, 'reason') });
   context.print({ name, use }, [done]);
   return true;
 };
@@ -151,14 +151,28 @@ export const cloudWord: Command = {
   usage: `cloud word NAME ${WORD_USES.join('|')} --reason TEXT`,
   does: 'changes a secret word; the old one counts too until you drop it',
   options: ['reason'],
-  run: wordCommand('changeWord', 'changed; bring the new word to the cloud, then: sealgate cloud drop-word'),
+  run: wordCommand(
+    'cloud.changeWord',
+    'changed; bring the new word to the cloud, then: sealgate cloud drop-word',
+  ),
+};
+
+export const cloudWords: Command = {
+  usage: 'cloud words NAME',
+  does: 'shows the secret words, for rules in the cloud that you make by hand',
+  async run({ admin, print, words: [name] }) {
+    if (!name) throw new UsageError('a name is needed');
+    const words = await admin.change<Record<string, string>>('cloud.words', { name });
+    print(words, table(['use', 'word'], Object.entries(words)));
+    return true;
+  },
 };
 
 export const cloudDropWord: Command = {
   usage: `cloud drop-word NAME ${WORD_USES.join('|')} --reason TEXT`,
   does: 'the old secret word counts no more',
   options: ['reason'],
-  run: wordCommand('dropOldWord', 'dropped'),
+  run: wordCommand('cloud.dropOldWord', 'dropped'),
 };
 
 export const cloudReturn: Command = {

@@ -67,6 +67,7 @@ import {
   profilesSet,
   reissueBegin,
   reissueCancel,
+  reissueCount,
   reissuePause,
   reissueResume,
   reissueShow,
@@ -87,7 +88,9 @@ import {
 } from './key-server-commands.ts';
 import { clusterDrain, clusterLeave, clusterRemove } from './leave-commands.ts';
 import { MAIL_FLOW_COMMANDS } from './mail-flow-commands.ts';
+import { MAILBOX_COMMANDS } from './mailbox-commands.ts';
 import { MONITORING_COMMANDS } from './monitoring-commands.ts';
+import { NOTICE_COMMANDS } from './notice-commands.ts';
 import {
   organisationsAdd,
   organisationsDomain,
@@ -133,10 +136,12 @@ import { publishCertificates } from './publish-certificates.ts';
 import { clusterReplace } from './replace-command.ts';
 import { hsmFindKeys, hsmKeys, hsmNewKeys } from './resident-keys-commands.ts';
 import { ROLE_COMMANDS } from './role-commands.ts';
+import { RULE_WRITING_COMMANDS } from './rule-writing-commands.ts';
 import { statusCommand } from './status-command.ts';
 import { timestampsList, timestampsRemove, timestampsSet, timestampsTry } from './timestamps-commands.ts';
 import { TOKEN_COMMANDS } from './token-commands.ts';
 import { traceList } from './trace-command.ts';
+import { UNDECIDED_COMMANDS } from './undecided-commands.ts';
 import {
   webmailAccounts,
   webmailClose,
@@ -238,6 +243,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'certs unassign': certsUnassign,
   'certs tags': certsTags,
   'certs revoke': certsRevoke,
+  ...UNDECIDED_COMMANDS,
   approvals: approvalsList,
   'approvals approve': approvalsDecide.approve,
   'approvals decline': approvalsDecide.decline,
@@ -263,6 +269,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'profiles set': profilesSet,
   'profiles remove': profilesRemove,
   reissue: reissueShow,
+  'reissue count': reissueCount,
   'reissue begin': reissueBegin,
   'reissue pause': reissuePause,
   'reissue resume': reissueResume,
@@ -279,6 +286,8 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'pdf set-template': pdfTemplateSet,
   'pdf remove-template': pdfTemplateRemove,
   'pdf statistics': pdfStatistics,
+  ...NOTICE_COMMANDS,
+  ...MAILBOX_COMMANDS,
   'webmail status': webmailStatus,
   'webmail accounts': webmailAccounts,
   'webmail history': webmailHistory,
@@ -301,6 +310,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'policy undo': policyUndo,
   'policy explain': policyExplain,
   'policy compare': policyCompare,
+  ...RULE_WRITING_COMMANDS,
   ...MAIL_FLOW_COMMANDS,
   'hsm keys': hsmKeys,
   'hsm find-keys': hsmFindKeys,

@@ -1,7 +1,15 @@
 /** `sealgate profiles …` and `sealgate reissue …`: how people's certificates are issued, and many issued anew. */
 import type { CertificateProfile } from '#domain/certificates/certificate-profile.ts';
 import type { ProfileRow, ReissueProgress } from '#node/web/authorities/issuance-port.ts';
-import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';
+import {
+  type Command,
+  type CommandContext,
+  counted,
+  needed,
+  table,
+  timeText,
+  UsageError,
+} from './command.ts';
 
 const text = ({ options }: CommandContext, name: string): string | null =>
   typeof options[name] === 'string' ? options[name] : null;
@@ -107,6 +115,24 @@ export const reissueShow: Command = {
   },
 };
 
+function scopeOf(context: CommandContext): object {
+  const [domain, authorityId] = [text(context, 'domain'), text(context, 'authority')];
+  if (domain && authorityId) throw new UsageError('--domain or --authority, not both');
+  if (domain) return { kind: 'domain', domain };
+  return authorityId ? { kind: 'authority', authorityId } : { kind: 'all' };
+}
+
+export const reissueCount: Command = {
+  usage: 'reissue count [--domain DOMAIN | --authority ID]',
+  does: 'how many people would get new certificates',
+  options: ['domain', 'authority'],
+  async run(context) {
+    const people = await context.admin.query<number>('issuance.countReissue', { scope: scopeOf(context) });
+    context.print({ people }, [counted(people, 'person', 'people')]);
+    return true;
+  },
+};
+
 export const reissueBegin: Command = {
   usage:
     'reissue begin [--domain DOMAIN | --authority ID] [--keep-keys] [--revoke at-end|at-once|never] [--why cACompromise|…] [--per-minute N] [--first N] --reason TEXT',
@@ -114,15 +140,8 @@ export const reissueBegin: Command = {
   options: ['domain', 'authority', 'revoke', 'why', 'per-minute', 'first', 'reason'],
   switches: ['keep-keys'],
   async run(context) {
-    const [domain, authorityId] = [text(context, 'domain'), text(context, 'authority')];
-    if (domain && authorityId) throw new UsageError('--domain or --authority, not both');
-    const scope = domain
-      ? { kind: 'domain', domain }
-      : authorityId
-        ? { kind: 'authority', authorityId }
-        : { kind: 'all' };
     const plan = {
-      scope,
+      scope: scopeOf(context),
       keepKeys: context.options['keep-keys'] === true,
       revoke: text(context, 'revoke') ?? 'at-end',
       why: text(context, 'why') ?? 'superseded',

@@ -9,6 +9,7 @@ import {
   cloudRemove,
   cloudReturn,
   cloudWord,
+  cloudWords,
 } from './cloud-commands.ts';
 import { cloudBounce, cloudScript, cloudSteps, cloudTest } from './cloud-guide-commands.ts';
 import type { Command } from './command.ts';
@@ -62,6 +63,7 @@ export const MAIL_FLOW_COMMANDS: Readonly<Record<string, Command>> = {
   'cloud bounce': cloudBounce,
   'cloud return': cloudReturn,
   'cloud word': cloudWord,
+  'cloud words': cloudWords,
   'cloud drop-word': cloudDropWord,
   'cloud remove': cloudRemove,
   door: doorShow,

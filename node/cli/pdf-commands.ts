@@ -185,7 +185,7 @@ export const pdfStatistics: Command = {
   },
 };
 
-function fileOf({ words }: CommandContext): unknown {
+export function fileOf({ words }: CommandContext): unknown {
   const [file] = words;
   if (!file) throw new UsageError('a file is needed');
   try {

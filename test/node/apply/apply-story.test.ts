@@ -33,7 +33,8 @@ function saved(content: string | Buffer | object, name = 'wanted.yaml'): string 
   writeFileSync(file, typeof content === 'string' || Buffer.isBuffer(content) ? content : stringify(content));
   return file;
 }
-const apply = (content: string | Buffer | object, ...options: string[]) => run('apply', '-f', saved(content), ...options);
+const apply = (content: string | Buffer | object, ...options: string[]) =>
+  run('apply', '-f', saved(content), ...options);
 const present = async () => parse(await good(run('apply', 'export')));
 /** The newest event of this actor; the gateway records others by itself. */
 const newestOf = async (actor: string): Promise<AuditRow | undefined> =>
@@ -52,7 +53,7 @@ async function refused(content: string | Buffer | object, ...options: string[]):
   return (out + err).replaceAll(`${gateway.folder}/`, '');
 }
 
-const hold = { name: 'Hold', when: { subject: 'stop' }, passes: [{ actions: [{ do: 'hold' }] }] };
+const hold = { name: 'Hold', when: { subjectContains: 'stop' }, passes: [{ actions: [{ do: 'hold' }] }] };
 const ruleBook = { ...DEFAULT_RULE_BOOK, rules: [hold, ...DEFAULT_RULE_BOOK.rules] };
 
 describe('sealgate apply', () => {
@@ -69,16 +70,34 @@ describe('sealgate apply', () => {
 
   it('sets every other section, and takes back what it exports', async () => {
     saved('very secret\r\n', 'password');
-    const ldap = { kind: 'ldap', name: 'Partner', server: 'ldaps://ldap.partner.example', addresses: ['partner.example'] };
+    const ldap = {
+      kind: 'ldap',
+      name: 'Partner',
+      server: 'ldaps://ldap.partner.example',
+      addresses: ['partner.example'],
+    };
     const wanted = {
       connectionRules: [{ name: 'Closed', peers: '192.0.2.0/24', connect: 'refuse' }],
-      keyServers: { sources: [...(await present()).keyServers.sources, { ...ldap, user: { dn: 'cn=us', passwordFile: 'password' } }] },
-      timeStampServers: { 'https://TSA.example': { user: 'us', passwordFile: 'password', trustedFile: saved(authority.certificatePem, 'tsa.pem') } },
+      keyServers: {
+        sources: [
+          ...(await present()).keyServers.sources,
+          { ...ldap, user: { dn: 'cn=us', passwordFile: 'password' } },
+        ],
+      },
+      timeStampServers: {
+        'https://TSA.example': {
+          user: 'us',
+          passwordFile: 'password',
+          trustedFile: saved(authority.certificate, 'tsa.pem'),
+        },
+      },
       webmailPolicy: { url: 'https://webmail.example.org' },
       pdfPolicy: { selfRegistration: true, readOnline: false },
       pdfTemplates: { '*': {} },
       noticeTemplates: { 'Town.example': { de: { acknowledge: { subject: 'Zugestellt' } } } },
-      certificateProfiles: { '*': { validityDays: 365, key: 'rsa-3072', certificates: 'one', organization: null } },
+      certificateProfiles: {
+        '*': { validityDays: 365, key: 'rsa-3072', certificates: 'one', organization: null },
+      },
       mailChecks: { listeners: ['outside'], sealer: 'Example.org' },
       heldDigest: { time: '08:00', zone: 'Europe/Berlin', to: ['it@example.org'] },
       ownerNotices: !(await present()).ownerNotices,
@@ -116,12 +135,18 @@ describe('sealgate apply', () => {
         'domain: {}',
       ].join('\r\n'),
     );
-    assert.deepEqual([...out.matchAll(/^wanted\.yaml:(\d+): /gm)].map(([, line]) => Number(line)), [3, 5, 6, 9, 13, 15, 16], out);
+    assert.deepEqual(
+      [...out.matchAll(/^wanted\.yaml:(\d+): /gm)].map(([, line]) => Number(line)),
+      [3, 5, 6, 9, 13, 15, 16],
+      out,
+    );
     assert.match(await refused('domains:\n', '--prune'), /write \{\} for none/);
   });
 
   it('reads files as people save them, or says what is wrong with them', async () => {
-    const text = readFileSync(EXAMPLE, 'utf8').replace(/keyServers:[\s\S]*/, '').replaceAll('\n', '\r\n');
+    const text = readFileSync(EXAMPLE, 'utf8')
+      .replace(/keyServers:[\s\S]*/, '')
+      .replaceAll('\n', '\r\n');
     for (const encoding of ['utf8', 'utf16le'] as const) {
       const out = await good(apply(Buffer.from(`\ufeff${text.replaceAll(': {', ':\t{')}`, encoding)));
       assert.match(out, NO_CHANGE);
@@ -140,7 +165,8 @@ describe('sealgate apply', () => {
 });
 
 describe('the API of this gateway', () => {
-  const make = (...words: string[]) => json<{ id: string; token: string }>(run('tokens', 'make', ...words, '--json'));
+  const make = (...words: string[]) =>
+    json<{ id: string; token: string }>(run('tokens', 'make', ...words, '--json'));
   const client = (token: string, ...words: string[]) =>
     promisify(execFile)(process.execPath, ['docs/examples/api-client.mjs', ...words], {
       env: { SEALGATE_URL: gateway.webUrl, SEALGATE_TOKEN: token },
@@ -150,7 +176,9 @@ describe('the API of this gateway', () => {
     const { id, token } = await make('staff', '--scope', 'people', '--days', '2');
     assert.equal((await client(token, 'jo@example.org', 'Jo Doe')).stdout, 'Jo Doe <jo@example.org>\n');
     assert.equal((await newestOf('token/'))?.actor, `token/${id} of cli`);
-    const served = await fetch(`${gateway.webUrl}/api/v1/openapi.json`, { headers: { authorization: `Bearer ${token}` } });
+    const served = await fetch(`${gateway.webUrl}/api/v1/openapi.json`, {
+      headers: { authorization: `Bearer ${token}` },
+    });
     assert.deepEqual(await served.json(), await json(run('api', 'describe')));
     await good(run('tokens', 'revoke', id, '--reason', 'done'));
     await assert.rejects(client(token, 'al@example.org', 'Al'), /This token is revoked\. Make a token/);
@@ -167,19 +195,66 @@ describe('the API of this gateway', () => {
   });
 });
 
+describe('commands about what the file has set', () => {
+  it('show and change the texts of notices, and show templates', async () => {
+    const preview = [
+      'notices',
+      'preview',
+      '--kind',
+      'acknowledge',
+      '--language',
+      'de',
+      '--domain',
+      'town.example',
+    ];
+    assert.match(await good(run(...preview)), /^Zugestellt/);
+    await good(
+      run('notices', 'set', saved({ de: { acknowledge: { subject: 'Angekommen' } } }), '--domain', '*'),
+    );
+    await good(run('notices', 'remove', 'town.example'));
+    assert.match(await good(run(...preview)), /^Angekommen/);
+    assert.match(await good(run('notices')), /subject: Angekommen/);
+    await good(run('pdf', 'preview', '--sheet', 'cover', '--out', saved('', 'cover.svg')));
+    assert.match(readFileSync(join(gateway.folder, 'cover.svg'), 'utf8'), /<svg/);
+  });
+
+  it('tell what rules can ask for, and what waits', async () => {
+    assert.match(await good(run('policy', 'conditions')), /subjectContains +Subject contains/);
+    assert.match(await good(run('policy', 'names')), /^groups: -/);
+    assert.match(await good(run('reissue', 'count', '--domain', 'town.example')), /^0 people/);
+    assert.match(await good(run('certs', 'conflicts')), /0 of 0/);
+    assert.deepEqual(await json(run('certs', 'unfinished', '--json')), []);
+    await gateway.admin.change('authorities.requestAuthority', { reason: 'below the root of the group' });
+    const [id = ''] = (await good(run('authorities', 'requests'))).split('\n');
+    await good(run('authorities', 'drop-request', id, '--reason', 'not needed'));
+    assert.match(await good(run('authorities', 'requests')), /no request waits/);
+  });
+});
+
 describe('sealgate apply --prune', () => {
   it('is needed to remove anything', async () => {
-    const less = { domains: { 'example.org': {} }, operators: { anna: { roles: ['administrator'] } }, timeStampServers: {}, connectionLimits: {} };
+    const less = {
+      domains: { 'example.org': {} },
+      operators: { anna: { roles: ['administrator'] } },
+      timeStampServers: {},
+      connectionLimits: {},
+    };
     assert.match(await withoutEvent(() => good(apply(less))), /kept without --prune: town\.example/);
     assert.match(await refused({ ruleBook: DEFAULT_RULE_BOOK }), /would remove 'Hold'/);
     assert.match(await refused({ operators: {} }, '--prune'), /no administrator/);
-    assert.match(await refused({ organisations: [], roles: {} }, '--prune'), /town cannot be removed while town\.example, tom/);
+    assert.match(
+      await refused({ organisations: [], roles: {} }, '--prune'),
+      /town cannot be removed while town\.example, tom/,
+    );
 
     const all = { ...less, ruleBook: DEFAULT_RULE_BOOK, noticeTemplates: {} };
     await good(apply(all, '--prune'));
     const now = await present();
     assert.deepEqual(Object.keys(now.domains), ['example.org']);
-    assert.deepEqual([now.operators.tom.enabled, now.timeStampServers, now.connectionLimits, now.seatLimit], [false, {}, {}, 50]);
+    assert.deepEqual(
+      [now.operators.tom.enabled, now.timeStampServers, now.connectionLimits, now.seatLimit],
+      [false, {}, {}, 50],
+    );
     assert.deepEqual(now.ruleBook, DEFAULT_RULE_BOOK);
     assert.match(await withoutEvent(() => good(apply(all, '--prune'))), NO_CHANGE);
   });

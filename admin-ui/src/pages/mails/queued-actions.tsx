@@ -22,7 +22,7 @@ export function QueuedActions({ copy: { queueId, attempts } }: { copy: CopyTrace
   if (!may('queue.remove') || !['deferred', 'resumed', 'stopped'].includes(last)) return null;
   const perform = async (reason: string): Promise<void> => {
     if (way === null) return;
-    await api.queue[way].mutate({ queueId, reason });
+    await (way === 'stop' ? api.queue.stop : api.queue.remove).mutate({ queueId, reason });
     toast(t(`queued.${way}.done`));
     await client.invalidateQueries({ queryKey: ['mail'] });
   };
