@@ -88,6 +88,23 @@ const FORMATS: readonly ReadonlySet<string>[] = [
     HeldMailDropped
     HeldMailReleased
     OperatorScopeChosen
+    OperatorAppAdded
+    OperatorPasskeyAdded
+    OperatorRecoveryCodesMade
+    OperatorFactorRemoved
+    OperatorAppCodeUsed
+    OperatorRecoveryCodeUsed
+    OperatorPasskeyUsed
+    OperatorBound
+    OperatorSignedIn
+    OperatorSessionUsed
+    OperatorConfirmed
+    OperatorSessionEnded
+    SignInPolicySet
+    SignInProviderSet
+    SignInProviderRemoved
+    BreakGlassChosen
+    BreakGlassAcknowledged
     OperatorOwnRolesChosen
     RoleDefined
     RoleRemoved

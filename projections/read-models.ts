@@ -33,6 +33,7 @@ import { PeopleProjection } from './people.ts';
 import { PolicyProjection } from './policy.ts';
 import { ReachProjection } from './reach.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
+import { SignInProjection } from './sign-in.ts';
 import { type TextStore, textsInMemory } from './text-store.ts';
 import { TimeStampsProjection } from './time-stamps.ts';
 import { WebmailProjection } from './webmail.ts';
@@ -57,6 +58,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly policy = new PolicyProjection();
   readonly operators = new OperatorsProjection();
   readonly ownRoles = new OwnRolesProjection();
+  readonly signIn = new SignInProjection();
   readonly partners = new PartnersProjection();
   readonly reach = new ReachProjection();
   readonly gateways = new GatewaysProjection();
@@ -101,6 +103,7 @@ export class ReadModels implements Projection<SavedModels> {
       this.policy,
       this.operators,
       this.ownRoles,
+      this.signIn,
       this.partners,
       this.gateways,
       this.pdf,

@@ -6,11 +6,15 @@
  * refusal's text for people; `CommandFailed` that says so when no gateway runs here.
  */
 
+import { randomUUID } from 'node:crypto';
 import { request } from 'node:http';
 import type { Layout } from '#node/config/layout.ts';
 import { AT_HEADER } from '#node/web/api/past-answers.ts';
-import { REQUEST_HEADER, SYSTEM_USER_HEADER } from '#node/web/api/request-guard.ts';
+import { CODE_HEADER, REQUEST_HEADER, SYSTEM_USER_HEADER } from '#node/web/api/request-guard.ts';
 import { systemUserOf } from './system-user.ts';
+
+const WRONG_OPERATOR =
+  'The name or the password of the operator is wrong. An operator with a second factor also gives a code that is not used yet: --operator-code CODE';
 
 /** Ends the command with exit code 1 and this text. */
 export class CommandFailed extends Error {
@@ -36,6 +40,8 @@ export interface AdminClient {
 export interface OperatorPassword {
   readonly name: string;
   readonly password: string;
+  /** Of the app, or a recovery code. */
+  readonly code?: string | undefined;
 }
 
 /** `at`: the past moment that every call asks about. */
@@ -46,6 +52,7 @@ export function adminClient(
 ): AdminClient {
   const user = systemUserOf(layout);
   const account = operator && Buffer.from(`${operator.name}:${operator.password}`, 'utf8').toString('base64');
+  const code = operator?.code && `${randomUUID()} ${operator.code.replace(/[^\w-]/g, '')}`;
   const call = <T>(method: 'GET' | 'POST', path: string, body: string | null): Promise<T> =>
     new Promise((resolve, reject) => {
       const headers = {
@@ -53,6 +60,7 @@ export function adminClient(
         ...(user === null ? {} : { [SYSTEM_USER_HEADER]: user.replace(/[^ -~]/g, '?') }),
         ...(at === null ? {} : { [AT_HEADER]: at }),
         ...(account === null ? {} : { authorization: `Basic ${account}` }),
+        ...(code ? { [CODE_HEADER]: code } : {}),
         ...(body === null ? {} : { 'content-type': 'application/json' }),
       };
       const outgoing = request({ socketPath: layout.webSocket, method, path, headers }, (answer) => {
@@ -60,8 +68,7 @@ export function adminClient(
         answer.on('data', (piece: Buffer) => pieces.push(piece));
         answer.on('end', () => {
           try {
-            if (answer.statusCode === 401 && account !== null)
-              throw new CommandFailed('The name or the password of the operator is wrong.');
+            if (answer.statusCode === 401 && account !== null) throw new CommandFailed(WRONG_OPERATOR);
             resolve(resultOf<T>(JSON.parse(Buffer.concat(pieces).toString('utf8'))));
           } catch (error) {
             const known = error instanceof CommandFailed;

@@ -29,7 +29,7 @@ const HELP = [
   '  --json          the answer for programs',
   '  --at TIME|POSITION',
   '                  lists and settings as they were then; refused by commands that cannot tell',
-  '  --operator NAME --operator-password-file FILE',
+  '  --operator NAME --operator-password-file FILE [--operator-code CODE]',
   '                  acts as this operator, where two persons have to agree',
 ];
 
@@ -89,7 +89,8 @@ export async function commandLine(words: readonly string[]): Promise<number> {
 }
 
 async function perform(command: Command, name: string, args: readonly string[]): Promise<boolean> {
-  const strings = ['config', 'data', 'operator', 'operator-password-file', 'at', ...(command.options ?? [])];
+  const asOperator = ['operator', 'operator-password-file', 'operator-code'];
+  const strings = ['config', 'data', ...asOperator, 'at', ...(command.options ?? [])];
   const switches = ['json', ...(command.switches ?? [])];
   const { values: given, positionals } = parseArgs({
     args: [...args],
@@ -135,11 +136,11 @@ function pastMomentOf({ options = [] }: Command, name: string, at: unknown): Mom
 }
 
 function operatorOf(options: Record<string, string | boolean | undefined>): OperatorPassword | null {
-  const { operator, 'operator-password-file': file } = options;
-  if (operator === undefined && file === undefined) return null;
+  const { operator, 'operator-password-file': file, 'operator-code': code } = options;
+  if (operator === undefined && file === undefined && code === undefined) return null;
   if (typeof operator !== 'string' || typeof file !== 'string')
     throw new UsageError('--operator and --operator-password-file belong together');
-  return { name: operator, password: readPasswordFile(file) };
+  return { name: operator, password: readPasswordFile(file), code: code?.toString() };
 }
 
 /** How many words it takes: those of its usage between its name and its options; any number with dots. */

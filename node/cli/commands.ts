@@ -137,6 +137,7 @@ import { clusterReplace } from './replace-command.ts';
 import { hsmFindKeys, hsmKeys, hsmNewKeys } from './resident-keys-commands.ts';
 import { ROLE_COMMANDS } from './role-commands.ts';
 import { RULE_WRITING_COMMANDS } from './rule-writing-commands.ts';
+import { SIGN_IN_COMMANDS } from './sign-in-commands.ts';
 import { statusCommand } from './status-command.ts';
 import { timestampsList, timestampsRemove, timestampsSet, timestampsTry } from './timestamps-commands.ts';
 import { TOKEN_COMMANDS } from './token-commands.ts';
@@ -219,6 +220,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'operators reset-password': operatorsReset,
   'operators disable': operatorsDisable,
   'operators enable': operatorsEnable,
+  ...SIGN_IN_COMMANDS,
   ...ROLE_COMMANDS,
   ...TOKEN_COMMANDS,
   keys: keysList,

@@ -5,9 +5,16 @@ import type { SealedSecret, SecretPlace } from './secret-shapes.ts';
 
 /**
  * What a token is for: answering a PDF, choosing a password after an invitation, a session of the portal; the gateway's own
- * password for a server, which stands in the log as a token.
+ * password for a server, which stands in the log as a token; the same for the sign-in of operators, and what their browsers
+ * hold between two steps of it.
  */
-export type TokenPurpose = 'pdf-reply' | 'pdf-invitation' | 'pdf-session' | 'server-password';
+export type TokenPurpose =
+  | 'pdf-reply'
+  | 'pdf-invitation'
+  | 'pdf-session'
+  | 'sign-in-secret'
+  | 'sign-in-ticket'
+  | 'server-password';
 
 /** A first password, or another one, with the account's private key locked by it. */
 export interface ResetWebmailPassword {

@@ -32,11 +32,15 @@ function wordsOfTheCalendar(): string[] {
 /** Made at the first question: it takes a tenth of a second. */
 let calendar: readonly string[] | null = null;
 
-export async function isGuessable(password: string, addresses: readonly string[]): Promise<boolean> {
+export async function isGuessable(
+  password: string,
+  addresses: readonly string[],
+  guessesMin = GUESSES_MIN,
+): Promise<boolean> {
   estimator ??= loadEstimator();
   const names = addresses.flatMap((address) => address.toLowerCase().split(/[^\p{L}\p{N}]+/u));
   calendar ??= [...new Set(wordsOfTheCalendar().map((word) => word.toLowerCase()))];
   const words = [...calendar, ...names.filter((name) => name.length > 2)];
   const text = [...password].slice(0, CHARACTERS_MAX).join('');
-  return (await estimator).check(text, words).guesses < GUESSES_MIN;
+  return (await estimator).check(text, words).guesses < guessesMin;
 }

@@ -8,6 +8,7 @@ import { createHash, createPublicKey, type KeyObject, timingSafeEqual, verify } 
 import { z } from 'zod';
 
 const USER_PRESENT = 0x01; // §6.1
+const USER_VERIFIED = 0x04;
 const FLAGS_AT = 32;
 const AUTHENTICATOR_DATA_BYTES_MIN = 37;
 
@@ -41,7 +42,7 @@ export const placeOf = (url: string): PasskeyPlace => {
   return { origin, rpId: hostname };
 };
 
-/** `told`: JSON of passkey.js. Null: it is none, or not made here and now. */
+/** `told`: JSON that the page's script makes. Null: it is none, or not made here and now. */
 export function newPasskey(
   told: string,
   challenge: string,
@@ -75,6 +76,14 @@ export function signingPasskey(
   const signed = Buffer.concat([data, digestOf(Buffer.from(client, 'base64url'))]);
   const algorithm = key.asymmetricKeyType === 'ed25519' ? null : 'sha256';
   return verify(algorithm, signed, key, Buffer.from(signature, 'base64url')) ? passkey : null;
+}
+
+/** Which passkey it says it is, and whether that has checked a PIN or a finger. True only once `signingPasskey` has found it so. */
+export function claimOfPasskey(told: string): { readonly id: string; readonly isVerified: boolean } | null {
+  const used = usedSchema.safeParse(jsonOf(told));
+  if (!used.success) return null;
+  const flags = Buffer.from(used.data.data, 'base64url')[FLAGS_AT] ?? 0;
+  return { id: used.data.id, isVerified: (flags & USER_VERIFIED) !== 0 };
 }
 
 const digestOf = (octets: Uint8Array | string): Buffer => createHash('sha256').update(octets).digest();

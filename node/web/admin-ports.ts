@@ -58,7 +58,10 @@ import { mailboxPort } from '#node/web/mailbox/mailbox-adapter.ts';
 import { allTraces } from '#node/web/mails/all-traces.ts';
 import type { askingGateways } from '#node/web/mails/ask-gateways.ts';
 import { noticesPort } from '#node/web/notices/notices-adapter.ts';
+import { breakGlassAlarms } from '#node/web/operators/break-glass.ts';
 import { operatorsPort } from '#node/web/operators/operators-adapter.ts';
+import type { SessionOutbox } from '#node/web/operators/session-outbox.ts';
+import { signInPort } from '#node/web/operators/sign-in-adapter.ts';
 import { organisationsPort } from '#node/web/organisations/organisations-adapter.ts';
 import { scopedReach } from '#node/web/organisations/scoped-ports.ts';
 import { pdfAdminPort } from '#node/web/pdf/pdf-adapter.ts';
@@ -84,6 +87,7 @@ export interface PortSources extends PortParts {
   readonly cluster: ReturnType<typeof clusterClient>;
   readonly others: ReturnType<typeof othersClient>;
   readonly fetch: ReturnType<typeof fetchClient>;
+  readonly outbox: SessionOutbox;
   readonly validate: ReturnType<typeof validateClient>;
   readonly journal: ReturnType<typeof openJournal>;
   readonly backups: BackupRunner;
@@ -116,6 +120,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     checkpointStamps: checkpointStampAlarms(models),
     channels: channelAlarms(parts),
     backup: backupAlarms(parts),
+    signIn: breakGlassAlarms(parts),
   };
   const ports: AdminPorts = {
     status: statusPort({ ...parts, cluster }, alarmSources),
@@ -148,6 +153,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     backups: backupPort(parts, () => ports.status.status()),
     dkim: dkimPort({ ...parts, fetch }),
     door: doorPort(parts),
+    signIn: signInPort(parts, operatorsPort(parts)),
     operators: operatorsPort(parts),
     roles: rolesPort(parts),
     tokens: tokensPort(parts),

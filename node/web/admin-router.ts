@@ -34,6 +34,7 @@ import { mailsProcedures } from '#node/web/mails/mails-procedures.ts';
 import { noticesProcedures } from '#node/web/notices/notices-procedures.ts';
 import { operatorsProcedures } from '#node/web/operators/operators-procedures.ts';
 import { sessionProcedures } from '#node/web/operators/session-procedures.ts';
+import { signInProcedures } from '#node/web/operators/sign-in-procedures.ts';
 import { organisationsProcedures } from '#node/web/organisations/organisations-procedures.ts';
 import { pdfProcedures } from '#node/web/pdf/pdf-procedures.ts';
 import { deputiesProcedures } from '#node/web/people/deputies-procedures.ts';
@@ -49,6 +50,7 @@ import { webmailProcedures } from '#node/web/webmail/webmail-procedures.ts';
 
 export const adminRouter = router({
   session: sessionProcedures,
+  signIn: signInProcedures,
   status: statusProcedures,
   alarms: alarmsProcedures,
   mails: mailsProcedures,

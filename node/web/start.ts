@@ -29,6 +29,7 @@ import { askingGateways } from '#node/web/mails/ask-gateways.ts';
 import { heldTraces } from '#node/web/mails/held-traces.ts';
 import { serveTraces } from '#node/web/mails/serve-traces.ts';
 import { ensureFirstOperator } from '#node/web/operators/first-operator.ts';
+import { sessionOutbox, shelfIn } from '#node/web/operators/session-outbox.ts';
 import { watchSchedules } from '#node/web/policy/publish-when-due.ts';
 import { allWaiting } from '#node/web/queue/all-waiting.ts';
 import { answerWaiting } from '#node/web/queue/answer-waiting.ts';
@@ -78,14 +79,22 @@ export const start: StartProcess = async (context) => {
   const watch = alarmWatch({ ...parts, fetch, nowMs, leads: () => cluster.leads('alarms') });
   const backups = backupRunner({ ...parts, nowMs });
   const reading = { ...parts, fetch, nowMs, readings: readings(), alarmWatch: watch, backups };
-  const sources = { ...reading, cluster, others, validate, journal, reader, askTraces, queue };
+  const outbox = sessionOutbox(reading, shelfIn(layout));
+  const sources = { ...reading, outbox, cluster, others, validate, journal, reader, askTraces, queue };
   const { ports, trace, within, stop: stopPorts } = presentPorts(sources);
   const traces = await serveTraces(layout, held, (asked) => answerWaiting(waiting, asked), log);
   const authorities = publishedAuthorities(models, nowMs);
   const publications: Publications = (path) => publicationAt(authorities().authorities, path);
   const lists = await startPublicServer(context, publications);
   const published = settings.publish ? await serveAnswers(layout, publicKeys(models, nowMs), log) : null;
-  const server = await startWebServer(context, { ports, trace, publications, within, flow: held.flow });
+  const server = await startWebServer(context, {
+    signIn: sources,
+    ports,
+    trace,
+    publications,
+    within,
+    flow: held.flow,
+  });
   // Last: a page that cannot be served, as when its port is in use, must not use up the password that is shown once.
   const first = await ensureFirstOperator(ledger, { mustChange: !settings.tryOut });
   if (first) console.log(`First sign-in: name ${first.name}, password ${first.password} (shown only now)`);
@@ -106,6 +115,7 @@ export const start: StartProcess = async (context) => {
       await stopAuditChores();
       await stopReading();
       await Promise.all([server.stop(), lists?.stop(), published?.close()]);
+      outbox.stop();
       gateways.close();
       await traces.close();
       await held.close();

@@ -18,6 +18,7 @@ import { AT_HEADER } from '#node/web/api/past-answers.ts';
 import {
   ANONYMOUS_BODY_BYTES_MAX,
   BODY_BYTES_MAX,
+  CODE_HEADER,
   IDLE_HEADER,
   refuseForged,
   SYSTEM_USER_HEADER,
@@ -28,7 +29,8 @@ import { serveMachines } from '#node/web/machines/serve-machines.ts';
 import { mayReadMetrics } from '#node/web/machines/token-caller.ts';
 import type { AllTraces } from '#node/web/mails/all-traces.ts';
 import type { FlowTally } from '#node/web/mails/flow-tally.ts';
-import { type SignIn, signInOf } from '#node/web/operators/sign-in.ts';
+import type { SessionParts } from '#node/web/operators/sessions.ts';
+import { SignIn } from '#node/web/operators/sign-in.ts';
 import type { Reach } from '#node/web/organisations/scoped-ports.ts';
 import { ADMIN_PROCEDURES, adminRouter } from './admin-router.ts';
 import { serveHealth } from './health.ts';
@@ -46,10 +48,10 @@ export interface WebParts {
   readonly trace: AllTraces;
   /** For the metrics. */
   readonly flow: Pick<FlowTally, 'totals'>;
+  readonly signIn: SessionParts;
   readonly publications: Publications;
   /** Folder of the built page; the one of this tree by default. */
   readonly pageRoot?: string;
-  readonly now?: () => number;
   /** What operators of one organisation reach. */
   readonly within: (organisation: string) => Reach;
 }
@@ -80,7 +82,7 @@ interface Entrance {
 
 export async function startWebServer(context: ProcessContext, parts: WebParts): Promise<WebServer> {
   const { settings, layout, log } = context;
-  const signIn = signInOf(parts.ports.operators, log, parts.now ?? Date.now);
+  const signIn = new SignIn(parts.signIn, parts.ports.operators);
   const { address, port, trustedProxies } = settings.web;
   const certificate = await listenerCertificate(context, 'web');
   const https = certificate.first && { ...certificate.first, minVersion: 'TLSv1.2' as const };
@@ -268,7 +270,7 @@ function socketEntrance(signIn: SignIn): Entrance {
   return {
     tls: false,
     tokenOf: () => null,
-    async callerOf({ headers: { authorization, [SYSTEM_USER_HEADER]: user } }) {
+    async callerOf({ headers: { authorization, [SYSTEM_USER_HEADER]: user, [CODE_HEADER]: shown } }) {
       if (authorization === undefined)
         return typeof user === 'string'
           ? { ...COMMAND_LINE, systemUser: user.slice(0, USER_CHARS_MAX) }
@@ -276,7 +278,8 @@ function socketEntrance(signIn: SignIn): Entrance {
       // RFC 7617 §2: the first colon ends the name.
       const [, name = '', password = ''] =
         /^([^:]*):(.*)$/s.exec(Buffer.from(authorization.replace(/^Basic /, ''), 'base64').toString()) ?? [];
-      return signIn.callerBy(name, password, 'command line');
+      const [run, code] = shown?.toString().split(' ') ?? [];
+      return signIn.callerBy(name, password, run && code ? { run, code } : null);
     },
     setToken: () => {},
   };

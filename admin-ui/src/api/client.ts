@@ -4,6 +4,7 @@
 
 import { createTRPCClient, httpBatchLink, TRPCClientError } from '@trpc/client';
 import type { AdminRouter } from '../../../node/web/admin-router.ts';
+import { confirmationLink } from './confirmation.ts';
 import { AT } from './past.ts';
 
 const IDLE_AFTER_MS = 60_000; // Nobody touched the page: its own refreshing does not keep the session alive.
@@ -20,6 +21,7 @@ for (const event of ['pointerdown', 'keydown', 'wheel', 'touchstart'] as const) 
 
 export const api = createTRPCClient<AdminRouter>({
   links: [
+    confirmationLink,
     httpBatchLink({
       url: '/trpc',
       maxItems: BATCH_CALLS_MAX,

@@ -1,21 +1,32 @@
-/** Nothing before the sign-in; then a password of one's own; then the pages. */
+/** Nothing before the sign-in; then a password of one's own, and a second factor where it is demanded; then the pages. */
 
 import { Center, Loader, Stack } from '@mantine/core';
 import { Outlet } from '@tanstack/react-router';
-import { lazy, Suspense } from 'react';
+import { lazy, Suspense, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { AT } from '../api/past.ts';
 import { ErrorNotice } from '../parts/notice.tsx';
+import { Confirmations } from '../session/confirmations.tsx';
 import { NewPasswordPage } from '../session/new-password-page.tsx';
+import { RETURNED } from '../session/provider-trip.ts';
 import { SignInPage } from '../session/sign-in-page.tsx';
 import { SessionContext, useSessionQuery } from '../session/use-session.ts';
 import { Shell } from './shell.tsx';
 
 const PastPages = lazy(() => import('./past-pages.tsx'));
+const ProviderReturnPage = lazy(() => import('../session/provider-return-page.tsx'));
+const SetUpFactorPage = lazy(() => import('../session/set-up-factor-page.tsx'));
 
 export function Gate() {
   const { t } = useTranslation();
   const session = useSessionQuery();
+  if (RETURNED !== null) {
+    return (
+      <Suspense>
+        <ProviderReturnPage query={RETURNED} />
+      </Suspense>
+    );
+  }
   if (session.isPending) {
     return (
       <Center mih="100vh">
@@ -34,15 +45,31 @@ export function Gate() {
   if (session.data.mustChange) return <NewPasswordPage />;
   return (
     <SessionContext value={session.data}>
-      {AT === null ? (
-        <Shell>
-          <Outlet />
-        </Shell>
-      ) : (
-        <Suspense>
-          <PastPages at={AT} />
-        </Suspense>
-      )}
+      <Pages mustSetUpFactor={session.data.mustSetUpFactor} />
+      <Confirmations />
     </SessionContext>
+  );
+}
+
+function Pages({ mustSetUpFactor }: { mustSetUpFactor: boolean }) {
+  // The gateway is content as soon as there is a factor; the page stays until the recovery codes have been seen.
+  const [setsUp, setSetsUp] = useState(false);
+  if (mustSetUpFactor && !setsUp) setSetsUp(true);
+  if (setsUp)
+    return (
+      <Suspense>
+        <SetUpFactorPage onSetUp={() => setSetsUp(false)} />
+      </Suspense>
+    );
+  if (AT !== null)
+    return (
+      <Suspense>
+        <PastPages at={AT} />
+      </Suspense>
+    );
+  return (
+    <Shell>
+      <Outlet />
+    </Shell>
   );
 }

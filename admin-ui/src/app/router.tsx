@@ -246,7 +246,15 @@ const mailbox = createRoute({
 const password = createRoute({
   getParentRoute: () => root,
   path: '/password',
-  component: lazyRouteComponent(() => import('../session/password-page.tsx'), 'PasswordPage'),
+  component: lazyRouteComponent(() => import('../session/account-page.tsx'), 'AccountPage'),
+});
+const signIn = createRoute({
+  getParentRoute: () => root,
+  path: '/operators/sign-in',
+  component: lazyRouteComponent(
+    () => import('../pages/sign-in/sign-in-settings-page.tsx'),
+    'SignInSettingsPage',
+  ),
 });
 
 export const router = createRouter({
@@ -288,6 +296,7 @@ export const router = createRouter({
     cluster,
     system,
     mailbox,
+    signIn,
     password,
   ]),
   defaultPreload: 'intent',

@@ -99,7 +99,7 @@ export function Shell({ children }: { children: ReactNode }) {
           </Group>
           <Group justify="space-between" wrap="nowrap" gap="xs">
             <Box style={{ minWidth: 0 }}>
-              <Link to="/password" className="sg-me" title={t('password.title')} onClick={close}>
+              <Link to="/password" className="sg-me" title={t('account.title')} onClick={close}>
                 {session.name}
               </Link>
               <Text size="xs" c="dimmed" truncate>

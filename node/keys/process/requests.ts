@@ -32,7 +32,14 @@ const webmailPlace = z.strictObject({
 const newPassword = { form: z.enum(PASSWORD_FORMS), bits: z.number().int().min(80).max(256) };
 const PASSWORD_CHARS_MAX = 1000; // A guess from outside; what is kept is shorter.
 const pdfPassword = z.string().min(1).max(PASSWORD_CHARS_MAX);
-const tokenPurpose = z.enum(['pdf-reply', 'pdf-invitation', 'pdf-session', 'server-password']);
+const tokenPurpose = z.enum([
+  'pdf-reply',
+  'pdf-invitation',
+  'pdf-session',
+  'sign-in-secret',
+  'sign-in-ticket',
+  'server-password',
+]);
 const TOKEN_BYTES_MAX = 4096; // It stands in a link.
 const ORDER_BYTES_MAX = 65_536;
 

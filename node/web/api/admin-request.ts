@@ -28,6 +28,8 @@ export type RefusalCode =
   | 'expired'
   | 'revoked'
   | 'wrong-password'
+  | 'wrong-code' // of an authenticator app
+  | 'guessable' // a new password
   | 'malformed' // unreadable file or text
   | 'not-exportable'
   | 'not-allowed' // the domain says no; the message says why

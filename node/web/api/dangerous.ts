@@ -39,6 +39,13 @@ export const DANGEROUS: ReadonlySet<string> = new Set([
   'operators.setScope',
   'operators.resetPassword',
   'operators.setEnabled',
+  'signIn.setPolicy',
+  'signIn.setProvider',
+  'signIn.removeProvider',
+  'signIn.bind',
+  'signIn.removeFactor',
+  'signIn.makeBreakGlass',
+  'signIn.acknowledgeBreakGlass',
 ]);
 
 /** Throws `needs-confirmation` for a session whose last proof is too long ago. Command line and API tokens are never asked. */

@@ -39,6 +39,7 @@ export const AS_IT_WAS = names(`
   queue.digest
   residentKeys.read
   roles.list
+  signIn.state signIn.sessions
   timeStamps.servers
   tokens.list tokens.scopes
   webmail.servers webmail.policy webmail.accounts webmail.history
@@ -47,7 +48,7 @@ export const AS_IT_WAS = names(`
 /** The request's moment means nothing to them: they are about the caller, or name their moments themselves. */
 export const AT_ANY_TIME = names(`
   audit.moment audit.difference
-  session.current
+  session.current session.ways session.list session.factors
 `);
 
 /** Refused: queues, traces, processes, and whatever asks a server. None of it is in the log. */

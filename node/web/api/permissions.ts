@@ -60,7 +60,7 @@ const AREAS = {
   cluster: { role: 'system-operator', has: 'cluster keyHome' },
   system: { role: 'system-operator', has: 'backups mailbox' },
   log: { role: null, has: 'audit' },
-  operators: { role: null, has: 'operators roles tokens' },
+  operators: { role: null, has: 'operators signIn roles tokens' },
 } as const satisfies Record<string, Area>;
 
 type AreaName = keyof typeof AREAS;

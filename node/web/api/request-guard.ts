@@ -11,6 +11,8 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 export const REQUEST_HEADER = 'x-sealgate-request';
 /** The page says when nobody has touched it for a while: such a call does not keep a session alive. */
 export const IDLE_HEADER = 'x-sealgate-idle';
+/** Of the command line, for an operator with a second factor: a random name of this run, a space, and the code. */
+export const CODE_HEADER = 'x-sealgate-code';
 
 /** The command line says who sits at it; believed on its socket only. */
 export const SYSTEM_USER_HEADER = 'x-sealgate-system-user';

@@ -22,6 +22,8 @@ const HTTP_LIKE: Readonly<Record<RefusalCode, TRPCError['code']>> = {
   expired: 'PRECONDITION_FAILED',
   revoked: 'PRECONDITION_FAILED',
   'wrong-password': 'UNPROCESSABLE_CONTENT',
+  'wrong-code': 'UNPROCESSABLE_CONTENT',
+  guessable: 'UNPROCESSABLE_CONTENT',
   malformed: 'UNPROCESSABLE_CONTENT',
   'not-exportable': 'PRECONDITION_FAILED',
   'not-allowed': 'PRECONDITION_FAILED',

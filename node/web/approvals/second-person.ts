@@ -11,6 +11,8 @@ import { actsOf } from '#node/web/api/guarded-procedures.ts';
 interface SecondPerson {
   readonly name: string;
   readonly password: string;
+  /** Of the authenticator app, for an operator with a second factor. */
+  readonly code?: string | undefined;
 }
 
 /** The reason as it is recorded: with who agreed. */
@@ -23,9 +25,12 @@ export async function agreedReason(
   if (!demandedFor.includes(act) || ctx.caller?.actor === 'cli') return reason;
   if (!second)
     throw new AdminRefusal('needs-consent', 'A second operator has to give name and password here.');
-  const other = await ctx.signIn.callerBy(second.name, second.password, ctx.address);
-  if (!other || other.mustChange) {
-    throw new AdminRefusal('not-allowed', 'The name or the password of the second operator is wrong.');
+  const other = await ctx.signIn.secondPerson(second, ctx.address);
+  if (!other || other.mustChange || other.mustSetUpFactor) {
+    throw new AdminRefusal(
+      'not-allowed',
+      'The name, the password or the code of the second operator is wrong.',
+    );
   }
   if (other.name === ctx.caller?.name || !actsOf(other.procedures).includes(act)) {
     throw new AdminRefusal('not-allowed', 'The second one has to be another operator who may do this, too.');

@@ -74,7 +74,11 @@ export const clusterProcedures = router({
         cancel: z.boolean().default(false),
         /** Where two persons have to agree. */
         second: z
-          .strictObject({ name: z.string().trim().max(64), password: z.string().max(1024) })
+          .strictObject({
+            name: z.string().trim().max(64),
+            password: z.string().max(1024),
+            code: z.string().max(40).optional(),
+          })
           .optional(),
         reason,
       }),

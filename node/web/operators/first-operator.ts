@@ -3,6 +3,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { operatorDecider, operatorStream } from '#domain/operators/operator.ts';
+import { SIGN_IN_STREAM, signInDecider } from '#domain/operators/sign-in-settings.ts';
 import { execute } from '#node/ledger/execute.ts';
 import type { LedgerPort } from '#node/ledger/port.ts';
 import { hashPassword, readablePassword } from './password.ts';
@@ -22,6 +23,10 @@ export async function ensureFirstOperator(
   if ((await ledger.readStream(stream)).length > 0) return null;
   const password = readablePassword();
   const atMs = Date.now();
+  const meta = () => ({ requestId: randomUUID(), actor: 'system', reason: 'first start', atMs });
+  // Only a new gateway has no scripts yet that a question would stop.
+  const policy = { secondFactor: false, confirmDangerous: true };
+  await execute(ledger, signInDecider, SIGN_IN_STREAM, { type: 'SetPolicy', policy, at: atMs }, meta());
   const added = await execute(
     ledger,
     operatorDecider,
@@ -35,7 +40,7 @@ export async function ensureFirstOperator(
       roles: ['administrator'],
       at: atMs,
     },
-    { requestId: randomUUID(), actor: 'system', reason: 'first start', atMs },
+    meta(),
   );
   if (added.kind === 'refused') return null; // Another gateway of the cluster was quicker.
   return { name: FIRST_OPERATOR, password };

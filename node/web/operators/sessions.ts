@@ -1,60 +1,96 @@
 /**
- * Sessions of signed-in operators: a random token in a cookie, everything else here on the server.
+ * Sessions of signed-in operators as this gateway knows them: those in the log, with what waits in its outbox.
  *
- * Only the SHA-256 of a token is kept. A session ends when it was idle for too long, after its absolute time, on
- * sign-out, and when the operator's password changes or the account is disabled (asked at each request, see web-server).
+ * A session ends when it was idle for too long, after its absolute time, and on sign-out. It also ends with a change of the
+ * account. That needs no event of its own, since each request compares the session with the account of now.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
+import { isRunning, type Session, type SignInMethod, sessionDecider } from '#domain/operators/session.ts';
+import type { Actor } from '#node/web/api/admin-request.ts';
+import type { OperatorsPort } from './operators-port.ts';
+import type { SessionOutbox } from './session-outbox.ts';
+import type { SignInParts } from './sign-in-parts.ts';
 
-const TOKEN_BYTES = 32;
-export const SESSION_IDLE_MS = 30 * 60_000; // OWASP ASVS 5.0 §7.3: a working break is longer, a reading pause shorter.
-export const SESSION_ABSOLUTE_MS = 12 * 3_600_000; // A working day.
-const SESSIONS_MAX = 1_000; // Operators are few; the session that was used least recently goes first.
+export interface SessionParts extends SignInParts {
+  readonly outbox: SessionOutbox;
+}
 
-export interface Session {
+export type Account = NonNullable<Awaited<ReturnType<OperatorsPort['credential']>>>;
+
+export interface SessionRow {
+  readonly id: string;
   readonly operator: string;
-  /** The password it was opened with: another one in the log ends the session. */
-  readonly passwordHash: string;
+  readonly method: SignInMethod;
+  readonly address: string;
   readonly openedAtMs: number;
-  lastUsedMs: number;
+  /** Up to some minutes before the last request. */
+  readonly usedAtMs: number;
 }
 
-export interface Sessions {
-  /** Gives the token for the cookie. */
-  open(operator: string, passwordHash: string, nowMs: number): string;
-  /** Null when there is none (any more). `active` false = the page asked by itself, nobody is there. */
-  use(token: string, nowMs: number, active: boolean): Session | null;
-  close(token: string): void;
-  count(): number;
+const DIGEST_CHARS = 32; // 128 bits.
+
+export const digestOf = (text: string): string =>
+  createHash('sha256').update(text).digest('hex').slice(0, DIGEST_CHARS);
+
+export function sessionOf({ models, outbox, nowMs }: SessionParts, id: string): Session | null {
+  return outbox
+    .waiting()
+    .filter((fact) => fact.id === id && (fact.event.type !== 'OperatorSignedIn' || fact.event.at <= nowMs()))
+    .reduce(
+      (session, { event }) => sessionDecider.evolve(session, event),
+      models.signIn.sessions.get(id) ?? null,
+    );
 }
 
-export function sessions(): Sessions {
-  const open = new Map<string, Session>();
-  const nameOf = (token: string): string => createHash('sha256').update(token).digest('base64');
-  return {
-    open(operator, passwordHash, nowMs) {
-      const token = randomBytes(TOKEN_BYTES).toString('base64url');
-      open.set(nameOf(token), { operator, passwordHash, openedAtMs: nowMs, lastUsedMs: nowMs });
-      for (const name of open.keys()) {
-        if (open.size <= SESSIONS_MAX) break;
-        open.delete(name);
-      }
-      return token;
-    },
-    use(token, nowMs, active) {
-      const name = nameOf(token);
-      const session = open.get(name);
-      if (!session) return null;
-      open.delete(name);
-      if (nowMs - session.lastUsedMs > SESSION_IDLE_MS) return null;
-      if (nowMs - session.openedAtMs > SESSION_ABSOLUTE_MS) return null;
-      if (active) session.lastUsedMs = nowMs;
-      open.set(name, session); // Now the newest in the order of use.
-      return session;
-    },
-    close(token) {
-      open.delete(nameOf(token));
-    },
-    count: () => open.size,
-  };
+/** Ended ones, too. */
+export function knownSessions(parts: SessionParts): [string, Session][] {
+  const ids = new Set([
+    ...parts.models.signIn.sessions.keys(),
+    ...parts.outbox.waiting().map(({ id }) => id),
+  ]);
+  return [...ids].flatMap((id): [string, Session][] => {
+    const session = sessionOf(parts, id);
+    return session === null ? [] : [[id, session]];
+  });
+}
+
+/** The hash of a password has a random salt, so nothing can be tried against this. */
+export function stampOf({ models: { signIn } }: SignInParts, { id, passwordHash }: Account): string {
+  return digestOf(JSON.stringify([passwordHash, signIn.timesDisabled(id), signIn.subjectOf(id)]));
+}
+
+/** Whether the account is still the one that the session was opened with. */
+export function fitsAccount(parts: SignInParts, id: string, session: Session, account: Account): boolean {
+  const { generation, keeps } = parts.models.signIn.credentialsOf(account.id);
+  const hasSameFactors = generation === session.generation || keeps === id;
+  return account.enabled && hasSameFactors && session.stamp === stampOf(parts, account);
+}
+
+export const rowOf = (id: string, { operator, method, address, openedAt, usedAt }: Session): SessionRow => ({
+  id,
+  operator,
+  method,
+  address,
+  openedAtMs: openedAt,
+  usedAtMs: usedAt,
+});
+
+/** Newest first. */
+export async function openSessions(parts: SessionParts, operators: OperatorsPort): Promise<SessionRow[]> {
+  const rows: SessionRow[] = [];
+  for (const [id, session] of knownSessions(parts)) {
+    const account = isRunning(session, parts.nowMs()) ? await operators.credential(session.operator) : null;
+    if (account && fitsAccount(parts, id, session, account)) rows.push(rowOf(id, session));
+  }
+  return rows.sort((a, b) => b.openedAtMs - a.openedAtMs);
+}
+
+/** `isEverywhere` false: other gateways know the session, and learn of its end only when the log takes changes again. */
+export async function endSession(
+  parts: SessionParts,
+  id: string,
+  by: Actor,
+): Promise<{ isEverywhere: boolean }> {
+  await parts.outbox.add({ id, event: { type: 'OperatorSessionEnded', at: by.atMs }, by });
+  return { isEverywhere: parts.models.signIn.sessions.get(id)?.isEnded !== false };
 }

@@ -18,6 +18,8 @@ import type { KeyHomeRow } from '#node/web/key-home/key-home-port.ts';
 import type { MailboxMail } from '#node/web/mailbox/mailbox-port.ts';
 import type { AskGateways } from '#node/web/mails/all-traces.ts';
 import type { OperatorRow } from '#node/web/operators/operators-port.ts';
+import type { SessionParts } from '#node/web/operators/sessions.ts';
+import { signInPort } from '#node/web/operators/sign-in-adapter.ts';
 import type { OrganisationRow } from '#node/web/organisations/organisations-port.ts';
 import type { DeputyRow } from '#node/web/people/deputies-port.ts';
 import { fittingRows } from '#node/web/queue/held-mails.ts';
@@ -44,6 +46,7 @@ import { demoNotices } from './demo-notices.ts';
 import { demoPast } from './demo-past.ts';
 import { demoPdf } from './demo-pdf.ts';
 import { demoEndings, demoRecoverable } from './demo-recoverable.ts';
+import { demoSignIn } from './demo-sign-in.ts';
 import { demoTimeStamps } from './demo-time-stamps.ts';
 import { demoTlsOut } from './demo-tls-out.ts';
 import { demoTokens } from './demo-tokens.ts';
@@ -57,6 +60,7 @@ type Credential = OperatorRow & { passwordHash: string };
 export interface DemoState {
   readonly status: GatewayStatus;
   readonly operators: Map<string, Credential>;
+  readonly signIn: SessionParts;
   readonly certificates: Map<string, CertificateDetail>;
   readonly approvals: DemoApprovals;
   readonly people: Map<string, { name: string; enrolled: boolean }>;
@@ -269,7 +273,7 @@ const MAIL_SOURCE = [
   '',
 ].join('\r\n');
 
-export function demoState(): DemoState {
+export function demoState(nowMs: () => number = Date.now): DemoState {
   const mail = (id: string, protection: MailboxMail['protection'], answerable: boolean): MailboxMail => ({
     id,
     arrivedAtMs: NOW - 60_000,
@@ -297,6 +301,7 @@ export function demoState(): DemoState {
   return {
     status: healthy,
     operators: new Map(),
+    signIn: demoSignIn(nowMs),
     certificates: new Map(certificates().map((c) => [c.id, c])),
     approvals: demoApprovals(NOW),
     people: new Map([
@@ -783,6 +788,9 @@ export function demoPorts(state: DemoState): AdminPorts {
           ],
           result: 'encrypted by smime, signed',
         })),
+    },
+    get signIn() {
+      return signInPort(state.signIn, this.operators);
     },
     operators: {
       list: async () => [...state.operators.values()].map(({ passwordHash: _, ...row }) => row),

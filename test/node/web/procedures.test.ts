@@ -50,7 +50,12 @@ describe('roles', () => {
 
   it('opens nothing but the sign-in to strangers', () => {
     const open = names.filter((name) => mayCall(name, null));
-    assert.deepEqual(open.sort(), ['session.current', 'session.signIn', 'session.signOut']);
+    assert.deepEqual(
+      open.sort(),
+      ['beginAtProvider', 'challenge', 'current', 'finishAtProvider', 'signIn', 'signOut', 'ways'].map(
+        (name) => `session.${name}`,
+      ),
+    );
     assert.equal(mayCall('no.such', ['administrator']), false);
     assert.equal(mayCall('constructor', ['administrator']), false);
   });

@@ -48,7 +48,9 @@ export async function runningWeb({
   const settings = settingsSchema.parse({ data: root, web: { port: 0 }, tryOut: true });
   const log = pino({ level: 'silent' });
   prepare?.(layout);
-  const state = demoState();
+  let clockMs = Date.now(); // It stands: how long a test takes decides nothing.
+  const now = (): number => clockMs;
+  const state = demoState(now);
   const held = await heldTraces(
     layout,
     log,
@@ -59,8 +61,6 @@ export async function runningWeb({
     { node: '', name: '', sources: (await held.answer(question)).sources },
   ];
   const trace = allTraces((question) => (state.askTraces ?? alone)(question));
-  let clockMs = Date.now(); // It stands: how long a test takes decides nothing.
-  const now = (): number => clockMs;
   const ports = { ...demoPorts(state), ...realPorts };
   const server = await startWebServer(
     { settings, layout, log },
@@ -68,10 +68,10 @@ export async function runningWeb({
       ports,
       trace,
       flow: held.flow,
+      signIn: state.signIn,
       // The ports themselves: that these are closed to whoever may not call them is what the tests of procedures look at.
       within: () => ({ ports, trace }),
       publications: () => null,
-      now,
       ...(pageRoot === undefined ? {} : { pageRoot }),
     },
   );
@@ -88,6 +88,7 @@ export async function runningWeb({
     },
     async dispose() {
       await server.stop();
+      state.signIn.outbox.stop();
       await held.close();
       await rm(root, { recursive: true, force: true });
     },

@@ -1,7 +1,7 @@
 /** Signing in to the management: sessions, lock-out, the same answer for everything that is wrong. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { SESSION_ABSOLUTE_MS, SESSION_IDLE_MS } from '#node/web/operators/sessions.ts';
+import { SESSION_ABSOLUTE_MS, SESSION_IDLE_MS } from '#domain/operators/session.ts';
 import { PASSWORD, type RunningWeb, runningWeb } from './running-web.ts';
 import { webClient } from './web-client.ts';
 

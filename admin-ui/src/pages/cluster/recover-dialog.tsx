@@ -17,7 +17,7 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
   /** A database of the operator's own can have lost what it held, with all gateways there. */
   const isExternal = status.external !== '';
   const self = status.members.find(({ isSelf }) => isSelf)?.name ?? '';
-  const [second, setSecond] = useState({ name: '', password: '' });
+  const [second, setSecond] = useState({ name: '', password: '', code: '' });
   const policy = useQuery({ queryKey: ['approvals', 'policy'], queryFn: () => api.approvals.policy.query() });
   const needsTwo = policy.data?.demandedFor.includes('recover-cluster') ?? false;
   const recover = async (reason: string): Promise<void> => {
@@ -69,6 +69,13 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
               onChange={({ currentTarget: { value } }) => setSecond({ ...second, password: value })}
               autoComplete="off"
               required
+            />
+            <TextInput
+              label={t('secondStep.ofSecond')}
+              autoComplete="off"
+              inputMode="numeric"
+              value={second.code}
+              onChange={({ currentTarget: { value } }) => setSecond({ ...second, code: value })}
             />
           </>
         )}

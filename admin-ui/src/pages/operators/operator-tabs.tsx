@@ -4,6 +4,7 @@ import { type PageTab, PageTabs } from '../../parts/page-tabs.tsx';
 const TABS: readonly PageTab[] = [
   // One line for each page.
   { to: '/operators', name: 'operators', needs: 'operators.list' },
+  { to: '/operators/sign-in', name: 'signIn', needs: 'signIn.state' },
   { to: '/operators/roles', name: 'roles', needs: 'roles.list' },
   { to: '/operators/tokens', name: 'tokens', needs: 'tokens.list' },
 ];

@@ -1,0 +1,27 @@
+/** A call that the gateway refuses until the operator has proven again who they are: asks once, then repeats it. */
+import type { TRPCLink } from '@trpc/client';
+import { observable } from '@trpc/server/observable';
+import type { AdminRouter } from '../../../node/web/admin-router.ts';
+
+/** Resolves with whether they have. */
+let ask = (): Promise<boolean> => Promise.resolve(false);
+
+export function askForConfirmationBy(asker: typeof ask): void {
+  ask = asker;
+}
+
+export const confirmationLink: TRPCLink<AdminRouter> =
+  () =>
+  ({ op, next }) =>
+    observable((observer) => {
+      let call = next(op).subscribe({
+        next: (answer) => observer.next(answer),
+        complete: () => observer.complete(),
+        async error(error) {
+          const isConfirmed = error.data?.refusal === 'needs-confirmation' && (await ask());
+          if (isConfirmed) call = next(op).subscribe(observer);
+          else observer.error(error);
+        },
+      });
+      return () => call.unsubscribe();
+    });

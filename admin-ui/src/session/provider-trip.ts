@@ -1,0 +1,25 @@
+/** To the identity provider and back. The ticket stays in this browser meanwhile, so nobody can slip it another's sign-in. */
+import { api } from '../api/client.ts';
+import { TextError } from '../api/error-text.ts';
+
+const KEY = 'sealgate-provider';
+
+/** As the provider sent it, before the router writes it anew; null: this is not the way back. */
+export const RETURNED: string | null = location.pathname === '/sign-in/return' ? location.search : null;
+
+/** Where the browser has to go. */
+export async function beginTrip(confirms: boolean): Promise<string> {
+  const begun = await api.session.beginAtProvider.mutate({ page: location.origin, confirms });
+  if (begun.kind !== 'go') throw new TextError(`provider.${begun.kind}`);
+  const from = RETURNED === null ? location.pathname + location.search : '/';
+  localStorage.setItem(KEY, JSON.stringify({ ticket: begun.ticket, from }));
+  return begun.url;
+}
+
+export async function endTrip(query: string) {
+  const { ticket = '', from = '/' } = JSON.parse(localStorage.getItem(KEY) ?? '{}') as Record<string, string>;
+  localStorage.removeItem(KEY);
+  const result = await api.session.finishAtProvider.mutate({ ticket, query });
+  if (result.kind === 'signed-in') location.replace(location.origin + from);
+  return result;
+}

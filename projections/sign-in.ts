@@ -1,0 +1,112 @@
+/** What the sign-in of operators asks: its settings, each operator's credentials, and the sessions of the last hours. */
+import { decodeEvent } from '#domain/decider.ts';
+import { formatOf, LOG_FORMAT_STREAM, type LogFormatRaised, logFormatDecider } from '#domain/log-format.ts';
+import {
+  type Credentials,
+  type CredentialsEvent,
+  credentialsDecider,
+} from '#domain/operators/credentials.ts';
+import {
+  SESSION_ABSOLUTE_MS,
+  type Session,
+  type SessionEvent,
+  sessionDecider,
+} from '#domain/operators/session.ts';
+import {
+  SIGN_IN_STREAM,
+  type SignInEvent,
+  type SignInSettings,
+  signInDecider,
+} from '#domain/operators/sign-in-settings.ts';
+import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
+
+const SESSIONS_FORMAT = formatOf({ kind: 'OperatorSignedIn', schema: 1 }) ?? 1;
+
+interface Rows {
+  settings: SignInSettings;
+  logFormat: number;
+  readonly credentials: Map<string, Credentials>;
+  /** How often each operator was disabled. */
+  readonly disabled: Map<string, number>;
+  /** Those of the break-glass account stay until they are acknowledged. */
+  readonly sessions: Map<string, Session>;
+}
+
+export class SignInProjection implements Projection<Rows> {
+  #rows: Rows = {
+    settings: signInDecider.zero,
+    logFormat: logFormatDecider.zero,
+    credentials: new Map(),
+    disabled: new Map(),
+    sessions: new Map(),
+  };
+
+  apply(event: RecordedEvent): void {
+    const rows = this.#rows;
+    if (event.stream === SIGN_IN_STREAM) {
+      rows.settings = signInDecider.evolve(rows.settings, decodeEvent<SignInEvent>(signInDecider, event));
+    } else if (event.stream === LOG_FORMAT_STREAM) {
+      rows.logFormat = decodeEvent<LogFormatRaised>(logFormatDecider, event).format;
+    }
+    const disabled = event.kind === 'OperatorDisabled' ? streamId(event, 'operator') : null;
+    if (disabled !== null) rows.disabled.set(disabled, this.timesDisabled(disabled) + 1);
+    const operator = streamId(event, 'operator-credentials');
+    if (operator !== null) {
+      const change = decodeEvent<CredentialsEvent>(credentialsDecider, event);
+      rows.credentials.set(operator, credentialsDecider.evolve(this.credentialsOf(operator), change));
+    }
+    const id = streamId(event, 'operator-session');
+    if (id !== null) this.#applyToSession(id, decodeEvent<SessionEvent>(sessionDecider, event));
+  }
+
+  #applyToSession(id: string, event: SessionEvent): void {
+    const { sessions, settings } = this.#rows;
+    const session = sessionDecider.evolve(sessions.get(id) ?? null, event);
+    if (session !== null) sessions.set(id, session);
+    if (event.type !== 'OperatorSignedIn') return;
+    for (const [old, { openedAt, method }] of sessions) {
+      const alarms = method === 'break-glass' && !settings.acknowledged.includes(old);
+      if (event.at - openedAt > SESSION_ABSOLUTE_MS && !alarms) sessions.delete(old);
+    }
+  }
+
+  save(): Rows {
+    return this.#rows;
+  }
+
+  restore(saved: Rows): void {
+    this.#rows = saved;
+  }
+
+  get settings(): SignInSettings {
+    return this.#rows.settings;
+  }
+
+  /** False in a log that an older version can still open: a mere sign-in must not close the way back to it. */
+  get takesSessions(): boolean {
+    return this.#rows.logFormat >= SESSIONS_FORMAT;
+  }
+
+  get sessions(): ReadonlyMap<string, Session> {
+    return this.#rows.sessions;
+  }
+
+  credentialsOf(operator: string): Credentials {
+    return this.#rows.credentials.get(operator) ?? credentialsDecider.zero;
+  }
+
+  timesDisabled(operator: string): number {
+    return this.#rows.disabled.get(operator) ?? 0;
+  }
+
+  /** The operator whose credentials fit; null: nobody. */
+  whoHas(fits: (credentials: Credentials) => boolean): string | null {
+    return [...this.#rows.credentials].find(([, credentials]) => fits(credentials))?.[0] ?? null;
+  }
+
+  /** Who the operator is at the provider that is set now; null: they sign in here. */
+  subjectOf(operator: string): string | null {
+    const { identity } = this.credentialsOf(operator);
+    return identity !== null && identity.issuer === this.settings.provider?.issuer ? identity.subject : null;
+  }
+}
