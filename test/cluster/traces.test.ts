@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import type { MailPage, MailStory } from '#node/web/mails/all-traces.ts';
+import type { MailFlow, MailPage, MailStory } from '#node/web/mails/all-traces.ts';
 import type { HeldEverywhere } from '#node/web/queue/queue-port.ts';
 import { childrenOf } from '../fault/process-tree.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
@@ -69,6 +69,11 @@ describe('the traces of a cluster', () => {
     }
     const { out } = await succeeds(cli(cluster.first.settingsFile, 'trace', mails.get('gw-2')!));
     assert.match(out, /^on gw-2$/m);
+  });
+
+  it('are counted for the plots over all gateways, each mail once', async () => {
+    const { rows, silent } = await cluster.first.admin.query<MailFlow>('mails.flow', {});
+    assert.deepEqual([rows.reduce((sum, { fromOutside }) => sum + fromOutside, 0), silent], [mails.size, []]);
   });
 
   it('lead to the decision, which any gateway has replayed by the one that made it', async () => {

@@ -14,6 +14,7 @@ const NEEDS: Readonly<Record<string, string>> = {
   '/people': 'people.domains',
   '/webmail': 'webmail.servers',
   '/cluster': 'cluster.status',
+  '/approvals': 'approvals.list',
   '/log': 'audit.events',
   '/operators': 'operators.list',
   '/system': 'alarms.channels',

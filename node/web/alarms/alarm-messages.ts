@@ -3,6 +3,7 @@ import { bracketed } from '#node/config/bracketed.ts';
 import type { Settings } from '#node/config/settings.ts';
 import { type AlarmNotice, type AlarmRecord, keyOf } from './alarm-book.ts';
 
+const ID_CHARS_MAX = 200; // A gateway, a code and a name.
 const SENTENCE_CHARS_MAX = 600; // It may quote another server.
 
 export interface AlarmMessage {
@@ -34,7 +35,7 @@ export function alarmMessage(
   const { alarm, sinceMs, endedAtMs } = record;
   return {
     event,
-    id: `${alarm.of === 'cluster' ? 'cluster' : settings.node} ${keyOf(alarm)}`.slice(0, SENTENCE_CHARS_MAX),
+    id: `${alarm.of === 'cluster' ? 'cluster' : settings.node} ${keyOf(alarm)}`.slice(0, ID_CHARS_MAX),
     gateway: settings.node,
     code: alarm.code,
     severity: alarm.severity,

@@ -1,7 +1,7 @@
 /** Procedures about the gateway's health: what runs, what waits, what is wrong and what to do. */
 
 import { read, router } from '#node/web/api/trpc.ts';
-import type { StatusPort } from './status-port.ts';
+import type { GatewayStatus, StatusPort } from './status-port.ts';
 import { toldAlarms } from './told-alarms.ts';
 
 declare module '#node/web/api/context.ts' {
@@ -10,9 +10,21 @@ declare module '#node/web/api/context.ts' {
   }
 }
 
+/** Every operator sees the alarms, but not whose keys and certificates they are about. */
+function withoutOwners(status: GatewayStatus): GatewayStatus {
+  const { undecidedKeys, ending } = status;
+  const hidden = (name: string): string => (name.includes('@') ? '…' : name);
+  return {
+    ...status,
+    undecidedKeys: { ...undecidedKeys, address: hidden(undecidedKeys.address) },
+    ending: ending && { ...ending, name: hidden(ending.name) },
+  };
+}
+
 export const statusProcedures = router({
   overview: read.query(async ({ ctx }) => {
-    const status = await ctx.ports.status.status();
+    const whole = await ctx.ports.status.status();
+    const status = ctx.caller?.procedures.has('certificates.list') ? whole : withoutOwners(whole);
     return { status, alarms: toldAlarms(status, Date.now()), sessions: ctx.signIn.sessions.count() };
   }),
 });

@@ -45,7 +45,7 @@ const PLACES: Readonly<Record<AlarmCode, Place>> = {
   'directory-silent': shared('/people'),
   'directory-unwritten': shared('/people'),
   'directory-stale': shared('/people'),
-  'approvals-waiting': shared('/certificates/approvals'),
+  'approvals-waiting': shared('/approvals'),
   'certificate-ending': own('/certificates/ending'), // Among them are the files of this machine.
   'seats-nearly-taken': shared('/people'),
   'seats-exceeded': shared('/people'),

@@ -1,4 +1,5 @@
 /** The mail flow as it is counted from journals, and added up over gateways. */
+
 import assert from 'node:assert/strict';
 import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,6 +12,7 @@ import { newSpoolId } from '#node/spool/spool-id.ts';
 import { allTraces } from '#node/web/mails/all-traces.ts';
 import { flowQuestion, HOUR_MS } from '#node/web/mails/flow-steps.ts';
 import { openFlowTally } from '#node/web/mails/flow-tally.ts';
+import { traceAnswerSchema, traceQuestionSchema } from '#node/web/mails/trace-question.ts';
 
 const NOW = Date.now();
 
@@ -92,7 +94,9 @@ it('adds up the gateways step by step, and names one that is silent', async (t) 
   const tally = open();
   for (const ageMs of [5, 9, 2]) tally.noteQueueAge(NOW, ageMs);
   const question = flowQuestion('24h', NOW, 0);
-  const sources = [{ of: null, moments: [], next: null, mails: [], flow: await tally.steps(question) }];
+  // As they travel between gateways.
+  const flow = await tally.steps(traceQuestionSchema.parse(question) as typeof question);
+  const { sources } = traceAnswerSchema.parse(JSON.parse(JSON.stringify({ sources: [{ of: null, flow }] })));
   const answers = ['a', 'b', 'c'].map((name) => ({
     node: name,
     name,

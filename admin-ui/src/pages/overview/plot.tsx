@@ -34,13 +34,39 @@ const sum = (values: readonly (number | null)[]): number =>
   values.reduce((all: number, one) => all + (one ?? 0), 0);
 
 export function Plot(props: PlotProps) {
-  const { title, steps, series, whole, text } = props;
+  const { title, steps, series, text } = props;
   const { t } = useTranslation();
   const id = useId();
+  const most = Math.max(0, ...steps.map((_, step) => sum(series.map(({ values }) => values[step] ?? 0))));
+  return (
+    <section className="sg-plot" aria-labelledby={id}>
+      <Group justify="space-between" align="baseline" gap="0 1rem">
+        <Text component="h3" size="sm" fw={600} id={id}>
+          {title}
+        </Text>
+        <Text size="xs" c="dimmed">
+          {most > 0 ? t('plot.top', { value: text(most) }) : t('plot.nothing')}
+        </Text>
+      </Group>
+      {most > 0 && <Drawing {...props} {...{ id, most }} />}
+      {most > 0 && <PlotTable {...props} />}
+    </section>
+  );
+}
+
+function Drawing({
+  id,
+  most,
+  title,
+  steps,
+  series,
+  whole,
+  text,
+}: PlotProps & Pick<ColumnsProps, 'id' | 'most'>) {
+  const { t } = useTranslation();
   const [wanted, setChosen] = useState<number | null>(null);
   const last = steps.length - 1;
   const chosen = wanted === null ? null : Math.min(wanted, last);
-  const most = Math.max(0, ...steps.map((_, step) => sum(series.map(({ values }) => values[step] ?? 0))));
   const shown = ({ values }: Series): string => {
     const ofAll = whole === 'sum' ? sum(values) : Math.max(...values.map((value) => value ?? 0));
     const value = chosen === null ? ofAll : (values[chosen] ?? null);
@@ -62,15 +88,7 @@ export function Plot(props: PlotProps) {
     setChosen(Math.max(0, Math.min(last, to)));
   };
   return (
-    <section className="sg-plot" aria-labelledby={id}>
-      <Group justify="space-between" align="baseline" wrap="nowrap">
-        <Text component="h3" size="sm" fw={600} id={id}>
-          {title}
-        </Text>
-        <Text size="xs" c="dimmed">
-          {most > 0 ? t('plot.top', { value: text(most) }) : t('plot.nothing')}
-        </Text>
-      </Group>
+    <>
       <div
         role="slider"
         tabIndex={0}
@@ -107,8 +125,7 @@ export function Plot(props: PlotProps) {
           </li>
         ))}
       </ul>
-      <PlotTable {...props} />
-    </section>
+    </>
   );
 }
 
@@ -122,7 +139,7 @@ interface ColumnsProps extends Pick<PlotProps, 'steps' | 'series'> {
 /** Widths are in per cent and not by a `viewBox`, so that patterns keep their size. */
 function Columns({ id, steps, series, most, chosen, onPoint }: ColumnsProps) {
   const across = (columns: number): string => `${(100 * columns) / steps.length}%`;
-  const up = (value: number): number => (most === 0 ? 0 : (HEIGHT * value) / most);
+  const up = (value: number): number => (HEIGHT * value) / most;
   return (
     <svg width="100%" height={HEIGHT} aria-hidden="true">
       <defs>
