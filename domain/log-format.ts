@@ -160,6 +160,15 @@ const FORMATS: readonly ReadonlySet<string>[] = [
     TagMarkChosen
     TimeStampServerRemoved
     TimeStampServerSet
+    RunLevelSet
+    ProcessRestarted
+    LogLevelSet
+    ServerCertificateSet
+    ServerCertificateOrdered
+    ServerCertificateOrderEnded
+    NetworkChangeTried
+    NetworkChangeKept
+    NetworkChangeUndone
     SerialsRevoked
     ReissueBegun
     ReissueEnded

@@ -7,12 +7,14 @@
  * `run` may be left out where the process has no command of the same name. `keys` and `hsm` have some: typed, they are commands.
  * `webmail` with another word behind it is a command, too.
  */
+
 import { parseArgs } from 'node:util';
 import { layoutOf } from '#node/config/layout.ts';
 import { loadSettings, SettingsError } from '#node/config/load-settings.ts';
 import { portProblem } from '#node/config/start-problem.ts';
 import { ExtensionError } from '#node/extensions/extension-error.ts';
 import { tryExtensions } from '#node/extensions/try-extensions.ts';
+import { followLogLevel } from '#node/levels/log-level.ts';
 import { STOP_WAIT_MS, type StartNews } from '#node/owner/kept-process.ts';
 import { OwnedError, ownPart } from '#node/owner/own-part.ts';
 import type { ProcessName } from '#node/owner/process-table.ts';
@@ -58,7 +60,9 @@ function contextOf(word: string, args: string[]): ProcessContext {
   // The supervisor has said it for its processes.
   if (!isSupervised())
     for (const { place, problem } of settings.ignored ?? []) log.warn({ setting: place }, problem);
-  return { settings, layout: layoutOf(settings.data), log };
+  const context = { settings, layout: layoutOf(settings.data), log };
+  followLogLevel(context);
+  return context;
 }
 
 function stopOnSignals(running: RunningProcess, context: ProcessContext): void {
@@ -124,7 +128,10 @@ async function main(): Promise<void> {
   try {
     const own = asksForHelp(words) ? null : processIn(words);
     if (own) await runProcess(own.name, own.args);
-    else if (word === 'start' && !asksForHelp(words)) {
+    else if (word === 'network' && args[0] === 'serve' && !asksForHelp(words)) {
+      // It runs as root, and so reads no settings.
+      await (await import('#node/network/serve-network.ts')).serveNetwork(args.slice(1));
+    } else if (word === 'start' && !asksForHelp(words)) {
       const context = contextOf(word, args);
       tryExtensions(context.settings);
       const { config, data } = optionsIn(word, args);

@@ -103,7 +103,7 @@ Architecture: ${architecture}
 Maintainer: Sealgate developers <sealgate@users.noreply.example>
 Installed-Size: ${kilobytes}
 Depends: adduser, init-system-helpers (>= 1.54), debconf | debconf-2.0, libc6 (>= 2.28), libstdc++6 (>= 8)
-Recommends: etcd-server
+Recommends: etcd-server, iproute2
 Suggests: chromium
 Section: mail
 Priority: optional
@@ -132,6 +132,7 @@ putProgram();
 putPapers();
 put('sealgate.sh', 'usr/bin/sealgate', 0o755, { NODE: `node-linux-${process.arch}` });
 put('sealgate.service', 'usr/lib/systemd/system/sealgate.service', 0o644);
+put('sealgate-network.service', 'usr/lib/systemd/system/sealgate-network.service', 0o644);
 put('sealgate.yaml', 'etc/sealgate/sealgate.yaml', 0o644);
 putControl();
 straighten(tree);

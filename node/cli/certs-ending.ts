@@ -20,7 +20,7 @@ const NEXT: Readonly<Record<EndingRow['what'], string>> = {
   'trust-anchor': 'import the new certificate of this authority and trust it',
   'own-server': 'renewed by itself',
   'cloud-certificate': 'order a new one for the same name: sealgate cloud certificate',
-  'server-file': 'put a new file in its place and restart the gateway',
+  'server-file': 'put a new file in its place, or use sealgate system upload',
 };
 
 export const certsEnding: Command = {

@@ -20,6 +20,7 @@ const HELP = [
   'sealgate start                     runs the gateway',
   'sealgate run PROCESS               runs only one process of the gateway: receive, protect, send, …',
   'sealgate webmail                   runs a webmail server for partners, on a machine of its own',
+  'sealgate network serve --root / --socket PATH\n    runs the part that changes the network of an appliance, as root',
   ...[...new Set(Object.values(COMMANDS))].map((c) => `sealgate ${c.usage}\n    ${c.does}`),
   'sealgate --version',
   '',

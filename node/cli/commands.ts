@@ -90,6 +90,7 @@ import { clusterDrain, clusterLeave, clusterRemove } from './leave-commands.ts';
 import { MAIL_FLOW_COMMANDS } from './mail-flow-commands.ts';
 import { MAILBOX_COMMANDS } from './mailbox-commands.ts';
 import { MONITORING_COMMANDS } from './monitoring-commands.ts';
+import { NETWORK_COMMANDS } from './network-commands.ts';
 import { NOTICE_COMMANDS } from './notice-commands.ts';
 import {
   organisationsAdd,
@@ -137,8 +138,10 @@ import { clusterReplace } from './replace-command.ts';
 import { hsmFindKeys, hsmKeys, hsmNewKeys } from './resident-keys-commands.ts';
 import { ROLE_COMMANDS } from './role-commands.ts';
 import { RULE_WRITING_COMMANDS } from './rule-writing-commands.ts';
+import { SERVER_CERTIFICATE_COMMANDS } from './server-certificate-commands.ts';
 import { SIGN_IN_COMMANDS } from './sign-in-commands.ts';
 import { statusCommand } from './status-command.ts';
+import { SYSTEM_COMMANDS } from './system-commands.ts';
 import { timestampsList, timestampsRemove, timestampsSet, timestampsTry } from './timestamps-commands.ts';
 import { TOKEN_COMMANDS } from './token-commands.ts';
 import { traceList } from './trace-command.ts';
@@ -315,6 +318,9 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   ...RULE_WRITING_COMMANDS,
   ...MAIL_FLOW_COMMANDS,
   'hsm keys': hsmKeys,
+  ...SYSTEM_COMMANDS,
+  ...SERVER_CERTIFICATE_COMMANDS,
+  ...NETWORK_COMMANDS,
   'hsm find-keys': hsmFindKeys,
   'hsm new-keys': hsmNewKeys,
   timestamps: timestampsList,

@@ -13,6 +13,8 @@ export interface Layout {
   readonly supervisorSocket: string;
   /** Run level and log level of this machine. Written by `web`, read by all. */
   readonly levels: string;
+  /** Certificates with their keys that were uploaded or came by ACME. Written by `web`; each server reads its own. */
+  readonly serverCertificates: string;
   /** LevelDB of the event log and the vault, head file, this gateway's signing key. Only `ledger`. */
   readonly ledger: string;
   readonly ledgerSocket: string;
@@ -181,6 +183,7 @@ export function layoutOf(root: string): Layout {
     owners: at('owners'),
     supervisorSocket: at('run', 'start.sock'),
     levels: at('levels'),
+    serverCertificates: at('tls'),
     ledger: at('ledger'),
     ledgerSocket: at('run', 'ledger.sock'),
     modelTexts: at('models', 'texts'),

@@ -1,16 +1,18 @@
 /**
  * Node's permission model as arguments: what a process of the gateway may read and write, and nothing else.
  *
- * Shape:  folders and files it needs → the options in front of `main.ts`. Code, `package.json` and the settings file
- *         are added; add-ons, worker threads, child processes and the inspector stay forbidden.
+ * Shape:  folders and files it needs → the options in front of `main.ts`. Code, `package.json`, the settings file
+ *         and the levels are added; add-ons, worker threads, child processes and the inspector stay forbidden.
  * Note:   folders are made here, with this caller's rights, because the process could not make them; and Node takes
  *         the path of a folder that exists for all that is below it.
  * Trap:   under the permission model Node 24 refuses `fs.fsync` and `fs.fdatasync` on descriptors; `sync()` and
  *         `datasync()` of a `FileHandle` work.
  */
+
 import { mkdirSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { layoutOf } from './layout.ts';
 import { SETTINGS_FILE } from './load-settings.ts';
 import type { Settings } from './settings.ts';
 
@@ -43,6 +45,7 @@ export function permissionArguments(settings: Settings, access: FileAccess): str
     ...CODE,
     ...PACKAGES,
     settings.file ?? resolve(SETTINGS_FILE),
+    `${layoutOf(settings.data).levels}/*`,
     ...access.read.filter((path) => path !== undefined),
     ...written,
   ];

@@ -24,6 +24,8 @@ export interface SocketOwner {
   onConnection(socket: Socket): void;
   /** It was lost and is there again, or cannot be made again (told once). */
   onLoss(error: Error): void;
+  /** Of the socket and the file beside it; absent: this user's alone. */
+  readonly mode?: number | undefined;
   /** A file beside the socket that belongs to it. */
   readonly beside?: { readonly path: string; readonly text: string };
 }
@@ -46,8 +48,9 @@ export async function ownSocket(path: string, owner: SocketOwner): Promise<OwnSo
       next.once('error', reject);
       next.listen(draft, resolve);
     });
-    chmodSync(draft, SOCKET_MODE);
-    if (owner.beside) writeFileSync(owner.beside.path, owner.beside.text, { mode: SOCKET_MODE });
+    const { mode = SOCKET_MODE } = owner;
+    chmodSync(draft, mode);
+    if (owner.beside) writeFileSync(owner.beside.path, owner.beside.text, { mode });
     inode = statSync(draft, { bigint: true }).ino;
     renameSync(draft, path);
     server = next;

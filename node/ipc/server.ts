@@ -34,6 +34,8 @@ export function tokenFileOf(socketPath: string): string {
 export interface IpcService {
   readonly calls: Readonly<Record<string, IpcMethod>>;
   readonly streams?: Readonly<Record<string, IpcStreamMethod>>;
+  /** Of socket and token; absent: this user's alone. */
+  readonly mode?: number;
   readonly onFault: (error: unknown, method: string) => void;
 }
 
@@ -43,6 +45,7 @@ export async function ipcServer(socketPath: string, service: IpcService): Promis
   const { close } = await ownSocket(socketPath, {
     onConnection: (socket) => serveConnection(socket, Buffer.from(token), service),
     onLoss: (error) => service.onFault(error, 'socket'),
+    mode: service.mode,
     beside: { path: tokenFileOf(socketPath), text: token },
   });
   return { socketPath, close };

@@ -5,6 +5,7 @@
  * `letter/<letter>/`: `reply`, `sent`, `earlier`, `password`, `sign-out`, whose session the desk opens each time. A post
  * from another site is refused by Fetch Metadata, by the SameSite cookie, and by the token of the form.
  */
+import type { Server as HttpsServer } from 'node:https';
 import fastify, { type FastifyInstance, type FastifyRequest } from 'fastify';
 import type { Log } from '#node/process/log.ts';
 import type { ServerCertificate } from '#node/tls/certificate-folder.ts';
@@ -26,7 +27,7 @@ const REQUEST_TIMEOUT_MS = 600_000; // 25 MB over 350 kbit/s: a phone in the cou
 export async function startPortalServer(
   parts: PortalParts,
   certificate: ServerCertificate | null = null,
-): Promise<{ url: string; stop(): Promise<void> }> {
+): Promise<{ url: string; useCertificate(renewed: ServerCertificate): void; stop(): Promise<void> }> {
   const { settings, log } = parts;
   const { address, port, trustedProxies } = settings;
   const https = certificate && { ...certificate, minVersion: 'TLSv1.2' as const };
@@ -56,7 +57,11 @@ export async function startPortalServer(
     sendPage(reply, 404, deadEndPage(plainFrame(portal, request), 'unknown')),
   );
   const url = await app.listen({ host: address, port });
-  return { url, stop: () => app.close() };
+  return {
+    url,
+    useCertificate: (renewed) => (app.server as HttpsServer).setSecureContext(renewed),
+    stop: () => app.close(),
+  };
 }
 
 function guard(app: FastifyInstance, tls: boolean, log: Log): void {

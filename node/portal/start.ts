@@ -6,7 +6,7 @@ import { mkdirSync } from 'node:fs';
 import type { StartProcess } from '#node/process/running-process.ts';
 import { spoolPublicKey } from '#node/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/spool/spool-writer.ts';
-import { givenCertificate } from '#node/tls/given-certificate.ts';
+import { listenerCertificate } from '#node/tls/listener-certificate.ts';
 import { deskClient } from './desk-client.ts';
 import { startPortalServer } from './server.ts';
 
@@ -27,10 +27,13 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     onBroken: (error) => log.fatal({ error: error.message }, 'a sync failed: no answer is taken any more'),
   });
   const parts = { settings: settings.portal, hostname: settings.hostname, desk, spool, log };
-  const server = await startPortalServer(parts, givenCertificate(settings, 'portal'));
+  const certificate = await listenerCertificate({ settings, layout, log }, 'portal');
+  const server = await startPortalServer(parts, certificate.first);
+  certificate.onNew(server.useCertificate);
   log.info({ url: server.url }, 'portal');
   return {
     async stop() {
+      certificate.stop();
       await server.stop();
       desk.close();
       await spool.close();

@@ -22,6 +22,7 @@ import { ledgerClient } from '#node/ledger/client.ts';
 import { clusterClient } from '#node/ledger/cluster-client.ts';
 import { feedModels } from '#node/ledger/models-feed.ts';
 import { textFile } from '#node/ledger/text-file.ts';
+import { followRunLevel } from '#node/levels/run-level.ts';
 import { keepAliveMark } from '#node/process/alive-mark.ts';
 import type { StartProcess } from '#node/process/running-process.ts';
 import { answersTo } from '#node/protect/answers/answer.ts';
@@ -252,7 +253,9 @@ export const start: StartProcess = async (context) => {
   const write = ownMails({ layout, hostname, nowMs, finish });
   const stopTlsReports = keepSendingTlsReports({ settings, layout, fetch, write, nowMs, log });
   const stopReports = signReports({ layout, keys, finish, log });
-  const reader = spoolReader(layout, (mail) => dispatch.take(mail));
+  const runLevel = followRunLevel(layout, log);
+  const isHalted = (): boolean => runLevel() === 'stopped';
+  const reader = spoolReader(layout, (mail) => dispatch.take(mail), isHalted);
   return {
     async stop() {
       // Together: no mail is begun from here on, while the last ones end.

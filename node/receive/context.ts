@@ -36,4 +36,6 @@ export interface ReceiveContext {
   cloudPeers(): readonly CloudPeer[];
   readonly tellDoubt: TellDoubt;
   isStopping(): boolean;
+  /** False while the run level is not `running`: a message that is coming in is finished, no other begins. */
+  takesMail(): boolean;
 }

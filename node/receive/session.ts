@@ -207,6 +207,7 @@ export class ReceiveSession extends SMTPConnection {
 
   override handler_MAIL(command: Buffer, callback: Done): void {
     if (this.#transaction) this.#reply(REPLIES.nestedMail);
+    else if (!this.#context.takesMail()) this.#reply(REPLIES.notAccepting);
     else {
       const requireTls = this.secure && this.offers().includes('REQUIRETLS');
       const begun = Transaction.begin(command, { requireTls }, this.sessionFacts(), this.#context);
@@ -266,6 +267,7 @@ export class ReceiveSession extends SMTPConnection {
   #missingFor(syntaxOk: boolean): Reply | null {
     if (!syntaxOk) return REPLIES.syntax;
     if (!this.#transaction) return REPLIES.mailFirst;
+    if (!this.#message.isOpen && !this.#context.takesMail()) return REPLIES.notAccepting;
     return this.#transaction.hasRecipients ? null : REPLIES.recipientFirst;
   }
 

@@ -4,17 +4,19 @@
  * It holds no key and has no way to the other processes but the files it writes, and in a cluster one socket on which it
  * can ask for a second copy of them. It speaks to nobody else but the own mail server, to ask whether a recipient exists.
  */
+
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
+import { followRunLevel } from '#node/levels/run-level.ts';
 import type { Log } from '#node/process/log.ts';
 import type { StartProcess } from '#node/process/running-process.ts';
 import { secondCopy } from '#node/shadow/second-copy.ts';
 import { spoolPublicKey } from '#node/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/spool/spool-writer.ts';
 import { followCertificate } from '#node/tls/certificate-folder.ts';
-import { givenCertificate } from '#node/tls/given-certificate.ts';
+import { listenerCertificate } from '#node/tls/listener-certificate.ts';
 import { openJournal } from '#node/trace/journal.ts';
 import { mailServerQuestion } from './ask-mail-server.ts';
 import { Checkpoints } from './checkpoints.ts';
@@ -57,6 +59,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     onError: (error) => log.error({ error: error.message }, 'trace not written'),
   });
   let stopping = false;
+  const runLevel = followRunLevel(layout, log);
   const mailServer = mailServerQuestion(settings, log);
   const copies = secondCopy(layout, settings.node, log);
   const inside = insideOf(layout, log);
@@ -83,11 +86,15 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     checkpoints: new Checkpoints(),
     startQueue: queueStarter(layout.queueQuestions, settings, log),
     isStopping: () => stopping,
+    takesMail: () => runLevel() === 'running',
   };
   const listeners = [...settings.receive.listeners, ...listenersForDevices(settings)];
-  const certificate = givenCertificate(settings, 'receive');
+  const certificate = await listenerCertificate({ settings, layout, log }, 'receive');
   const peers = new PeerCounts();
-  const servers = listeners.map((listener) => new ReceiveServer(listener, certificate, context, peers));
+  const servers = listeners.map((listener) => new ReceiveServer(listener, certificate.first, context, peers));
+  certificate.onNew((renewed) => {
+    for (const server of servers) server.useCertificate(renewed);
+  });
   // After a start the other gateways are found within seconds: better not there yet than refusing the first mails.
   await until(COPIES_WAIT_MS, () => copies.possible());
   for (const [i, server] of servers.entries()) {
@@ -101,7 +108,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
         for (const server of servers) server.useCertificate(own);
         log.info({}, 'STARTTLS with a certificate of the own authority');
       })
-    : () => {};
+    : certificate.stop;
   tellState('ready');
 
   async function stop(): Promise<void> {

@@ -28,6 +28,8 @@ export interface SchedulerPorts {
   readonly journal: StateJournal;
   readonly settlement: Settlement;
   readonly fence: DeliveryFence;
+  /** The run level is `stopped`: no delivery begins. What operators wish for a mail is still done. */
+  isHalted(): boolean;
   readonly trace: SendTrace;
   readonly routeOf: RouteOf;
   readonly openBox: OpenBox;
@@ -86,7 +88,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   let opening = false;
   let stopped = false;
   const destinations = destinationSet(ports.destination, ports.retry, {
-    mayCarry: () => journal.writable, // What could not be marked afterwards is not sent.
+    mayCarry: () => journal.writable && !ports.isHalted(), // What could not be marked afterwards is not sent.
     onReachable,
   });
   const jobs = roundJobs({ ...ports, now, finish, onUnreachable: (key) => unreachable.add(key) });
@@ -106,6 +108,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 
   /** False: it may not leave now. */
   function begun(queueId: string, line: IdLine): boolean {
+    if (ports.isHalted() && !earlyWishes.has(queueId)) return false;
     if (ports.fence.verdict(spoolIdOf(queueId)) === 'wait') return false;
     underWay.set(queueId, null);
     line.push(queueId);
@@ -253,7 +256,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       if (stopped || !journal.writable) return;
       for (const [queueId, wish] of later.splice(0)) openFor(queueId, wish);
       takeDue();
-      if (ports.fence.tick() && fenced.size > 0) {
+      if (ports.fence.tick() && fenced.size > 0 && !ports.isHalted()) {
         const again = [...fenced];
         fenced.clear();
         for (const queueId of again) take(queueId, false);

@@ -5,8 +5,10 @@
  * and takes commands as files. In a cluster it tells `peer` what became of mails, and begins deliveries only as long as
  * the fence is open (node/shadow/delivery-fence.ts).
  */
+
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { followRunLevel } from '#node/levels/run-level.ts';
 import { keepAliveMark } from '#node/process/alive-mark.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/process/running-process.ts';
 import { queueFileOf, queueIdOfFile } from '#node/queue/queue-header.ts';
@@ -197,7 +199,9 @@ function assemble(
   const connectionsMax = send.perDestinationMax;
   const providerOf = providersBy(send.providers, connectionsMax, systemRecords, now);
   const nowNs = (): bigint => process.hrtime.bigint();
+  const runLevel = followRunLevel(layout, log);
   const running = scheduler({
+    isHalted: () => runLevel() === 'stopped',
     journal,
     settlement: settle,
     fence: deliveryFence({ path: layout.sendFence, news, nowNs, log }),

@@ -23,7 +23,12 @@ export interface SpoolReader {
   stop(): void;
 }
 
-export function spoolReader(layout: Layout, onMail: (mail: SpooledFile) => void): SpoolReader {
+/** While `isHalted`, nothing is told. */
+export function spoolReader(
+  layout: Layout,
+  onMail: (mail: SpooledFile) => void,
+  isHalted: () => boolean = () => false,
+): SpoolReader {
   const folder = layout.spoolReady;
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   let stopped = false;
@@ -39,12 +44,13 @@ export function spoolReader(layout: Layout, onMail: (mail: SpooledFile) => void)
   async function scan(first = false): Promise<void> {
     const names: string[] = [];
     for await (const entry of await opendir(folder)) names.push(entry.name);
-    for (const name of names.sort()) tell(name, first); // Oldest first: the ids begin with the time.
-    if (!stopped) timer = setTimeout(() => void scan(), SCAN_MS);
+    const waits = isHalted();
+    if (!waits) for (const name of names.sort()) tell(name, first); // Oldest first: the ids begin with the time.
+    if (!stopped) timer = setTimeout(() => void scan(first && waits), SCAN_MS);
   }
 
   const bell = watch(folder, (_event, name) => {
-    if (name !== null) tell(name, false);
+    if (name !== null && !isHalted()) tell(name, false);
   });
 
   void scan(true);

@@ -15,10 +15,10 @@ export interface ListenerCertificate {
   stop(): void;
 }
 
-type Part = 'web' | 'publish' | 'webmail';
+type Part = Parameters<typeof givenCertificate>[1];
 
 const CERTIFICATE_WAIT_MS = 30_000; // For the authority at the first start; then the supervisor tries again.
-const LOOK_MS = 60_000; // Whoever renews a certificate does it days before its end.
+const LOOK_MS = 3000; // Whoever has uploaded a certificate looks at once whether it is shown.
 
 /** Rejects when the own authority gave none in time, or with the setting whose file is not what it should be. */
 export async function listenerCertificate(
@@ -28,7 +28,8 @@ export async function listenerCertificate(
 ): Promise<ListenerCertificate> {
   const given = givenCertificate(settings, part);
   if (given) return ofFiles(given, () => givenCertificate(settings, part), log, lookMs);
-  if (part !== 'webmail' && settings[part]?.tls === 'own-ca')
+  // `receive` does not wait for the own authority: mail is accepted without STARTTLS meanwhile.
+  if ((part === 'web' || part === 'publish') && settings[part]?.tls === 'own-ca')
     return ofOwnAuthority({ web: layout.webTls, publish: layout.publishTls }[part], log);
   return { first: null, onNew: () => {}, stop: () => {} };
 }

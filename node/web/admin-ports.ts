@@ -57,6 +57,7 @@ import { tokensPort } from '#node/web/machines/tokens-adapter.ts';
 import { mailboxPort } from '#node/web/mailbox/mailbox-adapter.ts';
 import { allTraces } from '#node/web/mails/all-traces.ts';
 import type { askingGateways } from '#node/web/mails/ask-gateways.ts';
+import { applianceKeeper, networkAlarms, networkPort } from '#node/web/network/network-adapter.ts';
 import { noticesPort } from '#node/web/notices/notices-adapter.ts';
 import { breakGlassAlarms } from '#node/web/operators/break-glass.ts';
 import { operatorsPort } from '#node/web/operators/operators-adapter.ts';
@@ -75,7 +76,11 @@ import { digestPort } from '#node/web/queue/held-digest.ts';
 import type { recordReader } from '#node/web/records/record-reader.ts';
 import { residentKeysPort } from '#node/web/resident-keys/resident-keys-adapter.ts';
 import { rolesPort } from '#node/web/roles/roles-adapter.ts';
+import { renewalAlarms } from '#node/web/server-certificates/renew-by-acme.ts';
+import { serverCertificatesPort } from '#node/web/server-certificates/server-certificates-adapter.ts';
 import { statusPort } from '#node/web/status/status-adapter.ts';
+import { systemPort } from '#node/web/system/system-adapter.ts';
+import { systemAlarms } from '#node/web/system/system-alarms.ts';
 import { timeStampsPort } from '#node/web/time-stamps/time-stamps-adapter.ts';
 import { tlsOutPort } from '#node/web/tls-out/tls-out-adapter.ts';
 import { webmailPort } from '#node/web/webmail/webmail-adapter.ts';
@@ -121,6 +126,9 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     channels: channelAlarms(parts),
     backup: backupAlarms(parts),
     signIn: breakGlassAlarms(parts),
+    system: systemAlarms(parts),
+    serverCertificates: renewalAlarms(parts),
+    network: networkAlarms(applianceKeeper()),
   };
   const ports: AdminPorts = {
     status: statusPort({ ...parts, cluster }, alarmSources),
@@ -151,6 +159,9 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     residentKeys: residentKeysPort({ ...parts, cluster }),
     timeStamps: timeStampsPort({ ...parts, fetch, judge, nowMs }),
     backups: backupPort(parts, () => ports.status.status()),
+    system: systemPort(parts, { status: () => ports.status.status() }),
+    serverCertificates: serverCertificatesPort(parts),
+    network: networkPort(parts, applianceKeeper()),
     dkim: dkimPort({ ...parts, fetch }),
     door: doorPort(parts),
     signIn: signInPort(parts, operatorsPort(parts)),

@@ -31,6 +31,7 @@ import { type ListedProcedure, procedureList } from '#node/web/machines/procedur
 import { tokensProcedures } from '#node/web/machines/tokens-procedures.ts';
 import { mailboxProcedures } from '#node/web/mailbox/mailbox-procedures.ts';
 import { mailsProcedures } from '#node/web/mails/mails-procedures.ts';
+import { networkProcedures } from '#node/web/network/network-procedures.ts';
 import { noticesProcedures } from '#node/web/notices/notices-procedures.ts';
 import { operatorsProcedures } from '#node/web/operators/operators-procedures.ts';
 import { sessionProcedures } from '#node/web/operators/session-procedures.ts';
@@ -43,7 +44,9 @@ import { policyProcedures } from '#node/web/policy/policy-procedures.ts';
 import { queueProcedures } from '#node/web/queue/queue-procedures.ts';
 import { residentKeysProcedures } from '#node/web/resident-keys/resident-keys-procedures.ts';
 import { rolesProcedures } from '#node/web/roles/roles-procedures.ts';
+import { serverCertificatesProcedures } from '#node/web/server-certificates/server-certificates-procedures.ts';
 import { statusProcedures } from '#node/web/status/status-procedures.ts';
+import { systemProcedures } from '#node/web/system/system-procedures.ts';
 import { timeStampsProcedures } from '#node/web/time-stamps/time-stamps-procedures.ts';
 import { tlsOutProcedures } from '#node/web/tls-out/tls-out-procedures.ts';
 import { webmailProcedures } from '#node/web/webmail/webmail-procedures.ts';
@@ -78,6 +81,9 @@ export const adminRouter = router({
   residentKeys: residentKeysProcedures,
   timeStamps: timeStampsProcedures,
   backups: backupProcedures,
+  serverCertificates: serverCertificatesProcedures,
+  network: networkProcedures,
+  system: systemProcedures,
   dkim: dkimProcedures,
   door: doorProcedures,
   operators: operatorsProcedures,

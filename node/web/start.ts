@@ -41,6 +41,7 @@ import { watchHandles } from '#node/web/resident-keys/find-handles.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { presentPorts } from './admin-ports.ts';
 import { startAuditChores } from './audit-chores.ts';
+import { keepMachineChores } from './machine-chores.ts';
 import { startPublicServer } from './publications.ts';
 import { startWebServer } from './web-server.ts';
 
@@ -82,7 +83,12 @@ export const start: StartProcess = async (context) => {
   const outbox = sessionOutbox(reading, shelfIn(layout));
   const sources = { ...reading, outbox, cluster, others, validate, journal, reader, askTraces, queue };
   const { ports, trace, within, stop: stopPorts } = presentPorts(sources);
-  const traces = await serveTraces(layout, held, (asked) => answerWaiting(waiting, asked), log);
+  const traces = await serveTraces(
+    layout,
+    held,
+    (asked) => ports.system.answer(asked) ?? answerWaiting(waiting, asked),
+    log,
+  );
   const authorities = publishedAuthorities(models, nowMs);
   const publications: Publications = (path) => publicationAt(authorities().authorities, path);
   const lists = await startPublicServer(context, publications);
@@ -103,6 +109,7 @@ export const start: StartProcess = async (context) => {
   const stopHandles = watchHandles(parts);
   const stopSchedules = watchSchedules({ ...parts, nowMs });
   const stopAuditChores = startAuditChores(sources);
+  const stopChores = keepMachineChores(sources);
   const stopDigest = watchDigest({ ...parts, queue, nowMs });
   const stopReading = keepSynchronised({ ...reading, leads: () => cluster.leads('directories') });
   return {
@@ -111,6 +118,7 @@ export const start: StartProcess = async (context) => {
       stopHandles();
       await backups.stop();
       stopSchedules();
+      stopChores();
       stopDigest();
       await stopAuditChores();
       await stopReading();

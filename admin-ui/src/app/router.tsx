@@ -2,6 +2,7 @@
 
 import { createRootRoute, createRoute, createRouter, lazyRouteComponent } from '@tanstack/react-router';
 import { AT } from '../api/past.ts';
+import { machineRoutes } from '../pages/system/machine-routes.ts';
 import { FirstSystemPage } from '../pages/system/system-tabs.tsx';
 import { Gate } from './gate.tsx';
 import { NotFound } from './not-found.tsx';
@@ -278,6 +279,7 @@ export const router = createRouter({
     flowDoor,
     flowDevices,
     flowDkim,
+    ...machineRoutes(root),
     alarms,
     people,
     rules,

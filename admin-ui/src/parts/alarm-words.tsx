@@ -17,6 +17,9 @@ const NEEDS: Readonly<Record<string, string>> = {
   '/approvals': 'approvals.list',
   '/log': 'audit.events',
   '/operators': 'operators.list',
+  '/system/machines': 'system.machines',
+  '/system/certificates': 'serverCertificates.list',
+  '/system/network': 'network.view',
   '/system': 'alarms.channels',
 };
 

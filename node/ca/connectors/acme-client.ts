@@ -14,6 +14,8 @@ const TIMEOUT_MS = 30_000; // An authority may ask a hardware module, and a dire
 const ANSWER_BYTES_MAX = 1024 * 1024;
 const NONCES_TRIED_MAX = 3; // §6.5: a refused one comes with the next; a server that refuses all of them is in trouble.
 
+type AcmeServer = Pick<ExternalIssuer, 'url' | 'trust' | 'user'>;
+
 export class AcmeTrouble extends Error {
   readonly answer: IssuerAnswer;
   constructor(answer: Exclude<IssuerAnswer, { kind: 'issued' | 'later' }>) {
@@ -54,7 +56,7 @@ const text = (data: string | object): string =>
 
 export async function openSession(
   ports: ConnectorPorts,
-  issuer: ExternalIssuer,
+  issuer: AcmeServer,
   account: AcmeAccount,
 ): Promise<AcmeSession> {
   const key = await accountKey(ports, account);
@@ -112,7 +114,7 @@ export function jsonOf({ bytes }: Exchanged): unknown {
 
 type Exchange = (method: 'GET' | 'HEAD' | 'POST', url: string, body?: object) => Promise<Exchanged>;
 
-function exchanger({ fetch }: ConnectorPorts, { trust }: ExternalIssuer): Exchange {
+function exchanger({ fetch }: ConnectorPorts, { trust }: AcmeServer): Exchange {
   const headers = { 'user-agent': `Sealgate/${VERSION}` };
   return async (method, url, body) => {
     const end = await fetch.exchange({
@@ -146,7 +148,7 @@ async function accountKey({ keys }: ConnectorPorts, { key }: AcmeAccount): Promi
 /** §7.3, and §7.3.4 where the authority wants to know whose account it is. */
 async function accountRequest(
   { keys }: ConnectorPorts,
-  { user }: ExternalIssuer,
+  { user }: AcmeServer,
   { contact }: AcmeAccount,
   jwk: JsonWebKey,
   url: string,

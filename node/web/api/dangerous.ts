@@ -31,6 +31,11 @@ export const DANGEROUS: ReadonlySet<string> = new Set([
   'cluster.replace',
   'cluster.recover',
 
+  // Whoever has the key of a page, or is the machine's DNS server or router, can read along.
+  'serverCertificates.upload',
+  'serverCertificates.order',
+  'network.try',
+
   // Who may do what.
   'approvals.decide',
   'approvals.setPolicy',

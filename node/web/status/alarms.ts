@@ -169,6 +169,8 @@ export function isReady(status: GatewayStatus): boolean {
     .every((p) => p.state === 'ready');
   const { cluster, copies } = status;
   if (cluster?.condition === 'no-second-copy' || cluster?.condition === 'cut-off') return false;
+  if (status.topicAlarms.some(({ code }) => code === 'gateway-draining' || code === 'gateway-stopped'))
+    return false;
   if (copies?.leaving || copies?.refusing || isFull(status)) return false;
   return up && status.log !== null && status.log.damagedAt === null;
 }

@@ -2,7 +2,7 @@
 
 import type { ToldAlarm } from '#node/web/api/alarm-source.ts';
 import { SENTENCES } from './alarm-sentences.ts';
-import { type AlarmCode, alarmsOf } from './alarms.ts';
+import { type Alarm, type AlarmCode, alarmsOf } from './alarms.ts';
 import type { GatewayStatus } from './status-port.ts';
 
 type Place = Pick<ToldAlarm, 'page' | 'of'>;
@@ -65,10 +65,16 @@ const PLACES: Readonly<Record<AlarmCode, Place>> = {
   'webmail-answers': own('/webmail'),
 };
 
+/** The certificate of a TLS server is named by its setting, and is replaced on a page of its own. */
+const placeOf = ({ code, facts }: Alarm): Place =>
+  code === 'certificate-ending' && String(facts.what).endsWith('.tlsCertificate')
+    ? own('/system/certificates')
+    : PLACES[code];
+
 /** Worst first. */
 export function toldAlarms(status: GatewayStatus, nowMs: number): ToldAlarm[] {
   const told = alarmsOf(status, nowMs).map(
-    (alarm): ToldAlarm => ({ ...alarm, sentence: SENTENCES[alarm.code](alarm.facts), ...PLACES[alarm.code] }),
+    (alarm): ToldAlarm => ({ ...alarm, sentence: SENTENCES[alarm.code](alarm.facts), ...placeOf(alarm) }),
   );
   return [...told, ...status.topicAlarms].sort(
     (a, b) => Number(a.severity === 'amber') - Number(b.severity === 'amber'),

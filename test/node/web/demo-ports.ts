@@ -42,6 +42,7 @@ import { demoImports } from './demo-imports.ts';
 import { demoIssuance } from './demo-issuance.ts';
 import { demoIssuers } from './demo-issuers.ts';
 import { demoKeySearch } from './demo-key-search.ts';
+import { demoMachine } from './demo-machine.ts';
 import { demoNotices } from './demo-notices.ts';
 import { demoPast } from './demo-past.ts';
 import { demoPdf } from './demo-pdf.ts';
@@ -492,6 +493,7 @@ export function demoPorts(state: DemoState): AdminPorts {
     },
     tokens: demoTokens(NOW, done),
     alarms: demoAlarms(NOW),
+    ...demoMachine(NOW, done),
     timeStamps: demoTimeStamps(NOW, done),
     ...demoErasure(NOW, done),
     backups: demoBackups(NOW, done),

@@ -3,6 +3,9 @@ import { FirstTab, type PageTab, PageTabs } from '../../parts/page-tabs.tsx';
 
 export const SYSTEM_TABS: readonly PageTab[] = [
   // One line for each page: { to, name, needs }.
+  { to: '/system/machines', name: 'machines', needs: 'system.machines' },
+  { to: '/system/certificates', name: 'certificates', needs: 'serverCertificates.list' },
+  { to: '/system/network', name: 'network', needs: 'network.view' },
   { to: '/system/alarms', name: 'alarms', needs: 'alarms.channels' },
   { to: '/system/backup', name: 'backup', needs: 'backups.state' },
 ];

@@ -1,0 +1,83 @@
+/**
+ * What may be changed of a machine's network. The privileged part writes nothing that has not passed this schema: names and
+ * addresses only, so that no text can become another line or setting in a file of the system.
+ */
+import { isIP } from 'node:net';
+import { z } from 'zod';
+
+const LIST_MAX = 32;
+const DNS_SERVERS_MAX = 3; // resolv.conf(5) reads no more.
+const SEARCH_DOMAINS_MAX = 6;
+const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
+
+/** RFC 1123 §2.1 */
+const name = z
+  .string()
+  .max(253)
+  .regex(new RegExp(`^${LABEL}(?:\\.${LABEL})*$`, 'i'), 'a host name: letters, digits, hyphens and dots');
+/** Without a zone (`%eth0`), which `isIP` would take with nearly any text. */
+const isAddress = (text: string): boolean => /^[0-9a-f.:]+$/i.test(text) && isIP(text) !== 0;
+const address = z.string().refine(isAddress, 'an IP address');
+
+function isRange(text: string): boolean {
+  const [, host = '', bits] = /^([^/]+)\/(0|[1-9]\d{0,2})$/.exec(text) ?? [];
+  return isAddress(host) && Number(bits) <= (isIP(host) === 4 ? 32 : 128);
+}
+/** The loopback, multicast, and no address at all. */
+const NOT_OWN = /^(?:0\.|127\.|2(?:2[4-9]|[3-5]\d)\.|ff[0-9a-f]{2}:|[0:]+1?\/)|\/0$/i;
+
+const route = z
+  .strictObject({
+    to: z
+      .string()
+      .refine((text) => text === 'default' || isRange(text), '"default", or a range as 10.0.0.0/8'),
+    via: address,
+  })
+  .refine(
+    ({ to, via }) => to === 'default' || to.includes(':') === via.includes(':'),
+    'IPv4 and IPv6 in one route',
+  );
+
+const link = z
+  .strictObject({
+    /** No wildcard of systemd.network(5), no option of a program, no path. */
+    name: z.string().regex(/^[a-z0-9][a-z0-9_.-]{0,14}$/i, 'the name of an interface'),
+    /** IPv4 by DHCP, beside the fixed addresses. */
+    dhcp: z.boolean(),
+    addresses: z
+      .array(
+        z
+          .string()
+          .refine(
+            (text) => isRange(text) && !NOT_OWN.test(text),
+            'an address with its prefix, as 192.0.2.10/24',
+          ),
+      )
+      .max(LIST_MAX),
+    routes: z.array(route).max(LIST_MAX),
+  })
+  .refine(({ dhcp, addresses }) => dhcp || addresses.length > 0, 'an interface needs DHCP or an address');
+
+/** What is left out stays as it is. */
+export const networkChange = z
+  .strictObject({
+    hostname: name.max(64).optional(), // HOST_NAME_MAX
+    interfaces: z.array(link).min(1).max(LIST_MAX).optional(),
+    dns: z
+      .strictObject({
+        servers: z.array(address).min(1).max(DNS_SERVERS_MAX),
+        search: z.array(name).max(SEARCH_DOMAINS_MAX),
+      })
+      .optional(),
+    /** Empty: those of the system or of DHCP. */
+    timeServers: z
+      .array(z.union([address, name]))
+      .max(LIST_MAX)
+      .optional(),
+  })
+  .refine((change) => Object.values(change).some((part) => part !== undefined), 'nothing is changed');
+
+export type NetworkChange = z.infer<typeof networkChange>;
+export type LinkSettings = z.infer<typeof link>;
+
+export const TRIAL_SECONDS_MAX = 1800; // Nobody is to be cut off for longer.

@@ -1,0 +1,66 @@
+/** The files of the system that make a change of the network hold, also after the machine has restarted. Pure. */
+import type { LinkSettings, NetworkChange } from './network-change.ts';
+
+const HEAD =
+  '# Written by Sealgate (sealgate network). The next change on its admin page replaces this file.';
+
+export const RESOLV_CONF = 'etc/resolv.conf';
+/** systemd.network(5): the first file that matches an interface is taken. */
+export const linkFile = (name: string): string => `etc/systemd/network/00-sealgate-${name}.network`;
+
+const text = (...lines: string[]): string => `${[HEAD, ...lines].join('\n')}\n`;
+
+const linkText = ({ name, dhcp, addresses, routes }: LinkSettings): string =>
+  text(
+    ...['[Match]', `Name=${name}`, '', '[Network]', `DHCP=${dhcp ? 'ipv4' : 'no'}`],
+    ...(addresses.length > 0 ? ['ConfigureWithoutCarrier=yes'] : []),
+    ...addresses.map((address) => `Address=${address}`),
+    ...routes.flatMap(({ to, via }) => [
+      '',
+      '[Route]',
+      ...(to === 'default' ? [] : [`Destination=${to}`]),
+      `Gateway=${via}`,
+    ]),
+  );
+
+/** Debian gives the machine's own name this address. */
+function hostsWith(hosts: string, hostname: string): string {
+  const line = `127.0.1.1\t${[...new Set([hostname, hostname.split('.')[0]])].join(' ')}`;
+  const own = /^127\.0\.1\.1\s.*$/m;
+  return own.test(hosts) ? hosts.replace(own, line) : `${hosts.replace(/\n*$/, '\n')}${line}\n`;
+}
+
+/** Path below the root → text. `usesResolved`: systemd-resolved answers the machine's questions. */
+export function networkFiles(
+  { hostname, interfaces = [], dns, timeServers }: NetworkChange,
+  { hosts, usesResolved }: { readonly hosts: string; readonly usesResolved: boolean },
+): Record<string, string> {
+  const files = Object.fromEntries(interfaces.map((link) => [linkFile(link.name), linkText(link)]));
+  if (hostname) {
+    files['etc/hostname'] = `${hostname}\n`;
+    files['etc/hosts'] = hostsWith(hosts, hostname);
+  }
+  // `~.`: these servers are asked for every name, before those that DHCP gives (resolved.conf(5)).
+  if (dns && usesResolved)
+    files['etc/systemd/resolved.conf.d/90-sealgate.conf'] = text(
+      ...[
+        '[Resolve]',
+        'DNS=',
+        `DNS=${dns.servers.join(' ')}`,
+        'Domains=',
+        `Domains=${[...dns.search, '~.'].join(' ')}`,
+      ],
+    );
+  else if (dns)
+    files[RESOLV_CONF] = text(
+      ...dns.servers.map((server) => `nameserver ${server}`),
+      ...(dns.search.length > 0 ? [`search ${dns.search.join(' ')}`] : []),
+    );
+  if (timeServers)
+    files['etc/systemd/timesyncd.conf.d/90-sealgate.conf'] = text(
+      '[Time]',
+      'NTP=',
+      ...timeServers.map((one) => `NTP=${one}`),
+    );
+  return files;
+}

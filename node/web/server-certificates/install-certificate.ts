@@ -1,0 +1,79 @@
+/**
+ * Puts a certificate into use. Certificate and key lie in one file, which is replaced whole, and which its server takes up within
+ * seconds. Only the first time `sealgate.yaml` is changed to name that file, and processes are restarted.
+ *
+ * Errors: AdminRefusal; the server then shows what it showed before.
+ */
+import { join } from 'node:path';
+import { draftSettings, settingsText, writeSettings } from '#node/config/edit-settings.ts';
+import type { Layout } from '#node/config/layout.ts';
+import { SettingsError } from '#node/config/load-settings.ts';
+import type { Settings } from '#node/config/settings.ts';
+import { writeDurable } from '#node/files/write-durable.ts';
+import { supervisorClient } from '#node/owner/supervisor-client.ts';
+import { type Actor, AdminRefusal } from '#node/web/api/admin-request.ts';
+import { type RecordParts, recordAct } from '#node/web/system/act-record.ts';
+import type { Installed, ServerName } from './server-certificates-port.ts';
+import type { ServerIdentity } from './uploaded-files.ts';
+
+export const keptFile = (layout: Layout, server: ServerName): string =>
+  join(layout.serverCertificates, `${server}.pem`);
+
+export const usesKeptFile = (settings: Settings, layout: Layout, server: ServerName): boolean =>
+  settings[server]?.tlsCertificate === keptFile(layout, server);
+
+export const fingerprintOf = ({ fingerprint256 }: ServerIdentity['certificate']): string =>
+  fingerprint256.replaceAll(':', '').toLowerCase();
+
+type Entries = Readonly<Record<string, string | undefined>>;
+
+/** `record` is called once the change stands; this process may be restarted a moment later. */
+async function changeSettings(
+  { settings, layout }: RecordParts,
+  server: ServerName,
+  entries: Entries,
+  record: () => Promise<void>,
+): Promise<Installed> {
+  const changes = Object.entries(entries).map(([key, value]) => ({ path: [server, key], value }));
+  let wayBack: { path: string; text: string };
+  try {
+    const draft = draftSettings(settings, changes);
+    wayBack = { path: draft.file, text: settingsText(settings) };
+    writeSettings(draft);
+  } catch (error) {
+    if (!(error instanceof SettingsError)) throw error;
+    const lines = changes.map(({ path, value }) =>
+      value ? `${path.join('.')}: ${value}` : `no ${path.join('.')}`,
+    );
+    throw new AdminRefusal('not-allowed', `${error.message}. It needs ${lines.join(', ')}, and a restart.`);
+  }
+  const answer = await supervisorClient(layout).reload(wayBack);
+  if (answer.kind === 'done' && answer.undone)
+    throw new AdminRefusal('not-allowed', `The former settings hold again. ${answer.failed[0]?.problem}`);
+  await record();
+  if (answer.kind !== 'done')
+    throw new AdminRefusal('not-allowed', `It is saved, and is used after a restart. ${answer.problem}`);
+  return { restarts: answer.webFollows };
+}
+
+export async function installCertificate(
+  parts: RecordParts,
+  { server, source }: { readonly server: ServerName; readonly source: 'uploaded' | 'acme' },
+  { certificate, pem }: ServerIdentity,
+  by: Actor,
+): Promise<Installed> {
+  const file = keptFile(parts.layout, server);
+  writeDurable(file, pem);
+  const sha256 = fingerprintOf(certificate);
+  const record = (): Promise<void> =>
+    recordAct(parts, { type: 'ServerCertificateSet', server, source, sha256 }, by);
+  if (!usesKeptFile(parts.settings, parts.layout, server))
+    return changeSettings(parts, server, { tlsCertificate: file, tlsKey: file }, record);
+  await record();
+  return { restarts: false };
+}
+
+export const installOwnAuthority = (parts: RecordParts, server: ServerName, by: Actor): Promise<Installed> =>
+  changeSettings(parts, server, { tls: 'own-ca', tlsCertificate: undefined, tlsKey: undefined }, () =>
+    recordAct(parts, { type: 'ServerCertificateSet', server, source: 'own-ca', sha256: '' }, by),
+  );
