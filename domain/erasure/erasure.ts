@@ -108,9 +108,14 @@ function decide(command: ErasureCommand, state: ErasureUnderWay | null): Decisio
     return accept({ type: 'AddressErased', address: state.address, statement: command.statement, at });
   }
   const { address, goes, remains } = command;
-  if (countsOf(goes).length === 0) return state === null ? refuse('unknown') : accept();
+  if (state === null && !isWorthErasing(command)) return refuse('unknown');
+  if (state !== null && countsOf(goes).length === 0) return accept();
   return accept({ type: 'ErasureBegun', address, goes, remains, at });
 }
+
+/** A key that serves two addresses goes with the second, so the first must be erasable even if it has nothing else. */
+export const isWorthErasing = ({ goes, remains }: Omit<Findings, 'address'>): boolean =>
+  countsOf(goes).length > 0 || remains.some(({ kind }) => kind === 'shared-key');
 
 function together(one: Erasable, other: Erasable): Erasable {
   const all = ERASED_KINDS.map(

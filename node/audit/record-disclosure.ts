@@ -1,17 +1,20 @@
 /**
  * Records that a secret was shown or data was taken out.
  *
- * A secret is not shown unless that is in the log. An export is given all the same while the log takes no changes, since that is
- * when an auditor needs it: its record waits in a file, and is appended with its own time when the log takes it.
+ * It is given also while the log takes no changes: that is when an auditor needs an export, and an operator a token for another
+ * gateway. The record then waits on stable storage, and is appended with its own time when the log takes it.
  */
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
 import { type Disclosure, disclosureDecider, disclosureStream } from '#domain/audit/disclosure.ts';
 import type { Layout } from '#node/config/layout.ts';
 import { writeDurable } from '#node/files/write-durable.ts';
-import { appendSurely, type CommandMeta, draftOf, errorCode } from '#node/ledger/execute.ts';
+import { appendSurely, type CommandMeta, draftOf } from '#node/ledger/execute.ts';
+import { isLogAway } from '#node/ledger/log-away.ts';
 import type { LedgerPort } from '#node/ledger/port.ts';
 
+const PATIENCE_MS = 3000; // Somebody waits for the answer; a cluster that elects takes longer.
 const WAITING = /^unrecorded-[0-9a-f-]+\.json$/;
 
 export interface DisclosurePorts {
@@ -30,19 +33,26 @@ function append({ ledger }: DisclosurePorts, { disclosure, meta }: Told): Promis
   return appendSurely(ledger, [draft], 'any');
 }
 
-/** `meta.requestId`: a UUID. Rejects with the log's errors for a secret, with the disk's for an export. */
+/** False: not now, or not for sure. */
+async function tryAppend(ports: DisclosurePorts, told: Told): Promise<boolean> {
+  try {
+    if (!(await ports.ledger.status()).writable) return false;
+    await append(ports, told);
+    return true;
+  } catch (error) {
+    if (isLogAway(error)) return false;
+    throw error;
+  }
+}
+
+/** `meta.requestId`: a UUID. Rejects when neither the log nor the disk takes it: then nothing may be given. */
 export async function recordDisclosure(
   ports: DisclosurePorts,
   said: Omit<Disclosure, 'at'>,
   meta: CommandMeta,
 ): Promise<void> {
   const told = { disclosure: { ...said, at: meta.atMs }, meta };
-  if (said.type === 'SecretShown') return append(ports, told);
-  try {
-    if ((await ports.ledger.status()).writable) return await append(ports, told);
-  } catch (error) {
-    if (errorCode(error) === null) throw error;
-  }
+  if (await Promise.race([tryAppend(ports, told), wait(PATIENCE_MS, false, { ref: false })])) return;
   // Readable for `web`, also when root has given the command; the folder keeps others out.
   writeDurable(join(ports.layout.web, `unrecorded-${meta.requestId}.json`), JSON.stringify(told), 0o644);
 }
@@ -51,9 +61,8 @@ export async function recordDisclosure(
 export async function recordWaitingDisclosures(ports: DisclosurePorts): Promise<void> {
   const { web } = ports.layout;
   const names = existsSync(web) ? readdirSync(web).filter((name) => WAITING.test(name)) : [];
-  if (names.length === 0 || !(await ports.ledger.status()).writable) return;
   for (const name of names) {
-    await append(ports, JSON.parse(readFileSync(join(web, name), 'utf8')) as Told);
+    if (!(await tryAppend(ports, JSON.parse(readFileSync(join(web, name), 'utf8')) as Told))) return;
     rmSync(join(web, name));
   }
 }

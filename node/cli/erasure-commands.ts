@@ -20,10 +20,17 @@ function addressIn({ words: [address] }: CommandContext): string {
   return address;
 }
 
-function previewLines({ address, goes, remains, follows, otherAddresses }: ErasurePreview): string[] {
+function previewLines({
+  address,
+  isPossible,
+  goes,
+  remains,
+  follows,
+  otherAddresses,
+}: ErasurePreview): string[] {
   const listed = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [title, ...lines.map((line) => `- ${line}`)];
-  if (goes.length === 0) {
+  if (!isPossible) {
     return [
       `Nothing that can be erased is held about ${address}.`,
       ...listed('What there may be:', remains.map(remainsLine)),

@@ -5,6 +5,7 @@
  * port starts no timer, opens nothing and writes nothing: what runs by itself is started in `start.ts`.
  */
 
+import { recordDisclosure } from '#node/audit/record-disclosure.ts';
 import { caSettingsOf } from '#node/ca/ca-settings.ts';
 import { certificateAuthority } from '#node/ca/certificate-authority.ts';
 import type { fetchClient } from '#node/fetch/client.ts';
@@ -51,7 +52,6 @@ import { erasurePort } from '#node/web/erasure/erasure-adapter.ts';
 import { importsPort } from '#node/web/imports/imports-adapter.ts';
 import { keyHomePort } from '#node/web/key-home/key-home-adapter.ts';
 import { keySearchPort } from '#node/web/key-search/key-search-adapter.ts';
-import { discloseIn } from '#node/web/log-export/disclose.ts';
 import { logExportPort } from '#node/web/log-export/log-download.ts';
 import { tokensPort } from '#node/web/machines/tokens-adapter.ts';
 import { mailboxPort } from '#node/web/mailbox/mailbox-adapter.ts';
@@ -146,7 +146,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     deputies: deputiesPort({ ...parts, nowMs }),
     erasure: erasurePort({ ...parts, authority }),
     logExport: logExportPort(ledger, nowMs),
-    disclose: discloseIn(parts),
+    disclose: (disclosure, by) => recordDisclosure(parts, disclosure, by),
     checkpointStamps: checkpointStampsPort(parts),
     policy: policyPort(parts, trials),
     decisions: decisionsPort({ ...parts, ask: askTraces, traces: trace, reader, journal, nowMs }),

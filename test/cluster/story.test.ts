@@ -3,8 +3,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { ledgerClient } from '#node/ledger/client.ts';
 import type { ImportReport } from '#node/web/certificates/certificates-port.ts';
 import { type OpensslPartner, opensslPartner } from '../gateway/openssl.ts';
+import type { Gateway } from '../gateway/run-gateway.ts';
 import { submit } from '../gateway/submit.ts';
 import { until } from '../gateway/until.ts';
 import { cli, ScratchCluster, succeeds } from './run-cluster.ts';
@@ -95,6 +97,30 @@ describe('a cluster of three', () => {
       signers.push(signerOf(raw, `secret plans ${i}`));
     }
     assert.equal(new Set(signers).size, 1, signers.join('\n'));
+  });
+
+  it('erases a person on all gateways, also on one that was away', async () => {
+    const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
+    const hasDataKey = async ({ layout }: Gateway): Promise<boolean> => {
+      const ledger = ledgerClient(layout.ledgerSocket);
+      const names = await ledger.vault.names('data-key/person/').finally(() => ledger.close());
+      return names.includes(`data-key/person/${ALICE}`);
+    };
+    assert.equal(await hasDataKey(third), true);
+    await third.stop();
+    await second.admin.change('erasure.erase', {
+      address: ALICE,
+      confirm: ALICE,
+      despiteWaiting: true,
+      reason: 'left',
+    });
+    await third.start();
+    for (const gateway of [first, second, third]) {
+      const isGone = async (): Promise<boolean> =>
+        !(await hasDataKey(gateway)) &&
+        (await gateway.admin.query<{ total: number }>('certificates.list', { search: ALICE })).total === 0;
+      await until(isGone, APPEARS_MS, () => cluster.output());
+    }
   });
 });
 

@@ -7,7 +7,7 @@ import type { Actor } from './admin-request.ts';
 
 declare module './context.ts' {
   interface AdminPorts {
-    /** Rejects with AdminRefusal when a secret cannot be recorded: then it is not shown. */
+    /** Rejects when it cannot be recorded: then the answer is not given. */
     readonly disclose: (disclosure: Omit<Disclosure, 'at'>, by: Actor) => Promise<void>;
   }
 }
@@ -29,7 +29,6 @@ export const DISCLOSING: Readonly<Record<string, Disclosing>> = {
 
   'certificates.export': exported('id', 'format'),
   'certificates.exportMany': exported('kind', 'search'),
-  'directory.certificates': exported('server', 'base'),
   'erasure.proof': exported('address'),
   'imports.report': exported('id'),
   'logExport.begin': exported(),

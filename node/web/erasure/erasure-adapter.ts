@@ -1,7 +1,7 @@
 /** Erasure for the management: what has to be true before it begins, its proof, and the end of one that broke off. */
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/address/address.ts';
-import { countsOf, type Erasable } from '#domain/erasure/erasure.ts';
+import { countsOf, type Erasable, isWorthErasing } from '#domain/erasure/erasure.ts';
 import type { Consequence } from '#domain/erasure/statement.ts';
 import { domainOfKeys } from '#domain/people/domain-keys.ts';
 import { erasureProof } from '#node/audit/erasure-proof.ts';
@@ -33,10 +33,10 @@ export function erasurePort(parts: ErasureParts): ErasurePort {
   return {
     preview: ({ address }) => previewOf(parts, address).catch(fail),
     async erase(request, by) {
-      const { address, goes, waiting, remains } = await previewOf(parts, request.address).catch(fail);
+      const { address, isPossible, waiting, remains } = await previewOf(parts, request.address).catch(fail);
       if (addressKey(request.confirm) !== address)
         throw new AdminRefusal('not-allowed', `Nothing was erased. To confirm, type the address: ${address}`);
-      if (goes.length === 0 && !erasures.lastOf(address)?.underWay)
+      if (!isPossible)
         throw new AdminRefusal('unknown', 'Nothing that can be erased is held about this address.');
       if (!request.despiteWaiting) refuseWaiting(waiting);
       const known = remains.filter(({ kind }) => kind === 'waiting-mail');
@@ -84,6 +84,7 @@ async function previewOf(parts: ErasureParts, typed: string): Promise<ErasurePre
   const mayWait = waiting.mails + waiting.silent.length > 0;
   return {
     ...{ address, waiting, goes: countsOf(goes), follows: consequencesOf(goes), otherAddresses: [...others] },
+    isPossible: isWorthErasing({ goes, remains }) || Boolean(parts.models.erasures.lastOf(address)?.underWay),
     remains: mayWait ? [...remains, { kind: 'waiting-mail', count: waiting.mails, names: [] }] : remains,
   };
 }

@@ -6,7 +6,8 @@ import type { Actor } from '#node/web/api/admin-request.ts';
 export interface ErasurePreview {
   /** Canonical, in lower case. */
   readonly address: string;
-  /** Empty: nothing can be erased. */
+  /** False: nothing is held that can be erased. */
+  readonly isPossible: boolean;
   readonly goes: readonly { readonly kind: ErasedKind; readonly count: number }[];
   readonly remains: readonly Remaining[];
   readonly follows: readonly Consequence[];

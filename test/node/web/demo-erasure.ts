@@ -1,4 +1,5 @@
 /** Erasure, the export of the log and its time stamps for the management's own tests, kept in memory. */
+import { Readable } from 'node:stream';
 import type { Actor } from '#node/web/api/admin-request.ts';
 import type { AdminPorts } from '#node/web/api/context.ts';
 import type { ErasureRow } from '#node/web/erasure/erasure-port.ts';
@@ -20,6 +21,7 @@ export function demoErasure(nowMs: number, done: (name: string, by: Actor) => vo
     erasure: {
       preview: async ({ address }) => ({
         ...{ address, follows: ['old-mail'], otherAddresses: [], waiting: { mails: 0, silent: [] } },
+        isPossible: true,
         goes: [{ kind: 'private-key', count: 2 }],
         remains: [{ kind: 'log', count: 0, names: [] }],
       }),
@@ -31,7 +33,7 @@ export function demoErasure(nowMs: number, done: (name: string, by: Actor) => vo
       list: async () => rows,
       proof: async ({ address }) => `Address: ${address}\n`,
     },
-    logExport: { begin: async () => ({ path: '/log-export/none' }), take: () => null },
+    logExport: { begin: async () => ({ path: '/log-export/demo' }), take: () => Readable.from(['{}\n']) },
     checkpointStamps: {
       state: async () => ({ everyMinutes, last: null, failure: null, hasUnstamped: true }),
       async choose(request, by) {

@@ -21,7 +21,7 @@ export function ErasurePreview({ preview, onDone }: PreviewProps) {
   const toast = useToast();
   const [asking, setAsking] = useState(false);
   const [despiteWaiting, setDespite] = useState(false);
-  const { address, goes, follows, remains, otherAddresses, waiting } = preview;
+  const { address, isPossible, goes, follows, remains, otherAddresses, waiting } = preview;
   const mayWait = waiting.mails + waiting.silent.length > 0;
   const erase = async (reason: string): Promise<void> => {
     await api.erasure.erase.mutate({ address, confirm: address, despiteWaiting, reason });
@@ -30,7 +30,7 @@ export function ErasurePreview({ preview, onDone }: PreviewProps) {
   };
   return (
     <Stack gap="sm">
-      {goes.length === 0 && <Notice tone="calm">{t('erasure.nothing', { address })}</Notice>}
+      {!isPossible && <Notice tone="calm">{t('erasure.nothing', { address })}</Notice>}
       <Points
         title={t('erasure.goesTitle')}
         lines={goes.map(({ kind, count }) => `${t(`erasure.goes.${kind}`)}: ${count}`)}
@@ -43,7 +43,7 @@ export function ErasurePreview({ preview, onDone }: PreviewProps) {
         )}
       />
       <Points title={t('erasure.othersTitle')} lines={otherAddresses} />
-      {goes.length > 0 && may('erasure.erase') && (
+      {isPossible && may('erasure.erase') && (
         <Group>
           <Button color="red.9" onClick={() => setAsking(true)}>
             {t('erasure.begin')}
