@@ -289,16 +289,8 @@ function evolve(before: WebmailAccount, event: WebmailAccountEvent): WebmailAcco
     }
     case 'WebmailAccountErased': {
       const { address, name } = account; // Its servers have to be told.
-      const closed = { by: 'operator', at: event.at } as const;
-      const kept = {
-        address,
-        name,
-        publicKey: event.publicKey,
-        version,
-        secondRemoved: version,
-        untold: version,
-      };
-      return { ...webmailAccountDecider.zero, ...kept, status: 'closed', closed };
+      const told = { publicKey: event.publicKey, secondRemoved: version, untold: version };
+      return { ...webmailAccountDecider.zero, ...told, status: 'closed', address, name, version };
     }
     case 'WebmailChangeTold':
       return event.change === account.untold ? { ...account, untold: null, told: event.change } : account;

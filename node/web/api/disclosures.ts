@@ -27,6 +27,7 @@ export const DISCLOSING: Readonly<Record<string, Disclosing>> = {
   'cloudGuide.googleSteps': secret('name'),
   'cluster.token': secret('role'),
 
+  'backups.supportBundle': exported(),
   'certificates.export': exported('id', 'format'),
   'certificates.exportMany': exported('kind', 'search'),
   'erasure.proof': exported('address'),

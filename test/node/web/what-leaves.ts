@@ -3,6 +3,7 @@
 /** They show a secret or take data out, and record it themselves, as this kind of event. */
 export const RECORDS_ITSELF: Readonly<Record<string, string>> = {
   'authorities.saveKey': 'PrivateKeyExported',
+  'backups.start': 'BackupBegun',
   'certificates.exportPrivate': 'PrivateKeyExported',
   'certificates.exportRevocation': 'RevocationExported',
   'certificates.recover': 'PrivateKeyExported',
@@ -21,11 +22,13 @@ const names = (text: string): readonly string[] => text.trim().split(/\s+/);
 
 /** Their answers hold no secret, and are no export: what a page shows, or nothing. */
 export const GIVES_NOTHING_AWAY = names(`
+  alarms.channels alarms.history alarms.setChannel alarms.removeChannel alarms.test
   approvals.list approvals.decide approvals.policy approvals.setPolicy
   audit.events audit.moment audit.difference audit.history
   authorities.list authorities.createIssuing authorities.removeKey authorities.lendKey authorities.undecided
   authorities.decide authorities.requestForPerson authorities.requests authorities.requestAuthority
   authorities.dropRequest authorities.installAuthority
+  backups.state backups.stored backups.set
   certificates.list certificates.get certificates.import certificates.look certificates.conflicts certificates.endings
   certificates.ownerNotices certificates.chooseOwnerNotices certificates.recoverable certificates.setTrust
   certificates.revoke certificates.renewKey certificates.chooseProfile certificates.assign certificates.unassign
@@ -54,7 +57,7 @@ export const GIVES_NOTHING_AWAY = names(`
   keyHome.status keyHome.move
   keySearch.state keySearch.set keySearch.find
   mailbox.list mailbox.get mailbox.sendSample mailbox.answerEncrypted mailbox.clear
-  mails.list mails.get
+  mails.list mails.get mails.flow
   notices.templates notices.preview notices.setTemplate notices.removeTemplate
   operators.list operators.setRoles operators.setScope operators.setEnabled
   organisations.list organisations.add organisations.remove organisations.giveDomain
