@@ -88,7 +88,6 @@ import {
 } from './key-server-commands.ts';
 import { clusterDrain, clusterLeave, clusterRemove } from './leave-commands.ts';
 import { MAIL_FLOW_COMMANDS } from './mail-flow-commands.ts';
-import { MAILBOX_COMMANDS } from './mailbox-commands.ts';
 import { MONITORING_COMMANDS } from './monitoring-commands.ts';
 import { NETWORK_COMMANDS } from './network-commands.ts';
 import { NOTICE_COMMANDS } from './notice-commands.ts';
@@ -145,6 +144,7 @@ import { SYSTEM_COMMANDS } from './system-commands.ts';
 import { timestampsList, timestampsRemove, timestampsSet, timestampsTry } from './timestamps-commands.ts';
 import { TOKEN_COMMANDS } from './token-commands.ts';
 import { traceList } from './trace-command.ts';
+import { TRY_OUT_COMMANDS } from './try-out-commands.ts';
 import { UNDECIDED_COMMANDS } from './undecided-commands.ts';
 import {
   webmailAccounts,
@@ -292,7 +292,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'pdf remove-template': pdfTemplateRemove,
   'pdf statistics': pdfStatistics,
   ...NOTICE_COMMANDS,
-  ...MAILBOX_COMMANDS,
+  ...TRY_OUT_COMMANDS,
   'webmail status': webmailStatus,
   'webmail accounts': webmailAccounts,
   'webmail history': webmailHistory,

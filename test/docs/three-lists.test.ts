@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { COMMANDS } from '#node/cli/commands.ts';
+import { PROCESS_NAMES } from '#node/owner/process-table.ts';
 import { ADMIN_PROCEDURES } from '#node/web/admin-router.ts';
 
 /** Why → names. */
@@ -29,11 +30,11 @@ const WITHOUT_PAGE: Exceptions = {
 
 const WITHOUT_PROCEDURE: Exceptions = {
   'it reads files of this machine, and works while the gateway is stopped':
-    'config check, routes, routes explain, api describe, audit verify',
-  'it reads the log itself, so that an auditor need not trust the page':
-    'audit export, audit key, audit state, audit diff',
+    'config check, routes, routes explain, api describe, audit verify, audit verify-erasure, restore',
+  'it reads the log itself, so that an auditor need not trust the page': 'audit key, audit state, audit diff',
   'it is about the security module of this machine, which the page may need to start':
     'hsm status, hsm check, hsm unlock, hsm key, hsm build',
+  'it makes a secret that the gateway must never have': 'backup new-key',
   'it runs on a machine that has no page, or none yet':
     'cluster join, cluster stop-engine, witness join, witness start, webmail token',
 };
@@ -97,6 +98,15 @@ describe('procedures, page and commands', () => {
       lacking.map(([words]) => words),
       WITHOUT_PROCEDURE,
     );
+  });
+
+  it('no command has the name of a process, but for those that node/main.ts tells apart', () => {
+    const firstWords = Object.keys(COMMANDS).map((words) => words.split(' ')[0]);
+    assert.deepEqual(PROCESS_NAMES.filter((name) => firstWords.includes(name)).sort(), [
+      'hsm',
+      'keys',
+      'webmail',
+    ]);
   });
 
   it('no command calls what is no procedure', () => {

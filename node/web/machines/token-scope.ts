@@ -18,6 +18,7 @@ const CLOSED_PROCEDURES: ReadonlySet<string> = new Set([
   // Who joins a gateway has its command line.
   'cluster.token',
   'cluster.replace',
+  'backups.set', // Who chooses key and place of the backups has all that the gateway has.
 ]);
 
 export interface ScopedProcedure {

@@ -1,5 +1,5 @@
 /** The tokens with which programs call the gateway: whose they are, what they may do, and until when. */
-import { Button, Group, Text } from '@mantine/core';
+import { Anchor, Button, Group, Text } from '@mantine/core';
 import { IconApi } from '@tabler/icons-react';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -38,10 +38,10 @@ export function TokensPage() {
     { label: t('tokens.stateName'), value: (row) => t(`tokens.state.${row.state}`), filter: true },
   ];
   const actions = (
-    <Group gap="xs">
-      <Button variant="default" component="a" href="/api/v1/openapi.json" download="sealgate-openapi.json">
+    <Group>
+      <Anchor size="sm" href="/api/v1/openapi.json" download="sealgate-openapi.json">
         {t('tokens.describe')}
-      </Button>
+      </Anchor>
       {may('tokens.make') && <Button onClick={() => setMaking(true)}>{t('tokens.make')}</Button>}
     </Group>
   );

@@ -13,15 +13,15 @@ before(async () => {
 after(() => web?.dispose());
 
 it('sends, lists, shows, answers and clears mails of the try-out', async () => {
-  const mails = () => json<{ id: string; protection: string }[]>(run('mailbox', '--json'));
-  await good(run('mailbox', 'send', 'openpgp'));
+  const mails = () => json<{ id: string; protection: string }[]>(run('try-out', '--json'));
+  await good(run('try-out', 'send', 'openpgp'));
   const [{ id = '', protection = '' } = {}] = await mails();
   assert.equal(protection, 'openpgp-encrypted');
-  assert.match(await good(run('mailbox', 'show', id)), /encryption: \S+, signature: /);
-  await good(run('mailbox', 'answer', id));
-  await good(run('mailbox', 'clear'));
+  assert.match(await good(run('try-out', 'show', id)), /encryption: \S+, signature: /);
+  await good(run('try-out', 'answer', id));
+  await good(run('try-out', 'clear'));
   assert.deepEqual(await mails(), []);
-  assert.equal((await run('mailbox', 'answer', id)).code, 1);
+  assert.equal((await run('try-out', 'answer', id)).code, 1);
 });
 
 it('shows the secret words of a cloud', async () => {

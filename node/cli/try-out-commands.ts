@@ -1,14 +1,14 @@
-/** `sealgate mailbox …`: the mails that left a gateway in try-out, and its demonstration partner. */
+/** `sealgate try-out …`: the mails that left a gateway in try-out, and its demonstration partner. */
 import type { MailboxMail, MailboxRow } from '#node/web/mailbox/mailbox-port.ts';
 import { type Command, type CommandContext, printable, table, timeText, UsageError } from './command.ts';
 
 function idOf({ words: [id] }: CommandContext): string {
-  if (!id) throw new UsageError('the id of a mail is needed, as `sealgate mailbox` lists it');
+  if (!id) throw new UsageError('the id of a mail is needed, as `sealgate try-out` lists it');
   return id;
 }
 
 const mailboxList: Command = {
-  usage: 'mailbox',
+  usage: 'try-out',
   does: 'in the try-out: the mails that left the gateway',
   async run({ admin, print }) {
     const rows = await admin.query<MailboxRow[]>('mailbox.list');
@@ -26,7 +26,7 @@ const mailboxList: Command = {
 };
 
 const mailboxShow: Command = {
-  usage: 'mailbox show ID [--source]',
+  usage: 'try-out show ID [--source]',
   does: 'a mail as its recipient reads it; `--source`: as it arrived',
   switches: ['source'],
   async run(context) {
@@ -42,30 +42,30 @@ const mailboxShow: Command = {
 };
 
 const mailboxSend: Command = {
-  usage: 'mailbox send smime|openpgp',
+  usage: 'try-out send smime|openpgp',
   does: 'sends a sample mail through the gateway to the demonstration partner',
   async run({ admin, print, words: [technology] }) {
     if (technology !== 'smime' && technology !== 'openpgp')
       throw new UsageError('smime or openpgp is needed');
     await admin.change('mailbox.sendSample', { technology });
-    print({ technology }, ['sent; see: sealgate mailbox']);
+    print({ technology }, ['sent; see: sealgate try-out']);
     return true;
   },
 };
 
 const mailboxAnswer: Command = {
-  usage: 'mailbox answer ID',
+  usage: 'try-out answer ID',
   does: 'lets the demonstration partner answer a mail, encrypted',
   async run(context) {
     const id = idOf(context);
     await context.admin.change('mailbox.answerEncrypted', { id });
-    context.print({ id }, ['answered; see: sealgate mailbox']);
+    context.print({ id }, ['answered; see: sealgate try-out']);
     return true;
   },
 };
 
 const mailboxClear: Command = {
-  usage: 'mailbox clear',
+  usage: 'try-out clear',
   does: 'empties the mailbox of the try-out',
   async run({ admin, print }) {
     await admin.change('mailbox.clear', {});
@@ -74,10 +74,10 @@ const mailboxClear: Command = {
   },
 };
 
-export const MAILBOX_COMMANDS: Readonly<Record<string, Command>> = {
-  mailbox: mailboxList,
-  'mailbox show': mailboxShow,
-  'mailbox send': mailboxSend,
-  'mailbox answer': mailboxAnswer,
-  'mailbox clear': mailboxClear,
+export const TRY_OUT_COMMANDS: Readonly<Record<string, Command>> = {
+  'try-out': mailboxList,
+  'try-out show': mailboxShow,
+  'try-out send': mailboxSend,
+  'try-out answer': mailboxAnswer,
+  'try-out clear': mailboxClear,
 };
