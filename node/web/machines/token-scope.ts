@@ -6,15 +6,22 @@
  * What is dangerous must be named itself: nobody can ask a token to prove again who it is.
  */
 import { DANGEROUS } from '#node/web/api/dangerous.ts';
+import { PROCEDURE_ACCESS } from '#node/web/api/roles.ts';
 
 export const METRICS_SCOPE = 'metrics';
 
 /** Of a person at a browser. */
 const CLOSED_TOPICS: ReadonlySet<string> = new Set(['session']);
-/** Who changes these can become an operator, and so make tokens or be the second person of an approval. */
-const READ_ONLY_TOPICS: ReadonlySet<string> = new Set(['operators', 'roles', 'approvals']);
+/** Changes of the administrator alone that give nobody rights or a way in. */
+const HARMLESS: ReadonlySet<string> = new Set([
+  'organisations.add',
+  'organisations.remove',
+  'organisations.giveDomain',
+  'tokens.revoke',
+]);
 const CLOSED_PROCEDURES: ReadonlySet<string> = new Set([
-  'tokens.make',
+  'approvals.decide',
+  'approvals.setPolicy',
   // Who joins a gateway has its command line.
   'cluster.token',
   'cluster.replace',
@@ -29,11 +36,14 @@ export interface ScopedProcedure {
 
 const topicOf = (name: string): string => name.slice(0, name.indexOf('.'));
 
+/**
+ * A change that belongs to no role is the administrator's (operators, roles, tokens, the sign-in) or is about the caller's own
+ * account. With it a token could become an operator, so a new one is closed by itself.
+ */
 export function isOpenToTokens({ name, changes }: ScopedProcedure): boolean {
-  const topic = topicOf(name);
-  return (
-    !CLOSED_TOPICS.has(topic) && !CLOSED_PROCEDURES.has(name) && !(changes && READ_ONLY_TOPICS.has(topic))
-  );
+  if (CLOSED_TOPICS.has(topicOf(name)) || CLOSED_PROCEDURES.has(name)) return false;
+  const access = PROCEDURE_ACCESS[name] ?? [];
+  return !changes || HARMLESS.has(name) || (typeof access !== 'string' && access.length > 0);
 }
 
 /** Each of these lets a token call it, the narrowest first. */
