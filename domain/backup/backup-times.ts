@@ -7,6 +7,7 @@ const DAY_MS = 24 * HOUR_MS;
 const SUNDAY_MS = 3 * DAY_MS; // The first one after 1970 began: weekly backups are made on Sundays.
 const AGAIN_MS = HOUR_MS; // After a failure: a store that was away for a moment costs no whole day.
 const LATE_MS = 2 * HOUR_MS; // Time for a large backup, and for one more attempt.
+const AFTER_ERASURE_MS = 10 * 60_000; // Several erasures in a row lead to one backup.
 /** Whatever their age: a gateway that was off for months must not remove all that it has with its first new backup. */
 const KEPT_MIN = 3;
 
@@ -16,15 +17,23 @@ export interface LastBackups {
   readonly triedAt: Instant | null;
 }
 
-/** May lie in the past. Null: only when somebody asks. */
-export function nextBackupAt(planned: PlannedBackups, { testedAt, triedAt }: LastBackups): Instant | null {
+/**
+ * May lie in the past. Null: only when somebody asks. `erasedAt`: the last erasure, or 0. The newest backup is the one that is
+ * restored, and must not bring erased keys back.
+ */
+export function nextBackupAt(
+  planned: PlannedBackups,
+  { testedAt, triedAt }: LastBackups,
+  erasedAt: Instant,
+): Instant | null {
   const { plan, redirectedAt } = planned;
   if (plan.everyHours === 0) return null;
   if (triedAt === null || triedAt < redirectedAt) return redirectedAt;
   if (testedAt === null || testedAt < triedAt) return triedAt + AGAIN_MS;
   const everyMs = plan.everyHours * HOUR_MS;
   const firstMs = SUNDAY_MS + plan.atHourUtc * HOUR_MS;
-  return firstMs + (Math.floor((testedAt - firstMs) / everyMs) + 1) * everyMs;
+  const regular = firstMs + (Math.floor((testedAt - firstMs) / everyMs) + 1) * everyMs;
+  return erasedAt >= testedAt ? Math.min(regular, erasedAt + AFTER_ERASURE_MS) : regular;
 }
 
 export function isBackupOld({ plan, scheduledAt }: PlannedBackups, testedAt: Instant | null, now: Instant) {

@@ -2,7 +2,6 @@
 import { spawn } from 'node:child_process';
 import { on } from 'node:events';
 import { rm } from 'node:fs/promises';
-import { constants, setPriority } from 'node:os';
 import { pipeline } from 'node:stream/promises';
 import { fileURLToPath } from 'node:url';
 import type { BackupProof } from '#domain/backup/backup-run.ts';
@@ -35,7 +34,6 @@ export async function startJob(order: JobOrder, signal: AbortSignal): Promise<Ba
   const messages = on(child, 'message', { close: ['disconnect'] });
   // At once: Node throws away the output of a child that has ended while nobody reads.
   const output = child.stdout!.on('readable', () => {});
-  if (child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL); // Mail goes first.
   child.send(order, () => {}); // If it has died, the missing news say so.
 
   async function news(): Promise<JobNews> {

@@ -130,9 +130,14 @@ function concernGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void
   const ends = gauge('expiry_timestamp_seconds', 'When the first certificate, key or list of a kind ends', [
     'kind',
   ]);
+  const backup = gauge(
+    'backup_last_success_timestamp_seconds',
+    'When the newest tested backup was begun; 0: none',
+  );
   return (status) => {
     for (const one of [alarms, ends]) one.reset();
     if (status === null) return;
+    backup.set(Math.floor((status.backupAtMs ?? 0) / 1000));
     for (const { code, severity } of toldAlarms(status, Date.now())) alarms.inc({ code, severity });
     for (const [kind, atMs] of Object.entries(status.firstEndsMs))
       ends.set({ kind }, Math.floor(atMs / 1000));

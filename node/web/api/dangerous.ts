@@ -13,6 +13,7 @@ export const DANGEROUS: ReadonlySet<string> = new Set([
   'certificates.recover',
   'authorities.saveKey',
   'authorities.removeKey',
+  'backups.set',
   'devices.issueCertificate',
   'erasure.erase',
   'keyHome.move',

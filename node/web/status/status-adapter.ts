@@ -84,6 +84,7 @@ export function statusPort(
         undecidedKeys: { count: undecided.length, address: undecided[0]?.address ?? '' },
         ending: endingSoon(endings(), Date.now()),
         firstEndsMs: firstEnds(),
+        backupAtMs: parts.models.backups.lastTested(settings.node)?.begunAt ?? null,
         hasMailDomain: [...parts.models.people.domains()].length > 0,
         cloudDoubt: lastDoubt(layout, Date.now()),
         webmail: webmailHealth(layout, queue),

@@ -66,6 +66,8 @@ export interface GatewayStatus {
   readonly ending: { readonly count: number; readonly name: string; readonly endsAtMs: number } | null;
   /** When the first of each kind ends, or has ended; not of partners. */
   readonly firstEndsMs: Readonly<Partial<Record<EndingRow['what'], number>>>;
+  /** When this gateway began its newest backup that passed the restore test; null: there is none. */
+  readonly backupAtMs: number | null;
   /** Without one, all mail from outside is refused. */
   readonly hasMailDomain: boolean;
   /** The last connection from the addresses of a cloud that did not prove to be from there; null: none in the last hour. */

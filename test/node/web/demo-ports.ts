@@ -134,6 +134,7 @@ export const healthy: GatewayStatus = {
   topicAlarms: [],
   hasMailDomain: true,
   firstEndsMs: {},
+  backupAtMs: null,
   seats: { taken: 3, limit: null },
   ending: null,
   copies: null,

@@ -1,0 +1,107 @@
+/** The plan for backups over a real log and real keys: what is refused, who has to agree, and where the secret stays. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { BACKUP_PLAN_STREAM } from '#domain/backup/backup-plan.ts';
+import { newAgeKey } from '#node/backup/format/age-file.ts';
+import { approvalsPort } from '#node/web/approvals/approvals-adapter.ts';
+import { backupPort } from '#node/web/backup/backup-adapter.ts';
+import { backupAlarms } from '#node/web/backup/backup-alarms.ts';
+import type { BackupPlanChange, BackupPort } from '#node/web/backup/backup-port.ts';
+import { backupRunner } from '#node/web/backup/backup-runner.ts';
+import { NO_S3_SERVER, s3Server } from '../backup/s3-server.ts';
+import { type RealParts, realParts } from './real-parts.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-backups-'));
+const [first, second] = [await newAgeKey(), await newAgeKey()];
+const plan: BackupPlanChange = {
+  ...{ keys: [first.publicKey], target: { kind: 'folder', path: folder } },
+  ...{ everyHours: 0, atHourUtc: 2, keepDays: 30 },
+};
+let stage: RealParts;
+let backups: BackupPort;
+
+before(async () => {
+  stage = await realParts();
+  const runner = backupRunner(stage.parts);
+  await runner.stop(); // Only the plan is looked at here.
+  backups = backupPort({ ...stage.parts, backups: runner }, () => assert.fail('no status is needed'));
+  await stage.addOperator('sam', 'system-operator');
+  for (const id of ['anna', 'otto']) await stage.addOperator(id, 'ca-operator');
+});
+after(async () => {
+  await stage?.stop();
+  rmSync(folder, { recursive: true });
+});
+
+const set = (change: Partial<BackupPlanChange>) => backups.set({ ...plan, ...change }, stage.by('sam'));
+const events = () => stage.parts.ledger.readStream(BACKUP_PLAN_STREAM);
+
+describe('the plan for backups', () => {
+  it('is needed for a backup', async () => {
+    await assert.rejects(backups.start(stage.by('sam')), /Set up backups first/);
+  });
+
+  it('takes no private key and no key with a typing error, and does not repeat them', async () => {
+    const mistyped = first.publicKey.slice(0, -1) + (first.publicKey.endsWith('q') ? 'p' : 'q');
+    for (const key of [first.privateKey, mistyped]) {
+      const isSilent = ({ message }: Error): boolean =>
+        /no public key/.test(message) && !message.includes(key);
+      await assert.rejects(set({ keys: [key] }), isSilent);
+    }
+  });
+
+  it('takes no folder that is missing, or that would be lost with the data folder', async () => {
+    const at = (path: string) => set({ target: { kind: 'folder', path } });
+    await assert.rejects(at(join(folder, 'missing')), /Make the folder/);
+    await assert.rejects(at(stage.parts.layout.keys), /lies in the data folder/);
+    await assert.rejects(at('backups'), /whole path/);
+  });
+
+  it('is recorded once, with who and why', async () => {
+    await set({});
+    await set({});
+    assert.deepEqual(
+      (await events()).map(({ actor, reason }) => [actor, reason]),
+      [['operator/sam', 'test']],
+    );
+  });
+
+  it('keeps the secret of a store sealed, and for that store alone', { skip: NO_S3_SERVER }, async (t) => {
+    const server = await s3Server();
+    t.after(() => server.stop());
+    const { secretKey, ...store } = { kind: 's3' as const, ...server.access };
+    await assert.rejects(set({ target: { ...store, secretKey: 'wrong' } }), /Check the secret key/);
+    await set({ target: { ...store, secretKey } });
+    await set({ target: store, keepDays: 7 });
+    assert.deepEqual(await backups.stored(), []);
+    const told = JSON.stringify(await backups.state());
+    const recorded = (await events()).map(({ payload }) => Buffer.from(payload).toString()).join();
+    assert.ok(recorded.includes(store.url) && !recorded.includes(secretKey) && !told.includes('secret'));
+    await assert.rejects(set({ target: { ...store, accessKeyId: 'OTHER' } }), /Enter the secret key/);
+  });
+
+  it('needs a second person for a new key when the export of a private key does', async () => {
+    const approvals = approvalsPort(stage.parts);
+    const acts = ['export-private-key'] as const;
+    await approvals.setPolicy({ acts }, stage.by('anna'));
+    await set({ keepDays: 14 });
+    const keys = [first.publicKey, second.publicKey].sort();
+    await assert.rejects(set({ keys }), { code: 'needs-consent' });
+    const [asked] = stage.parts.models.approvals.open(stage.parts.nowMs());
+    await approvals.decide({ id: asked!.facts.approvalId, decision: 'approve', acts }, stage.by('anna'));
+    await assert.rejects(set({ keys: [(await newAgeKey()).publicKey] }), { code: 'needs-consent' });
+    await set({ keys });
+    assert.deepEqual((await backups.state()).plan?.keys, keys);
+  });
+
+  it('raises an alarm when it has a schedule and no backup comes', async () => {
+    const codesIn = async (hours: number): Promise<string[]> =>
+      (await backupAlarms(stage.parts)(stage.parts.nowMs() + hours * 3_600_000)).map(({ code }) => code);
+    assert.deepEqual(await codesIn(100), []);
+    await set({ everyHours: 24 });
+    assert.deepEqual([await codesIn(0), await codesIn(3)], [[], ['backup-old']]);
+  });
+});
