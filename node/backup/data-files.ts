@@ -32,6 +32,7 @@ function leftOut(layout: Layout): ReadonlySet<string> {
     ...[join(root, 'run'), join(root, 'lost+found'), layout.owners, layout.unpacked, layout.restored],
     ...[layout.protectAlive, layout.sendAlive, layout.sendFence, layout.receivePolicyUntil],
     layout.queueQuestions,
+    layout.levels,
     // The log comes from `ledger`, at one position. An old copy of the engine could undo changes.
     ...['log', 'head', 'open', 'snapshots'].map((name) => join(ledger, name)),
     layout.etcd,
