@@ -3,6 +3,7 @@
  *
  * The backup goes to a real S3 server where there is one, else to a folder. Debian's `age` makes the key and opens the file.
  */
+
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -17,10 +18,13 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
 import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import { backupName, readBackupName } from '#node/backup/format/backup-name.ts';
+import { folderStore } from '#node/backup/stores/folder-store.ts';
+import { s3Store } from '#node/backup/stores/s3-store.ts';
 import type { BackupState } from '#node/web/backup/backup-port.ts';
 import { freePort } from '../free-port.ts';
 import { NO_S3_SERVER, type S3Server, s3Server } from '../node/backup/s3-server.ts';
@@ -96,7 +100,7 @@ before(async () => {
   ({ gateway } = stage);
   s3 = NO_S3_SERVER ? null : await s3Server();
   files = s3?.folder ?? join(folder, 'backups');
-  mkdirSync(files, { recursive: true });
+  if (!s3) mkdirSync(files);
   writeFileSync(secretFile, s3?.access.secretKey ?? '');
   place = s3
     ? [s3.access.url, '--access-key-id', s3.access.accessKeyId, '--secret-file', secretFile]
@@ -110,9 +114,9 @@ before(async () => {
   await soon(() => readdirSync(gateway.layout.queueReady).length === 1);
 });
 after(async () => {
-  await stage?.remove();
   await s3?.stop();
   rmSync(folder, { recursive: true, force: true });
+  await stage?.remove();
 });
 
 describe('a running gateway', () => {
@@ -135,12 +139,13 @@ describe('a running gateway', () => {
     const { node } = readBackupName((await state()).runs[0]?.name ?? '')!;
     const old = [40, 50].map((days) => backupName(node, Date.now() - days * DAY_MS));
     const other = backupName('gateway-2-00000000', 0);
-    for (const name of [...old, other]) writeFileSync(join(files, name), 'old');
+    const store = s3 ? s3Store(s3.access, new AbortController().signal) : folderStore(files);
+    for (const name of [...old, other]) await store.put(name, Readable.from([Buffer.from('old')]));
     const made = await cli('backup', 'now', '--reason', 'before the move');
     assert.equal(made.code, 0, made.text);
     const names = (await state()).runs.map(({ name }) => name);
     assert.deepEqual(readdirSync(files).sort(), [...names, old[0], other].sort());
-    rmSync(join(files, other));
+    await store.remove(other);
     newest = join(files, names[0] ?? '');
   });
 

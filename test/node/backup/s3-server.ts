@@ -24,7 +24,7 @@ export const NO_S3_SERVER =
 export interface S3Server {
   /** With a bucket and a prefix. */
   readonly access: S3Access;
-  /** Where the objects below that prefix lie. */
+  /** Where the objects below that prefix lie. Only to be read: the server does not see changes there. */
   readonly folder: string;
   stop(): Promise<void>;
 }
@@ -44,16 +44,10 @@ export async function s3Server(): Promise<S3Server> {
     '--auth-key',
     `${accessKeyId},${secretKey}`,
   ];
-  const own = [
-    '--config',
-    join(home, 'rclone.conf'),
-    '--cache-dir',
-    join(home, 'cache'),
-    '--dir-cache-time',
-    '0s',
-  ];
+  const own = ['--config', join(home, 'rclone.conf'), '--cache-dir', join(home, 'cache')];
   const server = spawn(program ?? '', [...words, ...own], { stdio: 'ignore' });
   const gone = once(server, 'exit');
+  process.once('exit', () => server.kill('SIGKILL')); // A test file may be ended before its last hook.
   await until(
     () => answers({ host: '127.0.0.1', port }),
     START_MS,

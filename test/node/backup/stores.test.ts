@@ -1,7 +1,7 @@
 /** What every store of backups does: a folder, and a real S3 server. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -49,7 +49,7 @@ function contract(given: () => { store: BackupStore; folder: string }): void {
   });
 
   it('removes one, and does not tell of other files', async () => {
-    writeFileSync(join(given().folder, 'sealgate-notes.txt'), 'not a backup');
+    await given().store.put('sealgate-notes.txt', pieces(Buffer.from('not a backup')));
     await given().store.remove(nameAt(0));
     assert.deepEqual(await names(), [nameAt(1)]);
   });
