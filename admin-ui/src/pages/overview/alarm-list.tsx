@@ -3,8 +3,8 @@
 import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Alarm } from '../../api/types.ts';
-import { AlarmLink, alarmWords } from '../../parts/alarm-words.tsx';
 import { Notice } from '../../parts/notice.tsx';
+import { AlarmLink, alarmWords } from '../alarms/alarm-words.tsx';
 
 export function AlarmList({ alarms }: { alarms: readonly Alarm[] }) {
   const { t } = useTranslation();
