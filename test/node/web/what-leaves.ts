@@ -58,6 +58,7 @@ export const GIVES_NOTHING_AWAY = names(`
   keySearch.state keySearch.set keySearch.find
   mailbox.list mailbox.get mailbox.sendSample mailbox.answerEncrypted mailbox.clear
   mails.list mails.get mails.flow
+  network.view network.try network.keep network.undo
   notices.templates notices.preview notices.setTemplate notices.removeTemplate
   operators.list operators.setRoles operators.setScope operators.setEnabled
   organisations.list organisations.add organisations.remove organisations.giveDomain
@@ -71,8 +72,15 @@ export const GIVES_NOTHING_AWAY = names(`
   queue.remove queue.held queue.heldEverywhere queue.actOnHeld queue.digest queue.setDigest queue.release queue.drop
   residentKeys.read residentKeys.find residentKeys.choose
   roles.list roles.set roles.remove
-  session.signIn session.signOut session.current session.changePassword
+  serverCertificates.list serverCertificates.upload serverCertificates.useOwnAuthority serverCertificates.order
+  serverCertificates.stopOrdering
+  session.signIn session.signOut session.current session.changePassword session.ways session.challenge
+  session.beginAtProvider session.finishAtProvider session.confirm session.list session.end session.factors
+  session.beginApp session.addApp session.addPasskey session.renewRecoveryCodes session.removeFactor
+  signIn.state signIn.sessions signIn.setPolicy signIn.setProvider signIn.removeProvider signIn.bind signIn.removeFactor
+  signIn.endSession signIn.makeBreakGlass signIn.acknowledgeBreakGlass
   status.overview
+  system.machines system.setRunLevel system.restart system.setLogLevel
   timeStamps.servers timeStamps.try timeStamps.set timeStamps.remove
   tlsOut.check tlsOut.statistics tlsOut.reported
   tokens.list tokens.scopes tokens.revoke
