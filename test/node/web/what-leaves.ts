@@ -13,6 +13,11 @@ export const RECORDS_ITSELF: Readonly<Record<string, string>> = {
   'operators.create': 'OperatorAdded',
   'operators.resetPassword': 'OperatorPasswordChanged',
   'pdf.show': 'PdfPasswordShown',
+  'session.addApp': 'OperatorRecoveryCodesMade',
+  'session.addPasskey': 'OperatorRecoveryCodesMade',
+  'session.beginApp': 'OperatorAppAdded', // Its secret is worth nothing before that.
+  'session.renewRecoveryCodes': 'OperatorRecoveryCodesMade',
+  'signIn.makeBreakGlass': 'BreakGlassChosen',
   'tokens.make': 'ApiTokenMade',
   'webmail.reopen': 'WebmailPasswordReset',
   'webmail.resetPassword': 'WebmailPasswordReset',
@@ -76,9 +81,9 @@ export const GIVES_NOTHING_AWAY = names(`
   serverCertificates.stopOrdering
   session.signIn session.signOut session.current session.changePassword session.ways session.challenge
   session.beginAtProvider session.finishAtProvider session.confirm session.list session.end session.factors
-  session.beginApp session.addApp session.addPasskey session.renewRecoveryCodes session.removeFactor
+  session.removeFactor
   signIn.state signIn.sessions signIn.setPolicy signIn.setProvider signIn.removeProvider signIn.bind signIn.removeFactor
-  signIn.endSession signIn.makeBreakGlass signIn.acknowledgeBreakGlass
+  signIn.endSession signIn.acknowledgeBreakGlass
   status.overview
   system.machines system.setRunLevel system.restart system.setLogLevel
   timeStamps.servers timeStamps.try timeStamps.set timeStamps.remove
