@@ -204,6 +204,10 @@ const FORMATS: readonly ReadonlySet<string>[] = [
     AlarmChannelSet
     ConnectionRulesSet
     ReceiveLimitsSet
+    SettingsChanged
+    SettingsPutBack
+    FirstRunAnswered
+    FirstRunDeclined
     QueuedMailReturned
     DomainQueueActed
     WebmailAccountClosed

@@ -83,7 +83,7 @@ async function record(
   await appendSurely(ports.ledger, drafts, expect);
 }
 
-function subordinate(
+export function subordinate(
   ports: CaPorts,
   settings: CaSettings,
   parent: Parent,

@@ -7,8 +7,10 @@
  */
 
 import { randomUUID } from 'node:crypto';
+import { statSync } from 'node:fs';
 import { request } from 'node:http';
 import type { Layout } from '#node/config/layout.ts';
+import { SETTINGS_FILE } from '#node/config/load-settings.ts';
 import { AT_HEADER } from '#node/web/api/past-answers.ts';
 import { CODE_HEADER, REQUEST_HEADER, SYSTEM_USER_HEADER } from '#node/web/api/request-guard.ts';
 import { systemUserOf } from './system-user.ts';
@@ -26,7 +28,21 @@ export class CommandFailed extends Error {
   }
 }
 
+function isClosedToUser(path: string): boolean {
+  try {
+    statSync(path);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EACCES';
+  }
+}
+
 export function noGateway(layout: Layout): CommandFailed {
+  const closed = [SETTINGS_FILE, layout.webSocket].find(isClosedToUser);
+  if (closed !== undefined)
+    return new CommandFailed(
+      `This user may not open ${closed}. Run the command as the gateway's user or as root: sudo sealgate …`,
+    );
   return new CommandFailed(
     `No gateway answers in ${layout.root}. Is it started (sealgate start), and is this its data folder?`,
   );

@@ -138,6 +138,8 @@ import { hsmFindKeys, hsmKeys, hsmNewKeys } from './resident-keys-commands.ts';
 import { ROLE_COMMANDS } from './role-commands.ts';
 import { RULE_WRITING_COMMANDS } from './rule-writing-commands.ts';
 import { SERVER_CERTIFICATE_COMMANDS } from './server-certificate-commands.ts';
+import { SETTINGS_COMMANDS } from './settings-commands.ts';
+import { SETUP_COMMANDS } from './setup-commands.ts';
 import { SIGN_IN_COMMANDS } from './sign-in-commands.ts';
 import { statusCommand } from './status-command.ts';
 import { SYSTEM_COMMANDS } from './system-commands.ts';
@@ -171,6 +173,8 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   status: statusCommand,
   'config check': configCheck,
   ...APPLY_COMMANDS,
+  ...SETTINGS_COMMANDS,
+  ...SETUP_COMMANDS,
   'hsm status': hsmStatus,
   'hsm check': hsmCheck,
   'hsm unlock': hsmUnlock,

@@ -9,17 +9,19 @@
 import {
   accessSync,
   chmodSync,
+  closeSync,
   constants,
   existsSync,
+  fsyncSync,
+  openSync,
   readFileSync,
   realpathSync,
   renameSync,
   rmSync,
   statSync,
+  writeFileSync,
 } from 'node:fs';
 import { basename, dirname, relative, resolve } from 'node:path';
-import { syncFolder } from '#node/files/sync-folder.ts';
-import { writeSynced } from '#node/files/write-durable.ts';
 import { changedYaml, type EntryChange } from './changed-yaml.ts';
 import { readSettingsText, SETTINGS_FILE, SettingsError, settingsOfText } from './load-settings.ts';
 import type { Settings } from './settings.ts';
@@ -89,10 +91,15 @@ function replace(path: string, content: string | Uint8Array, mode: number): void
   const beside = `${path}.new`;
   try {
     rmSync(beside, { force: true });
-    writeSynced(beside, content, mode);
+    writeFileSync(beside, content, { mode, flag: 'wx', flush: true });
     chmodSync(beside, mode); // Whatever the umask: who could read the settings still can.
     renameSync(beside, path);
-    syncFolder(dirname(path));
+    const folder = openSync(dirname(path), 'r');
+    try {
+      fsyncSync(folder);
+    } finally {
+      closeSync(folder);
+    }
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;

@@ -84,3 +84,7 @@ export function writtenHop(written: string): WrittenHost | null {
   if (name === null || Number(port ?? 25) === 0 || Number(port ?? 25) > 65_535) return null;
   return { host: `mx:${name}`, port: port === undefined ? null : Number(port) };
 }
+
+/** Only this machine can reach what listens there. */
+export const isLoopback = (address: string): boolean =>
+  (isIPv4(address) && address.startsWith('127.')) || address === '::1' || address === 'localhost';

@@ -13,7 +13,7 @@ import { type CommandMeta, execute } from '#node/ledger/execute.ts';
 import { readsFormat } from '#node/ledger/log/own-format.ts';
 import type { LedgerPort } from '#node/ledger/port.ts';
 
-const TRY_OUT_DOMAIN = 'example.org';
+export const TRY_OUT_DOMAIN = 'example.org';
 
 export async function ensureFoundations(
   ledger: LedgerPort,

@@ -35,7 +35,7 @@ export function connectionRefusal(context: ReceiveContext, visit: Visit): Refusa
 }
 
 /** Whoever knocks all day fills no journal: once a minute is enough to see it. */
-function traceConnection(
+export function traceConnection(
   { rates, journal }: ReceiveContext,
   visit: Visit,
   reply: Refusal,

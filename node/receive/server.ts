@@ -10,7 +10,7 @@ import type { Settings } from '#node/config/settings.ts';
 import { type PeerMatcher, peersIn } from '#node/sign-in/peer-list.ts';
 import type { ServerCertificate } from '#node/tls/certificate-folder.ts';
 import type { ReceiveContext } from './context.ts';
-import { connectionRefusal } from './door-judge.ts';
+import { connectionRefusal, traceConnection } from './door-judge.ts';
 import { DoorSession, type Entrance } from './door-session.ts';
 import { trustedAuthorities } from './inside/client-certificate.ts';
 import { tellTlsProblem } from './inside/tls-problem.ts';
@@ -125,6 +125,8 @@ export class ReceiveServer extends SMTPServer {
     const peer = peerOf(socket);
     const visit = { peer, listener: this.#listener.name, ...localEnd(socket) };
     const refusal = this.#refusalFor(peer) ?? connectionRefusal(this.#context, visit);
+    if (!this.#isAllowed(peer))
+      traceConnection(this.#context, visit, REPLIES.peerRefused, 'sealgate.yaml: peers of this listener');
     if (refusal !== null) {
       refuse(socket, refusal);
       return;

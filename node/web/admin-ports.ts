@@ -78,6 +78,9 @@ import { residentKeysPort } from '#node/web/resident-keys/resident-keys-adapter.
 import { rolesPort } from '#node/web/roles/roles-adapter.ts';
 import { renewalAlarms } from '#node/web/server-certificates/renew-by-acme.ts';
 import { serverCertificatesPort } from '#node/web/server-certificates/server-certificates-adapter.ts';
+import { settingsPort } from '#node/web/settings/settings-adapter.ts';
+import { takeUp } from '#node/web/settings/take-up.ts';
+import { setupPort } from '#node/web/setup/setup-adapter.ts';
 import { statusPort } from '#node/web/status/status-adapter.ts';
 import { systemPort } from '#node/web/system/system-adapter.ts';
 import { systemAlarms } from '#node/web/system/system-alarms.ts';
@@ -119,6 +122,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
   const people = askedPeople({ models, fetch, keys, nowMs });
   const trials = dryRuns(trialAnswers(parts, judge, people), settings.hostname, nowMs);
   const trace = allTraces(askTraces);
+  const taking = takeUp(parts);
   const cloud = cloudPort(parts, cloudTests(parts, askTraces));
   const alarmSources: AlarmSources = {
     // One line for each topic that has alarms of its own (docs/developing.md).
@@ -165,6 +169,8 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     dkim: dkimPort({ ...parts, fetch }),
     door: doorPort(parts),
     signIn: signInPort(parts, operatorsPort(parts)),
+    settings: settingsPort(parts, taking),
+    setup: setupPort({ ...parts, taking, people: peoplePort(parts), policy: policyPort(parts, trials) }),
     operators: operatorsPort(parts),
     roles: rolesPort(parts),
     tokens: tokensPort(parts),

@@ -45,6 +45,8 @@ import { queueProcedures } from '#node/web/queue/queue-procedures.ts';
 import { residentKeysProcedures } from '#node/web/resident-keys/resident-keys-procedures.ts';
 import { rolesProcedures } from '#node/web/roles/roles-procedures.ts';
 import { serverCertificatesProcedures } from '#node/web/server-certificates/server-certificates-procedures.ts';
+import { settingsProcedures } from '#node/web/settings/settings-procedures.ts';
+import { setupProcedures } from '#node/web/setup/setup-procedures.ts';
 import { statusProcedures } from '#node/web/status/status-procedures.ts';
 import { systemProcedures } from '#node/web/system/system-procedures.ts';
 import { timeStampsProcedures } from '#node/web/time-stamps/time-stamps-procedures.ts';
@@ -86,6 +88,8 @@ export const adminRouter = router({
   system: systemProcedures,
   dkim: dkimProcedures,
   door: doorProcedures,
+  settings: settingsProcedures,
+  setup: setupProcedures,
   operators: operatorsProcedures,
   roles: rolesProcedures,
   tokens: tokensProcedures((): readonly ListedProcedure[] => ADMIN_PROCEDURES),

@@ -20,10 +20,11 @@ export interface TryOut {
   remove(): Promise<void>;
 }
 
-/** `program`: what `sealgate` is, with the options it is started with; the sources of this checkout by default. */
+/** `program`: what `sealgate` is, with the options it is started with; the sources of this checkout by default. `more`: settings. */
 export async function runTryOut(
   program: readonly string[] = [process.execPath, 'node/main.ts'],
   options: SpawnOptions = {},
+  more: object = {},
 ): Promise<TryOut> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-try-out-'));
   const ports = await Promise.all([freePort(), freePort(), freePort(), freePort()]);
@@ -39,6 +40,7 @@ export async function runTryOut(
       ],
     },
     web: { port: webPort },
+    ...more,
   };
   writeFileSync(file, stringify(settings));
   if (options.uid !== undefined) chownSync(folder, options.uid, -1);

@@ -25,6 +25,8 @@ const given =
       names.flatMap((name) => (search[name] ? [[name, text(String(search[name]))]] : [])),
     ) as never;
 
+type SetupSearch = { [Name in 'step' | 'from' | 'to']?: string | undefined } & { since?: number | undefined };
+
 const root = createRootRoute({
   component: Gate,
   notFoundComponent: NotFound,
@@ -180,6 +182,22 @@ const mailFlow = createRoute({
   path: '/mail-flow',
   component: lazyRouteComponent(() => import('../pages/mail-flow/flow-pages.tsx'), 'FirstFlowPage'),
 });
+const systemSettings = createRoute({
+  getParentRoute: () => root,
+  path: '/system/settings',
+  component: lazyRouteComponent(() => import('../pages/settings/settings-page.tsx'), 'SettingsPage'),
+});
+const systemSetup = createRoute({
+  getParentRoute: () => root,
+  path: '/system/setup',
+  validateSearch: (search: Record<string, unknown>): SetupSearch => ({
+    step: text(search.step) || undefined,
+    from: text(search.from) || undefined,
+    to: text(search.to) || undefined,
+    since: typeof search.since === 'number' ? search.since : undefined,
+  }),
+  component: lazyRouteComponent(() => import('../pages/setup/setup-page.tsx'), 'SetupPage'),
+});
 const cloudServers = createRoute({
   getParentRoute: () => root,
   path: '/mail-flow/cloud',
@@ -287,6 +305,8 @@ export const router = createRouter({
     webmail,
     mailFlow,
     flowQueue,
+    systemSettings,
+    systemSetup,
     cloudServers,
     cloudServer,
     log,

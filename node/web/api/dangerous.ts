@@ -27,6 +27,11 @@ export const DANGEROUS: ReadonlySet<string> = new Set([
   'cloudGuide.script',
   'cloudGuide.googleSteps',
 
+  // Mail takes another way, or the page is opened to others.
+  'settings.changeNetwork',
+  'settings.changeSystem',
+  'setup.carryOut',
+
   // The cluster: a token lets a machine in, which then gets all keys.
   'cluster.token',
   'cluster.replace',

@@ -70,6 +70,8 @@ export const ONLY_NOW = names(`
   mails.list mails.get mails.flow
   policy.explain policy.explainFile
   queue.list queue.queuedEverywhere queue.explainRoute queue.held queue.heldEverywhere queue.outline
+  settings.state settings.preview
+  setup.state setup.plan
   status.overview
   timeStamps.try
   tlsOut.check tlsOut.statistics tlsOut.reported

@@ -22,8 +22,9 @@ const AREAS = {
   'mail-flow': {
     role: 'network-operator',
     has: `door tlsOut cloud cloudGuide devices dkim people.domains people.addDomain people.setDomainLanguage
-      people.setRecipientCheck people.setPublished people.removeDomain webmail.servers webmail.addServer webmail.removeServer`,
-    reads: 'webmail.policy webmail.statistics',
+      people.setRecipientCheck people.setPublished people.removeDomain webmail.servers webmail.addServer webmail.removeServer
+      settings.changeNetwork`,
+    reads: 'webmail.policy webmail.statistics settings.state settings.preview',
   },
   people: {
     role: 'user-operator',
@@ -58,7 +59,7 @@ const AREAS = {
       pdf.statistics webmail.statistics`,
   },
   cluster: { role: 'system-operator', has: 'cluster keyHome' },
-  system: { role: 'system-operator', has: 'backups mailbox' },
+  system: { role: 'system-operator', has: 'backups settings setup mailbox' },
   log: { role: null, has: 'audit' },
   operators: { role: null, has: 'operators signIn roles tokens' },
 } as const satisfies Record<string, Area>;

@@ -77,6 +77,18 @@ export const PROCEDURE_ACCESS: Readonly<Record<string, Access>> = {
   'queue.release': [NETWORK],
   'queue.drop': [NETWORK],
 
+  'settings.state': [NETWORK, SYSTEM, AUDITOR],
+  'settings.preview': [NETWORK, SYSTEM, AUDITOR],
+  'settings.changeNetwork': [NETWORK],
+  'settings.changeSystem': [SYSTEM],
+  'setup.state': [AUDITOR],
+  'setup.plan': [AUDITOR],
+  'setup.answer': [],
+  'setup.decline': [],
+  'setup.check': [],
+  'setup.carryOut': [],
+  'setup.sendTestMail': [],
+
   'tlsOut.check': [NETWORK, AUDITOR],
   'tlsOut.statistics': [NETWORK, AUDITOR],
   'tlsOut.reported': [NETWORK, AUDITOR],

@@ -5,6 +5,8 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { noGateway } from '#node/cli/admin-client.ts';
+import { layoutOf } from '#node/config/layout.ts';
 import { PROGRAM } from '../../program.ts';
 import { cli } from './cli-run.ts';
 
@@ -106,6 +108,14 @@ describe('without a running gateway', () => {
       const end = await cli('--data', folder)(...words);
       assert.equal(end.code, 1, words.join(' '));
       assert.match(end.err, /No gateway answers in .*sealgate-cli-/);
+    }
+  });
+  it("says so when the gateway is another user's", { skip: process.getuid?.() !== 0 }, () => {
+    process.seteuid?.('nobody');
+    try {
+      assert.match(noGateway(layoutOf(folder)).message, /This user may not open .*sudo sealgate/);
+    } finally {
+      process.seteuid?.(0);
     }
   });
   it('a word that is one of several is taken like any other', async () => {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
+import { lastRefused } from '#node/web/door/receive-journal.ts';
 import { until } from '../../gateway/until.ts';
 import { type RunningReceive, runningReceive, spoolFolder } from './running-receive.ts';
 import { selfSigned } from './self-signed.ts';
@@ -239,6 +240,11 @@ describe('limits of connections', () => {
     const talk = await SmtpTalk.to(gateway.inside);
     await talk.expect('554 5.7.1');
     await talk.expectClosed();
+    await until(
+      () => lastRefused(gateway.layout.trace).some(({ rule }) => rule?.includes('peers of this listener')),
+      WAIT_MS,
+      () => 'the operator is not told why',
+    );
     await gateway.stop();
     gateway.remove();
   });

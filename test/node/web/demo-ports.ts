@@ -47,6 +47,7 @@ import { demoNotices } from './demo-notices.ts';
 import { demoPast } from './demo-past.ts';
 import { demoPdf } from './demo-pdf.ts';
 import { demoEndings, demoRecoverable } from './demo-recoverable.ts';
+import { demoSetup } from './demo-setup.ts';
 import { demoSignIn } from './demo-sign-in.ts';
 import { demoTimeStamps } from './demo-time-stamps.ts';
 import { demoTlsOut } from './demo-tls-out.ts';
@@ -500,6 +501,7 @@ export function demoPorts(state: DemoState): AdminPorts {
     backups: demoBackups(NOW, done),
     dkim: demoDkim(NOW, done),
     door: demoDoor(NOW, done),
+    ...demoSetup(),
     queue: {
       list: async () => state.queue,
       queuedEverywhere: async () => ({

@@ -11,6 +11,7 @@ import { PageHead } from '../../parts/page-head.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
 import { Ago } from '../../parts/time.tsx';
+import { useInsidePort } from '../../parts/use-inside-port.ts';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useMay } from '../../session/use-session.ts';
 import { MailView } from './mail-view.tsx';
@@ -23,6 +24,7 @@ const REFRESH_MS = 1_500; // One presses a button and watches.
 export function MailboxPage() {
   const { t } = useTranslation();
   const may = useMay();
+  const port = useInsidePort();
   const [chosen, setChosen] = useState<string | null>(null);
   const query = useQuery({
     queryKey: ['mailbox'],
@@ -40,7 +42,7 @@ export function MailboxPage() {
           rows.length === 0 ? (
             <Surface>
               <Teaching icon={<IconInbox />} title={t('mailbox.none.title')}>
-                {t('mailbox.none.text')}
+                {t('mailbox.none.text', { port })}
               </Teaching>
             </Surface>
           ) : (

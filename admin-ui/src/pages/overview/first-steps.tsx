@@ -4,15 +4,17 @@ import { IconArrowRight } from '@tabler/icons-react';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { Surface } from '../../parts/surface.tsx';
+import { useInsidePort } from '../../parts/use-inside-port.ts';
 
 export function FirstSteps() {
   const { t } = useTranslation();
+  const port = useInsidePort();
   return (
     <Surface title={t('firstSteps.title')}>
       <List type="ordered" size="sm" spacing={6} withPadding>
         {(['send', 'look', 'answer'] as const).map((step) => (
           <List.Item key={step}>
-            <Text size="sm">{t(`firstSteps.${step}`)}</Text>
+            <Text size="sm">{t(`firstSteps.${step}`, { port })}</Text>
           </List.Item>
         ))}
       </List>

@@ -11,6 +11,7 @@ import { Waiting } from '../../parts/waiting.tsx';
 import { useMay, useSession } from '../../session/use-session.ts';
 import { AlarmLink } from '../alarms/alarm-words.tsx';
 import { BackupCard } from '../backup/backup-card.tsx';
+import { SetupOffer } from '../setup/setup-offer.tsx';
 import { AlarmList } from './alarm-list.tsx';
 import { ClusterCard } from './cluster-card.tsx';
 import { EndingsCard } from './endings-card.tsx';
@@ -40,6 +41,7 @@ export function OverviewPage() {
           <Stack gap="lg">
             <Health overview={overview} />
             <AlarmList alarms={overview.alarms} />
+            {session.mailbox && may('setup.carryOut') && <SetupOffer />}
             {session.mailbox && may('mailbox.list') && <FirstSteps />}
             <Figures status={overview.status} />
             {may('mails.flow') && <FlowCard />}

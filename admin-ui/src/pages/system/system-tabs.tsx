@@ -8,6 +8,8 @@ export const SYSTEM_TABS: readonly PageTab[] = [
   { to: '/system/network', name: 'network', needs: 'network.view' },
   { to: '/system/alarms', name: 'alarms', needs: 'alarms.channels' },
   { to: '/system/backup', name: 'backup', needs: 'backups.state' },
+  { to: '/system/settings', name: 'settings', needs: 'settings.state' },
+  { to: '/system/setup', name: 'setup', needs: 'setup.carryOut' },
 ];
 
 export const SystemTabs = () => <PageTabs topic="system" tabs={SYSTEM_TABS} />;

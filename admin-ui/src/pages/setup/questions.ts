@@ -1,0 +1,108 @@
+/** The questions of the first run: what their fields begin with, which are shown, and the answer that they make. */
+import type { Answers, Asked, SetupState } from './use-setup.ts';
+
+/** The fields as they are typed. A field's texts are `setup.field.<name>` and `setup.help.<name>`. */
+export type Form = Readonly<Record<string, string>>;
+
+interface Question {
+  begin(state: SetupState): Form;
+  shown(form: Form, state: SetupState): readonly string[];
+  answer(form: Form, state: SetupState): Answers;
+}
+
+type Server = Extract<NonNullable<Answers['mailServer']>, { host: string }>;
+
+export const CHOICES: Readonly<Record<string, readonly string[]>> = {
+  server: ['postfix', 'exchange', 'other', 'exchange-online', 'google'],
+  hop: ['mx', 'relay'],
+  tls: ['opportunistic', 'mandatory', 'verified', 'none'],
+  source: ['own', 'import'],
+  book: ['where-possible', 'board-and-hr', 'everything-or-pdf'],
+};
+
+const listOf = (text = ''): string[] => text.split(/[\s,;]+/).filter(Boolean);
+const isCloud = ({ server }: Form): boolean => server === 'exchange-online' || server === 'google';
+
+const serverFields = (known: object | null | undefined): Form => {
+  const { host = '', port = 25, tls = 'opportunistic' } = (known ?? {}) as Partial<Server>;
+  return { host, port: String(port), tls };
+};
+const serverOf = ({ host = '', port, tls }: Form) => ({
+  host,
+  port: Number(port),
+  tls: tls as Server['tls'],
+});
+
+export const QUESTIONS: Readonly<Record<Asked, Question>> = {
+  hostname: {
+    begin: ({ answers, tryOut, hostname }) => ({ hostname: answers.hostname ?? (tryOut ? '' : hostname) }),
+    shown: () => ['hostname'],
+    answer: ({ hostname }) => ({ hostname }),
+  },
+  domains: {
+    begin: ({ answers }) => ({ domains: answers.domains?.join(', ') ?? '' }),
+    shown: () => ['domains'],
+    answer: ({ domains }) => ({ domains: listOf(domains) }),
+  },
+  mailServer: {
+    begin: ({ answers: { mailServer: known } }) => ({
+      server: known?.kind ?? 'postfix',
+      ...serverFields(known),
+      peers: known && 'peers' in known ? known.peers.join(', ') : '',
+    }),
+    shown: (form) => (isCloud(form) ? ['server'] : ['server', 'host', 'port', 'peers', 'tls']),
+    answer: (form) => ({
+      mailServer: isCloud(form)
+        ? { kind: form.server as 'google' }
+        : { kind: form.server as Server['kind'], ...serverOf(form), peers: listOf(form.peers) },
+    }),
+  },
+  listen: {
+    begin: ({ answers: { listen } }) => ({
+      address: listen?.address ?? '0.0.0.0',
+      insidePort: String(listen?.insidePort ?? 2525),
+      outsidePort: String(listen?.outsidePort ?? 25),
+    }),
+    shown: () => ['address', 'insidePort', 'outsidePort'],
+    answer: ({ address = '', insidePort, outsidePort }) => ({
+      listen: { address: address.trim(), insidePort: Number(insidePort), outsidePort: Number(outsidePort) },
+    }),
+  },
+  nextHop: {
+    begin: ({ answers: { nextHop } }) => ({
+      hop: nextHop?.kind ?? 'mx',
+      ...serverFields(nextHop),
+      partner: '',
+    }),
+    shown: ({ hop }) => (hop === 'mx' ? ['hop', 'partner'] : ['hop', 'host', 'port', 'tls', 'partner']),
+    answer: (form) => ({
+      nextHop: form.hop === 'mx' ? { kind: 'mx' } : { kind: 'relay', ...serverOf(form) },
+    }),
+  },
+  authority: {
+    begin: ({ answers: { authority, hostname } }) => {
+      const crlUrl = hostname ? `http://${hostname}/crl/internal.crl` : '';
+      const { kind = 'own', ...known } = authority ?? {};
+      return { source: kind, organization: '', country: '', crlUrl, ...known };
+    },
+    shown: ({ source }, { authority }) => {
+      if (!authority.mayBeNamed) return [];
+      return source === 'own' ? ['source', 'organization', 'country', 'crlUrl'] : ['source'];
+    },
+    answer: ({ source, organization = '', country = '', crlUrl = '' }, { authority }) => {
+      if (!authority.mayBeNamed) return { authority: null };
+      const own = { kind: 'own', organization, country: country.trim().toUpperCase(), crlUrl } as const;
+      return { authority: source === 'own' ? own : { kind: 'import' } };
+    },
+  },
+  rules: {
+    begin: ({ answers: { rules } }) => ({
+      book: rules?.book ?? 'where-possible',
+      always: rules?.always.join(', ') ?? '',
+    }),
+    shown: ({ book }) => (book === 'board-and-hr' ? ['book', 'always'] : ['book']),
+    answer: ({ book, always }) => ({
+      rules: { book: book as 'board-and-hr', always: book === 'board-and-hr' ? listOf(always) : [] },
+    }),
+  },
+};
