@@ -85,7 +85,11 @@ export async function planChange(
       throw new NetworkRefusal(`This change needs ${service}, which does not run on this machine.`);
     });
   const now = (path: string): string | null => readTextIfThere(join(root, path));
-  const files = networkFiles(change, { hosts: now('etc/hosts') ?? '', usesResolved });
+  const texts = (await ipLinks(root)).map(({ ifname, ifindex }): [string, string] => {
+    const file = networkFileOf(root, ifindex);
+    return [ifname, (file && now(file)) ?? ''];
+  });
+  const files = networkFiles(change, { hosts: now('etc/hosts') ?? '', usesResolved, links: new Map(texts) });
   const names = links.map(({ name }) => name);
   return {
     forth: { files, hostname: change.hostname ?? null, services, links: names },

@@ -10,10 +10,14 @@ export const linkFile = (name: string): string => `etc/systemd/network/00-sealga
 
 const text = (...lines: string[]): string => `${[HEAD, ...lines].join('\n')}\n`;
 
-const linkText = ({ name, dhcp, addresses, routes }: LinkSettings): string =>
+/** Of the file that an interface had: nobody who changes an address expects to lose these. */
+const CARRIED_OVER = /^(?:DNS|Domains|NTP|IPv6AcceptRA|LinkLocalAddressing) *=[^\\\n]*$/gm;
+
+const linkText = ({ name, dhcp, addresses, routes }: LinkSettings, before = ''): string =>
   text(
     ...['[Match]', `Name=${name}`, '', '[Network]', `DHCP=${dhcp ? 'ipv4' : 'no'}`],
     ...(addresses.length > 0 ? ['ConfigureWithoutCarrier=yes'] : []),
+    ...(before.match(CARRIED_OVER) ?? []),
     ...addresses.map((address) => `Address=${address}`),
     ...routes.flatMap(({ to, via }) => [
       '',
@@ -30,12 +34,22 @@ function hostsWith(hosts: string, hostname: string): string {
   return own.test(hosts) ? hosts.replace(own, line) : `${hosts.replace(/\n*$/, '\n')}${line}\n`;
 }
 
-/** Path below the root → text. `usesResolved`: systemd-resolved answers the machine's questions. */
+interface FilesNow {
+  readonly hosts: string;
+  /** systemd-resolved answers the machine's questions. */
+  readonly usesResolved: boolean;
+  /** Interface → the text of its file. */
+  readonly links: ReadonlyMap<string, string>;
+}
+
+/** Path below the root → text. */
 export function networkFiles(
   { hostname, interfaces = [], dns, timeServers }: NetworkChange,
-  { hosts, usesResolved }: { readonly hosts: string; readonly usesResolved: boolean },
+  { hosts, usesResolved, links }: FilesNow,
 ): Record<string, string> {
-  const files = Object.fromEntries(interfaces.map((link) => [linkFile(link.name), linkText(link)]));
+  const files = Object.fromEntries(
+    interfaces.map((link) => [linkFile(link.name), linkText(link, links.get(link.name))]),
+  );
   if (hostname) {
     files['etc/hostname'] = `${hostname}\n`;
     files['etc/hosts'] = hostsWith(hosts, hostname);

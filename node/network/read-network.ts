@@ -59,7 +59,7 @@ export async function runProgram(
 
 /** What a new file for the interface would take away. */
 const SPECIAL =
-  /^\s*(?:VLAN|MACVLAN|IPVLAN|VXLAN|Tunnel|Bond|Bridge|VRF|MTUBytes|Table|GatewayOnLink)\s*=|^\[RoutingPolicyRule\]/m;
+  /^\s*(?:VLAN|MACVLAN|IPVLAN|VXLAN|Tunnel|Bond|Bridge|VRF|MTUBytes|Table|Metric|GatewayOnLink)\s*=|^\[RoutingPolicyRule\]/m;
 
 /** The file by which systemd-networkd has set it up; null: it has not. */
 export function networkFileOf(root: string, index: number): string | null {

@@ -167,6 +167,7 @@ describe('the network of an appliance', {
       /: kept/,
     ])
       assert.match(stdout, line);
+    assert.match(fileOf('etc/systemd/network/00-sealgate-lan0.network'), /^DNS=192\.0\.2\.54$/m);
     assert.match(fileOf('systemctl.log'), /restart systemd-timesyncd/);
     const { rows } = await gateway.admin.query<{ rows: { kind: string }[] }>('audit.events', {
       search: 'NetworkChange',

@@ -65,7 +65,7 @@ export async function ownNetwork(): Promise<OwnNetwork> {
     'etc/hosts': '127.0.0.1\tlocalhost\n127.0.1.1\told-name\n',
     'etc/resolv.conf': 'nameserver 192.0.2.53\n',
     'etc/systemd/network/50-lan.network':
-      '[Match]\nName=lan0\n[Network]\nAddress=192.0.2.10/24\nGateway=192.0.2.1\n',
+      '[Match]\nName=lan0\n[Network]\nAddress=192.0.2.10/24\nGateway=192.0.2.1\nDNS=192.0.2.54\n',
     'run/systemd/container': 'test\n',
     'bin/systemctl': systemctl(root),
   };
