@@ -73,6 +73,7 @@ export const ONLY_NOW = names(`
   settings.state settings.preview
   setup.state setup.plan
   status.overview
+  system.machines serverCertificates.list network.view
   timeStamps.try
   tlsOut.check tlsOut.statistics tlsOut.reported
   webmail.statistics

@@ -16,7 +16,7 @@ import { type RecordParts, recordAct } from '#node/web/system/act-record.ts';
 import type { Installed, ServerName } from './server-certificates-port.ts';
 import type { ServerIdentity } from './uploaded-files.ts';
 
-export const keptFile = (layout: Layout, server: ServerName): string =>
+const keptFile = (layout: Layout, server: ServerName): string =>
   join(layout.serverCertificates, `${server}.pem`);
 
 export const usesKeptFile = (settings: Settings, layout: Layout, server: ServerName): boolean =>

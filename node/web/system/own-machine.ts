@@ -1,4 +1,5 @@
 /** This machine: how it is, and what operators do to it. */
+import { existsSync, readdirSync } from 'node:fs';
 import { availableParallelism, freemem, loadavg, totalmem, uptime } from 'node:os';
 import type { RunLevel } from '#domain/system/machine-acts.ts';
 import { readLogLevel, writeLogLevel } from '#node/levels/log-level.ts';
@@ -12,6 +13,8 @@ import type { StatusPort } from '#node/web/status/status-port.ts';
 import { type RecordParts, recordAct } from './act-record.ts';
 import type { MachineRequest, MachineState } from './system-port.ts';
 
+const countIn = (folder: string): number => (existsSync(folder) ? readdirSync(folder).length : 0);
+
 export async function machineState({ layout }: RecordParts, port: StatusPort): Promise<MachineState> {
   const { hostname, version, spool, queue, processes } = await port.status();
   const nowMs = Date.now();
@@ -21,7 +24,7 @@ export async function machineState({ layout }: RecordParts, port: StatusPort): P
     runLevel: readRunLevel(layout),
     logLevel: readLogLevel(layout, nowMs),
     mails: {
-      inLine: spool.waiting,
+      inLine: spool.waiting + countIn(layout.spoolIncoming) + countIn(layout.queueReports),
       fresh: queue.waiting - queue.deferred,
       deferred: queue.deferred,
       held: spool.held,

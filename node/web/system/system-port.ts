@@ -33,7 +33,7 @@ export interface MachineState {
   readonly runLevel: SetRunLevel | null;
   /** Null: the usual one. */
   readonly logLevel: SetLogLevel | null;
-  /** Mails that are here: not yet through the line, not tried yet, tried in vain, and held. */
+  /** Mails that are here: coming in or not yet through the line, not tried yet, tried in vain, and held. */
   readonly mails: {
     readonly inLine: number;
     readonly fresh: number;
