@@ -68,6 +68,10 @@ for (const text of commandText.split(/^(?=(?:export )?(?:async )?(?:function|con
   declarations.set(name, (declarations.get(name) ?? '') + text);
 }
 
+/** What a command gives to a function that makes its `run`: up to the next command or declaration. */
+const writtenBehind = (usage: string): string =>
+  commandText.split(`'${usage}'`)[1]?.split(/\busage:|\n\n/)[0] ?? '';
+
 function asksGateway(code: string, seen = new Set<string>()): boolean {
   if (/\b(?:admin|gateway)\s*\.(?:query|change)\b|\bplanFile\(|\bpresentState\(/.test(code)) return true;
   const called = [...found(code, /(?<![.\w])(\w+)\s*\(/g)].filter((name) => !seen.has(name));
@@ -94,7 +98,9 @@ describe('procedures, page and commands', () => {
   });
 
   it('each command calls a procedure', () => {
-    const lacking = Object.entries(COMMANDS).filter(([, { run }]) => !asksGateway(run.toString()));
+    const lacking = Object.entries(COMMANDS).filter(
+      ([, { run, usage }]) => !asksGateway(run.toString() + writtenBehind(usage)),
+    );
     assertOnly(
       lacking.map(([words]) => words),
       WITHOUT_PROCEDURE,
