@@ -157,6 +157,21 @@ describe('sealgate apply', () => {
     assert.match(await refused(''), /^wanted\.yaml:1: /);
   });
 
+  it('stops where a second person has to approve, and goes on from there', async () => {
+    const demand = (...acts: string[]) =>
+      gateway.admin.change('approvals.setPolicy', { acts, reason: 'test' });
+    const wanted = {
+      ownerNotices: !(await present()).ownerNotices,
+      ruleBook: { ...ruleBook, detachKeys: true },
+    };
+    await demand('publish-rules');
+    const { code, out } = await apply(wanted);
+    assert.equal(code, 1);
+    assert.match(out, /wanted\.yaml:2: ruleBook: Two persons[^\n]*\n1 of 2 changes made/);
+    await demand();
+    assert.match(await good(apply(wanted)), /^1 change made/m);
+  });
+
   it('leaves the draft of somebody else alone', async () => {
     await good(run('policy', 'draft', saved({ ...ruleBook, rules: [hold] }, 'draft.yaml')));
     assert.match(await refused({ ruleBook: DEFAULT_RULE_BOOK }, '--prune'), /cli has saved another draft/);
