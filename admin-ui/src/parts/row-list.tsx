@@ -36,6 +36,7 @@ export function RowList<Row>({ name, rows, columns, line, empty, all }: RowListP
   const [chosen, setChosen] = useState(ALL);
   const [wanted, setPage] = useState(0);
   if (rows.length === 0) return empty;
+  if (rows.length === 1) return rows.map(line);
   const isLong = rows.length > GLANCE_ROWS_MAX;
   const view = isLong ? chosen : ALL;
   const fitting = viewed(rows, columns, view);
