@@ -5,7 +5,7 @@ export const ACT_PROCEDURES: Readonly<Record<ChosenAct, string>> = {
   'export-private-key': 'certificates.exportPrivate',
   'take-root-key': 'authorities.saveKey',
   'reissue-certificates': 'issuance.beginReissue',
-  'erase-person': 'people.withdraw',
+  'erase-person': 'erasure.erase',
   'release-held-mail': 'queue.actOnHeld',
   'publish-rules': 'policy.publish',
   'recover-cluster': 'cluster.recover',

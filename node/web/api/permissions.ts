@@ -22,15 +22,20 @@ const AREAS = {
   'mail-flow': {
     role: 'network-operator',
     has: `door tlsOut cloud cloudGuide devices dkim people.domains people.addDomain people.setDomainLanguage
-      people.setRecipientCheck people.setPublished people.removeDomain webmail.servers webmail.addServer webmail.removeServer
-      settings.changeNetwork`,
-    reads: 'webmail.policy webmail.statistics settings.state settings.preview',
+      people.setRecipientCheck people.setPublished people.removeDomain webmail.servers webmail.addServer webmail.removeServer`,
+    reads: 'webmail.policy webmail.statistics',
+  },
+  network: {
+    role: 'network-operator',
+    has: 'network settings.changeNetwork',
+    reads: 'settings.state settings.preview',
   },
   people: {
     role: 'user-operator',
     has: 'people deputies directory directories',
     reads: 'people.domains',
   },
+  erasure: { role: 'user-operator', has: 'erasure' },
   partners: {
     role: 'user-operator',
     has: 'pdf webmail',
@@ -38,7 +43,7 @@ const AREAS = {
   },
   certificates: {
     role: 'ca-operator',
-    has: 'certificates domainKeys imports keySearch timeStamps',
+    has: 'certificates domainKeys imports keySearch timeStamps checkpointStamps',
     reads: 'authorities.list issuers.list issuance.profiles',
   },
   authorities: {
@@ -59,8 +64,13 @@ const AREAS = {
       pdf.statistics webmail.statistics`,
   },
   cluster: { role: 'system-operator', has: 'cluster keyHome' },
-  system: { role: 'system-operator', has: 'backups settings setup mailbox' },
-  log: { role: null, has: 'audit' },
+  system: {
+    role: 'system-operator',
+    has: 'system serverCertificates alarms settings setup mailbox',
+    reads: 'mails.flow',
+  },
+  backup: { role: 'system-operator', has: 'backups' },
+  log: { role: null, has: 'audit logExport' },
   operators: { role: null, has: 'operators signIn roles tokens' },
 } as const satisfies Record<string, Area>;
 

@@ -1,7 +1,7 @@
 /** Pages that belong together, as tabs above each of them: those that this operator may see. */
 import { Link, type LinkProps, Navigate } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { useMay } from '../session/use-session.ts';
+import { useMay } from './use-session.ts';
 
 export interface PageTab {
   readonly to: NonNullable<LinkProps['to']>;
