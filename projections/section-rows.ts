@@ -201,6 +201,21 @@ export const SECTION_ROWS = {
     models.door.rules.map(({ name, ...rule }, i) => ({ id: name, place: i + 1, ...rule })),
   receiveLimits: (models) => Object.entries(models.door.limits).map(([name, value]) => ({ id: name, value })),
   roles: (models) => [...models.ownRoles.all].map(([id, permissions]) => ({ id, permissions })),
+  tokens: (models) =>
+    [...models.apiTokens.all()].map(({ status, facts: { tokenId, maker, scope, organisation, until } }) => ({
+      id: tokenId,
+      maker,
+      scope,
+      organisation,
+      untilMs: until,
+      state: status,
+    })),
+  alarmChannels: (models) =>
+    models.alarmChannels.all().map(({ name, kind, target, least }) => ({ id: name, kind, target, least })),
+  erasures: (models) =>
+    [...new Map(models.erasures.all().map((one) => [one.address, one])).values()].map(
+      ({ address, atMs, underWay }) => ({ id: address, erasedAtMs: atMs, isUnderWay: underWay !== null }),
+    ),
   rules: ruleRows,
   ruleBooks: bookRows,
   approvals: (models) =>

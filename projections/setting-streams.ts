@@ -1,4 +1,5 @@
 /** Settings that no read model holds, because whoever needs one reads its stream: folded here for the state of a past moment. */
+import { STAMP_POLICY_STREAM, stampPolicyDecider } from '#domain/audit/checkpoint-stamp.ts';
 import { BACKUP_PLAN_STREAM, backupPlanDecider, placeOf } from '#domain/backup/backup-plan.ts';
 import { certificateProfileDecider } from '#domain/certificates/certificate-profile.ts';
 import { ISSUING_STREAM, issuingDecider } from '#domain/certificates/issuing.ts';
@@ -51,6 +52,7 @@ const SETTINGS: readonly Setting[] = [
   setting(KEY_HOME_STREAM, keyHomeDecider, ({ home }) => ({ home })),
   setting(KEY_RESIDENCE_STREAM, keyResidenceDecider, (residence) => ({ ...residence })),
   setting(HELD_DIGEST_STREAM, heldDigestDecider, ({ settings }) => settings && { ...settings }),
+  setting(STAMP_POLICY_STREAM, stampPolicyDecider, (everyMinutes) => ({ everyMinutes })),
   setting(SEATS_STREAM, seatsDecider, (limit) => ({ limit })),
 ];
 

@@ -34,6 +34,7 @@ const LARGE: Partial<Record<StateSection, readonly [kind: string, nameOf?: (id: 
   authorities: ['authority'],
   anchors: ['anchor'],
   approvals: ['approval'],
+  erasures: ['erasure'],
   pdfPairs: ['pdf-pair'],
   webmailAccounts: ['webmail-account'],
 };

@@ -93,6 +93,7 @@ export function certificatesPort(parts: CertificatesParts): CertificatesPort {
       const rows = endingsOf(parts, nowMs, untilMs).filter(
         ({ what, name, endsAtMs }) =>
           endsAtMs <= untilMs &&
+          !(parts.past && what === 'server-file') && // The file is today's.
           (whose === 'all' || what.startsWith('partner-') === (whose === 'partners')) &&
           matches(search, name),
       );

@@ -7,9 +7,8 @@ import { getRouteApi } from '@tanstack/react-router';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { TextError } from '../../api/error-text.ts';
 import type { AuditRow } from '../../api/types.ts';
-import { ExportButton } from '../../parts/export-button.tsx';
+import { ExportButton, type SomeRows } from '../../parts/export-button.tsx';
 import { MoreButton } from '../../parts/more-button.tsx';
 import { ErrorNotice } from '../../parts/notice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
@@ -45,7 +44,7 @@ function questionOf({ search, actor, kind, from, to }: Filters, names: Names) {
   return { search, orKinds, actor, kind, fromMs: dayAsMs(from, '00:00'), toMs: dayAsMs(to, '23:59:59.999') };
 }
 
-async function allRows(question: ReturnType<typeof questionOf>): Promise<AuditRow[]> {
+async function allRows(question: ReturnType<typeof questionOf>): Promise<SomeRows<AuditRow>> {
   const rows: AuditRow[] = [];
   let before: string | null = null;
   do {
@@ -55,10 +54,9 @@ async function allRows(question: ReturnType<typeof questionOf>): Promise<AuditRo
       limit: ANSWER_ROWS_MAX,
     });
     rows.push(...page.rows);
-    if (rows.length > FILE_ROWS_MAX) throw new TextError('log.tooMany');
     before = page.next;
-  } while (before !== null);
-  return rows;
+  } while (before !== null && rows.length < FILE_ROWS_MAX);
+  return { rows, isCut: before !== null };
 }
 
 export function LogPage() {
