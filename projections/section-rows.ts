@@ -1,4 +1,5 @@
 /** The sections of the gateway's state, each as rows for JSON: one table. No secret and no password hash is in it. */
+import type { Credentials } from '#domain/operators/credentials.ts';
 import type { Capability } from '#domain/partners/partner.ts';
 import type { ReadModels } from './read-models.ts';
 import { bookRows, ruleRows } from './rule-rows.ts';
@@ -122,6 +123,7 @@ export const SECTION_ROWS = {
       organisation: operator.organisation ?? null,
       state: operator.status,
       mustChange: operator.mustChange,
+      ...factorsOf(models.signIn.credentialsOf(operator.operatorId)),
       createdAtMs: operator.createdAtMs,
     })),
   consent: (models) => models.approvals.demandedFor.map((act) => ({ id: act })),
@@ -216,6 +218,14 @@ export const SECTION_ROWS = {
     [...new Map(models.erasures.all().map((one) => [one.address, one])).values()].map(
       ({ address, atMs, underWay }) => ({ id: address, erasedAtMs: atMs, isUnderWay: underWay !== null }),
     ),
+  signIn: ({
+    signIn: {
+      settings: { policy, provider, breakGlass },
+    },
+  }) => [
+    { id: 'policy', ...policy, breakGlass },
+    ...(provider ? [{ ...provider, id: 'provider', secret: undefined }] : []),
+  ],
   rules: ruleRows,
   ruleBooks: bookRows,
   approvals: (models) =>
@@ -243,6 +253,12 @@ export const SECTION_ROWS = {
     models.gateways.members.map(({ node, name, role, site }) => ({ id: name, node, role, site })),
   settings: (_, settings) => settings.rows(),
 } satisfies Record<string, (models: ReadModels, settings: SettingStreams) => readonly StateRow[]>;
+
+const factorsOf = ({ app, passkeys, identity }: Credentials) => ({
+  hasApp: app !== null,
+  passkeys: passkeys.map(({ name }) => name),
+  identity,
+});
 
 const capabilityWord = ({ oid, parameters }: Capability): string =>
   parameters === null ? oid : `${oid}:${parameters}`;

@@ -38,7 +38,17 @@ const LARGE: Partial<Record<StateSection, readonly [kind: string, nameOf?: (id: 
   pdfPairs: ['pdf-pair'],
   webmailAccounts: ['webmail-account'],
 };
-const LARGE_KINDS = new Set(Object.values(LARGE).map(([kind]) => kind));
+/** Streams that come by the thousand and are in no section: looking again after each would only cost time. */
+const BUSY_KINDS = [
+  'mail',
+  'operator-session',
+  'api-request',
+  'disclosure',
+  'webmail-letter',
+  'webmail-news',
+  'pdf-access',
+];
+const LARGE_KINDS = new Set([...Object.values(LARGE).map(([kind]) => kind), ...BUSY_KINDS]);
 const SMALL = STATE_SECTIONS.filter((section) => !LARGE[section]);
 
 /** Made at the earlier moment, and told each event after it. */

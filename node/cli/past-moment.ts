@@ -7,7 +7,15 @@ import { writtenTime } from './written-time.ts';
 
 /** They do nothing but ask procedures that answer for the past. Others read files or sockets of today, and would pose as the past. */
 export const COMMANDS_AT: ReadonlySet<string> = new Set([
-  ...['alarms channels', 'audit stamps', 'people erasures', 'tokens', 'tokens scopes'],
+  ...[
+    'alarms channels',
+    'audit stamps',
+    'operators sessions',
+    'people erasures',
+    'sign-in',
+    'tokens',
+    'tokens scopes',
+  ],
   ...['approvals', 'audit', 'audit history', 'authorities', 'authorities connections', 'backup'],
   ...['certs', 'certs ending', 'certs export', 'certs export-many', 'certs owner-notices', 'certs show'],
   ...['cloud', 'devices', 'directories', 'dkim', 'domains', 'domains keys', 'door', 'door limits'],

@@ -27,6 +27,7 @@ export const bookWith = (name: string, action: string): string =>
 /** What the questions need to be there. */
 export async function prepare({ change, port }: Hands): Promise<void> {
   const hosts = { host: 'localhost', relayHost: 'localhost', port, addresses: ['127.0.0.9/32'] };
+  await change('people.enroll', { address: 'carl@example.org', name: 'Carl' });
   await change('people.addDomain', { domain: 'cloud.example' });
   await change('cloud.add', {
     name: 'google',
@@ -67,6 +68,7 @@ export async function changeEverything(hands: Hands, certificate: string): Promi
     'door set-limits --recipients 77',
     `queue digest --at 07:00 --to ${ALICE}`,
     'authorities create',
+    'sign-in policy --confirm-dangerous on',
     'tokens make robot --scope audit.events',
     `alarms set chat --webhook http://127.0.0.1:${port}/ --red-only`,
     'people enroll emil@example.org --name Emil',
@@ -109,7 +111,7 @@ export const questionsAbout = (certificate: string): Readonly<Record<string, unk
 
 /** Those whose answer the changes above must have changed: else the comparison would show nothing. */
 export const MUST_DIFFER: readonly string[] = `
-  alarms.channels erasure.list tokens.list
+  alarms.channels signIn.state erasure.list tokens.list
   approvals.policy authorities.list pdf.pairs pdf.pair pdf.statistics audit.events audit.history certificates.list certificates.get certificates.ownerNotices
   certificates.recoverable cloud.list cloudGuide.get deputies.list devices.list directories.list directory.lists directory.names
   directory.seats dkim.state domainKeys.list door.state issuance.profiles issuers.list keySearch.state notices.templates

@@ -44,9 +44,10 @@ const WAIT_MS = 120_000;
 const BOB = 'bob@partner.example';
 const procedures = adminRouter._def.procedures as unknown as Record<string, { _def: { type: string } }>;
 /** The past leaves out, or marks, what is not in the log. A ZIP file has the time at which it was packed. */
-const NOT_LOG_STATE = ['isRevocationUnknown', 'messengerKey', 'use'];
+const NOT_LOG_STATE = ['isRevocationUnknown', 'messengerKey', 'signer', 'use'];
 /** Each of these is an event itself. */
-const EXPORTS = AS_IT_WAS.intersection(new Set(Object.keys(DISCLOSING)));
+const EXPORTS = [...AS_IT_WAS].filter((name) => name in DISCLOSING);
+const OTHERS = [...AS_IT_WAS].filter((name) => !EXPORTS.includes(name));
 
 let gateway: TryOut;
 let layout: Layout;
@@ -61,7 +62,7 @@ const silent = createServer((socket) => socket.destroy());
 const head = async (): Promise<string> =>
   (await now.query<{ rows: AuditRow[] }>('audit.events', { limit: 1 })).rows[0]!.position;
 
-async function answersOf(client: AdminClient, names = AS_IT_WAS): Promise<Record<string, unknown>> {
+async function answersOf(client: AdminClient, names = [...AS_IT_WAS]): Promise<Record<string, unknown>> {
   const answers: Record<string, unknown> = {};
   for (const name of names) {
     const ask = procedures[name]!._def.type === 'mutation' ? client.change : client.query;
@@ -75,7 +76,7 @@ async function answersOf(client: AdminClient, names = AS_IT_WAS): Promise<Record
       isLeftOut(key) ? undefined : value,
     );
   }
-  if (!names.has('certificates.endings')) return answers;
+  if (!names.includes('certificates.endings')) return answers;
   // Certificates of this machine's own servers are files, not events.
   const { rows } = answers['certificates.endings'] as { rows: { what: string }[] };
   return { ...answers, 'certificates.endings': rows.filter(({ what }) => what !== 'own-server') };
@@ -126,7 +127,7 @@ before(async () => {
       if (certificate === '') return false;
       const exported = await answersOf(now, EXPORTS);
       const position = await head();
-      then = { position, answers: { ...exported, ...(await answersOf(now, AS_IT_WAS.difference(EXPORTS))) } };
+      then = { position, answers: { ...exported, ...(await answersOf(now, OTHERS)) } };
       return position === (await head()); // The gateway itself records things after its first start.
     },
     WAIT_MS,
@@ -205,7 +206,7 @@ describe('a past moment, by API and command line', () => {
     const sections =
       `organisations mailDomains people directory directories deputies certificates keys operators consent pdfPairs authorities pdfSettings
       webmailServers webmailSettings noticeTexts timeStampServers externalIssuers cloudServers devices dkim receiveLimits rules
-      keyServers settings roles tokens alarmChannels erasures`.split(/\s+/);
+      keyServers settings roles tokens alarmChannels erasures signIn`.split(/\s+/);
     assert.deepEqual(
       sections.filter((one) => !found.rows.some(({ section }) => section === one)),
       [],
@@ -270,7 +271,6 @@ describe('a past moment in the browser', () => {
   before(async () => {
     browser = await testBrowser();
     page = await browser.context.newPage();
-    page.setDefaultTimeout(25_000); // DEBUG
     page.on('pageerror', (error) => complaints.push(error.message));
   });
   after(() => browser?.dispose());
@@ -294,7 +294,7 @@ describe('a past moment in the browser', () => {
     }
     await go('People & domains');
     await page.reload();
-    await page.getByRole('link', { name: `History of ${ALICE}` }).waitFor();
+    await page.getByRole('link', { name: 'History of carl@example.org' }).waitFor();
     await mark().getByText(`position ${then.position} of the log`).waitFor();
     assert.equal(await page.getByText('dora@example.org').count(), 0);
     assert.equal(await page.getByRole('button', { name: /^Add/ }).count(), 0);

@@ -24,7 +24,7 @@ const PAYLOAD_CHARS_MAX = 100_000;
  * hashes, and keys that they lock.
  */
 function shortened(key: string, value: unknown): unknown {
-  if (key === 'passwordHash' || key === 'lock') return '…';
+  if (['passwordHash', 'lock', 'digests'].includes(key)) return '…';
   if (typeof value !== 'string' || value.length <= VALUE_CHARS_MAX) return value;
   return `${value.slice(0, VALUE_CHARS_MAX / 2)}… (${value.length} characters)`;
 }

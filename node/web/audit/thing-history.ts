@@ -1,4 +1,5 @@
 /** The history of one certificate, key, person, rule or operator: the events that are about it. */
+
 import { stringify } from 'yaml';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { certificateStream } from '#domain/certificates/certificate.ts';
@@ -7,6 +8,7 @@ import { decodeEvent } from '#domain/decider.ts';
 import { exportStream } from '#domain/keys/key-export.ts';
 import { keyStream } from '#domain/keys/key-record.ts';
 import { partnerKeyStream } from '#domain/keys/partner-key.ts';
+import { credentialsStream } from '#domain/operators/credentials.ts';
 import { operatorStream } from '#domain/operators/operator.ts';
 import { deputyStream } from '#domain/people/deputy.ts';
 import { personStream } from '#domain/people/person.ts';
@@ -53,7 +55,7 @@ function streamsOf(models: ReadModels, { of, id, organisation }: Thing): string[
     case 'rule':
       return [ruleBookStream(organisation ?? null)];
     case 'operator':
-      return [operatorStream(id)];
+      return [operatorStream(id), credentialsStream(id)];
   }
 }
 
