@@ -168,7 +168,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     network: networkPort(parts, applianceKeeper()),
     dkim: dkimPort({ ...parts, fetch }),
     door: doorPort(parts),
-    signIn: signInPort(parts, operatorsPort(parts)),
+    signIn: signInPort(withoutWaitingSessions(parts), operatorsPort(parts)),
     settings: settingsPort(parts, taking),
     setup: setupPort({ ...parts, taking, people: peoplePort(parts), policy: policyPort(parts, trials) }),
     operators: operatorsPort(parts),
@@ -186,3 +186,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
   };
   return { ports, trace, within: scopedReach({ ports }, parts, askTraces), stop: () => trials.stop() };
 }
+
+/** Sessions that still wait for the log are of the present. */
+const withoutWaitingSessions = (parts: PortSources): PortSources =>
+  parts.past ? { ...parts, outbox: { ...parts.outbox, waiting: () => [] } } : parts;

@@ -68,7 +68,7 @@ export async function changeEverything(hands: Hands, certificate: string): Promi
     'door set-limits --recipients 77',
     `queue digest --at 07:00 --to ${ALICE}`,
     'authorities create',
-    'sign-in policy --confirm-dangerous on',
+    'sign-in policy --confirm-dangerous off',
     'tokens make robot --scope audit.events',
     `alarms set chat --webhook http://127.0.0.1:${port}/ --red-only`,
     'people enroll emil@example.org --name Emil',
