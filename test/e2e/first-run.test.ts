@@ -184,7 +184,7 @@ describe('the first run', () => {
 
   it('changes an entry of the settings on the page, and tells when that was undone', async () => {
     await page.getByRole('link', { name: 'Settings', exact: true }).click();
-    await page.getByRole('searchbox').fill('web.');
+    await page.getByRole('textbox', { name: 'Search' }).fill('web.');
     await press('Change web.crl');
     await fill('Value', `port: ${relay.port}`);
     await press('Show the difference');

@@ -56,14 +56,14 @@ describe('the ready-made rule books, by dry runs', () => {
     'everything-or-pdf': { plain: PDF, board: PDF, foreign: /^back to the sender/ },
   };
 
-  async function result(mail: { sender?: string; to: string; subject?: string; zone?: string }) {
+  async function result(mail: { sender?: string; to: string | string[]; subject?: string; zone?: string }) {
     const { sender = 'alice@example.org', to, subject = 'Offer', zone = 'inside' } = mail;
     const rest = { sizeBytes: 1000, encrypted: false, signed: false, headers: [], attachments: [] };
-    const [decision] = await admin.change<DryRunDecision[]>('policy.explain', {
+    const decisions = await admin.change<DryRunDecision[]>('policy.explain', {
       book: 'draft',
-      mail: { zone, listener: zone, sender, recipients: [to], subject, ...rest },
+      mail: { zone, listener: zone, sender, recipients: [to].flat(), subject, ...rest },
     });
-    return decision?.result ?? '';
+    return decisions.map((one) => one.result).join('; ');
   }
 
   for (const [name, { plain, board, foreign }] of Object.entries(CASES)) {
@@ -75,9 +75,10 @@ describe('the ready-made rule books, by dry runs', () => {
       });
       const { draft } = await admin.query<{ draft: { problems: []; gaps: [] } }>('policy.state');
       assert.deepEqual([draft.problems, draft.gaps], [[], []]);
-      assert.equal(await result({ to: DEMO_PARTNER }), 'encrypted by smime, signed');
-      assert.equal(await result({ to: DEMO_PARTNER_PGP }), 'encrypted by openpgp, signed');
-      assert.equal(await result({ to: NOBODY }), plain);
+      assert.equal(
+        await result({ to: [DEMO_PARTNER, DEMO_PARTNER_PGP, NOBODY, 'carol@example.org'] }),
+        `encrypted by smime, signed; encrypted by openpgp, signed; ${plain}; passed on as it is`,
+      );
       assert.equal(await result({ to: NOBODY, subject: '{secure} Offer' }), PDF);
       assert.equal(await result({ to: NOBODY, sender: 'hr-lead@example.org' }), board);
       assert.match(await result({ to: NOBODY, sender: 'jo@forwarded.example' }), new RegExp(foreign));
@@ -88,7 +89,6 @@ describe('the ready-made rule books, by dry runs', () => {
       );
       const incoming = { zone: 'outside', sender: DEMO_PARTNER, to: 'alice@example.org' };
       assert.equal(await result(incoming), 'opened and delivered');
-      assert.equal(await result({ to: 'carol@example.org' }), 'passed on as it is');
       await admin.change('policy.discardDraft', { version: version + 1 });
     });
   }

@@ -1,19 +1,19 @@
 /** Changes one entry: the new value, its difference to the present one, and why. */
 import { Button, Group, Text, Textarea } from '@mantine/core';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { ErrorNotice, Notice } from '../../parts/notice.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
 import { SettingsDifference } from './settings-difference.tsx';
-import { SETTINGS_KEY, type SettingsEntry } from './use-settings.ts';
+import { type SettingsEntry, useFollowChange } from './use-settings.ts';
 
 const MOVES_THE_PAGE = ['web.address', 'web.port', 'web.tls'];
 
 export function EntryDialog({ entry, onClose }: { entry: SettingsEntry; onClose(): void }) {
   const { t } = useTranslation();
-  const client = useQueryClient();
+  const follow = useFollowChange();
   const [text, setText] = useState(entry.value);
   const entries = [{ name: entry.name, value: text.trim() === '' ? null : text }];
   const preview = useMutation({ mutationFn: () => api.settings.preview.mutate({ entries }) });
@@ -21,9 +21,12 @@ export function EntryDialog({ entry, onClose }: { entry: SettingsEntry; onClose(
 
   async function change(reason: string): Promise<void> {
     const request = { entries, version: preview.data?.version, reason };
-    if (entry.keeper === 'network') await api.settings.changeNetwork.mutate(request);
-    else await api.settings.changeSystem.mutate(request);
-    await client.invalidateQueries({ queryKey: SETTINGS_KEY });
+    const isNetwork = entry.keeper === 'network';
+    await follow(
+      await (isNetwork
+        ? api.settings.changeNetwork.mutate(request)
+        : api.settings.changeSystem.mutate(request)),
+    );
   }
 
   return (

@@ -9,7 +9,7 @@ import { RadioChoice } from '../../parts/radio-choice.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { RestartNotice } from '../settings/restart-notice.tsx';
 import { SettingsDifference } from '../settings/settings-difference.tsx';
-import { SETTINGS_KEY, useSettings } from '../settings/use-settings.ts';
+import { useFollowChange, useSettings } from '../settings/use-settings.ts';
 import { Findings } from './findings.tsx';
 import { SETUP_KEY, type StepProps } from './use-setup.ts';
 
@@ -41,6 +41,7 @@ function Changes({ plan }: { plan: Plan }) {
 export function ApplyStep({ state, onNext }: StepProps) {
   const { t } = useTranslation();
   const client = useQueryClient();
+  const follow = useFollowChange();
   const [mode, setMode] = useState<string>('stay');
   const [reason, setReason] = useState(() => t('setup.title'));
   const leaveTryOut = mode === 'leave';
@@ -54,11 +55,11 @@ export function ApplyStep({ state, onNext }: StepProps) {
   });
   const apply = useMutation({
     mutationFn: () => api.setup.carryOut.mutate({ leaveTryOut, reason }),
-    onSettled: () => client.invalidateQueries({ queryKey: SETTINGS_KEY }),
+    onSettled: follow,
   });
   const { reset } = apply;
   const outcome = isRestarting ? undefined : apply.data?.kind;
-  const hasWorked = outcome === 'unchanged' || (outcome !== 'written' && !settings?.last?.problem);
+  const hasWorked = outcome === 'restarting' ? settings?.last?.problem === null : outcome !== 'put-back';
   useEffect(() => {
     if (outcome === undefined || outcome === 'written') return;
     reset();
