@@ -11,7 +11,7 @@ import { refusedPlainly } from './plain-refusal.ts';
 import { replacementText } from './replace-command.ts';
 
 const ROLES = ['auto', 'voter', 'gateway', 'standby', 'witness'];
-const NOBODY = 'none'; // Of `--confirm-dead`: an external etcd has lost what it held, and all gateways are there.
+const NOBODY = 'none'; // Of `--confirm-dead`: an external etcd has lost what it held, and all gateways are there; or there is no other member.
 
 export const clusterStatus: Command = {
   usage: 'cluster',

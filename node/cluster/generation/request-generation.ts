@@ -33,7 +33,9 @@ export async function requestGeneration(
       'The cluster can make changes: nothing has to be recovered. Remove a dead member with sealgate cluster remove.',
     );
   }
-  if (named.length === 0 && current().engine === 'own') {
+  // A cluster of one that was restored from a backup has no engine, and nobody to wait for.
+  const hasOthers = members.some(({ node }) => node !== self);
+  if (named.length === 0 && hasOthers && current().engine === 'own') {
     throw new ClusterError(
       'refused',
       'Name the members that are off: without a death there is a majority to wait for.',
