@@ -12,8 +12,8 @@ const NOT_OURS = /\/fixtures\/|^package-lock\.json$/;
 /** What `§` may belong to, somewhere in the same file. */
 const STANDARD =
   /\b(?:RFC \d|draft-[a-z]+-|ISO |ITU-T|X\.\d{3}|CSS |HTML Standard|WCAG|OWASP|NIST|Baseline|S\/MIME BR|MS-OX|GIF89a|W3C|Web Authentication|YAML|Exif|Autocrypt Level 1)/;
-/** Paper sizes, levels of headings, a JavaScript engine, rules of Unicode: these look like ids of features. */
-const NO_IDS = /\bA[45]\b|\bH[1-6]\b|\bV8\b|\bUAX #9 L\d\b.*?\bL\d\b/g;
+/** Paper sizes, levels of headings, a JavaScript engine, a kind of store, rules of Unicode: these look like ids of features. */
+const NO_IDS = /\bA[45]\b|\bH[1-6]\b|\bV8\b|\bS3\b|\bUAX #9 L\d\b.*?\bL\d\b/g;
 const IDS_AT_HOME = /^(?:docs\/(?:features\.tsv|benchmarks\.md)|test\/bench\/.*)$/;
 
 interface Repository {
