@@ -32,6 +32,8 @@ export interface RunningWeb {
 
 interface RunningWebOptions {
   readonly pageRoot?: string;
+  /** In place of the one over a log in memory. */
+  readonly signIn?: DemoState['signIn'];
   /** Called before the journals are first read. */
   readonly prepare?: (layout: Layout) => void;
   /** In place of those in memory. */
@@ -42,6 +44,7 @@ export async function runningWeb({
   pageRoot,
   prepare,
   realPorts,
+  signIn,
 }: RunningWebOptions = {}): Promise<RunningWeb> {
   const root = await mkdtemp(join(tmpdir(), 'sealgate-web-'));
   const layout = layoutOf(root);
@@ -68,7 +71,7 @@ export async function runningWeb({
       ports,
       trace,
       flow: held.flow,
-      signIn: state.signIn,
+      signIn: signIn ?? state.signIn,
       // The ports themselves: that these are closed to whoever may not call them is what the tests of procedures look at.
       within: () => ({ ports, trace }),
       publications: () => null,
