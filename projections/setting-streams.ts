@@ -9,6 +9,8 @@ import { KEY_HOME_STREAM, keyHomeDecider } from '#domain/cluster/key-home.ts';
 import { type Decider, decodeEvent } from '#domain/decider.ts';
 import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/keys/key-residence.ts';
 import { HELD_DIGEST_STREAM, heldDigestDecider } from '#domain/mail/held-digest.ts';
+import { credentialsDecider } from '#domain/operators/credentials.ts';
+import { SIGN_IN_STREAM, signInDecider } from '#domain/operators/sign-in-settings.ts';
 import { SEATS_STREAM, seatsDecider } from '#domain/people/seats.ts';
 import type { RecordedEvent } from './recorded-event.ts';
 
@@ -53,6 +55,15 @@ const SETTINGS: readonly Setting[] = [
   setting(KEY_RESIDENCE_STREAM, keyResidenceDecider, (residence) => ({ ...residence })),
   setting(HELD_DIGEST_STREAM, heldDigestDecider, ({ settings }) => settings && { ...settings }),
   setting(STAMP_POLICY_STREAM, stampPolicyDecider, (everyMinutes) => ({ everyMinutes })),
+  setting(SIGN_IN_STREAM, signInDecider, ({ policy, provider, breakGlass }) => {
+    const { secret: _, ...shown } = provider ?? { secret: '' };
+    return { ...policy, provider: provider && shown, breakGlass };
+  }),
+  setting('operator-credentials/', credentialsDecider, ({ app, passkeys, identity }) => ({
+    hasApp: app !== null,
+    passkeys: passkeys.map(({ name }) => name),
+    identity,
+  })),
   setting(SEATS_STREAM, seatsDecider, (limit) => ({ limit })),
 ];
 

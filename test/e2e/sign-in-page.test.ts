@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { totpCode } from '#node/sign-in/totp.ts';
 import { RECENT_MS } from '#node/web/operators/sign-in.ts';
+import { until } from '../gateway/until.ts';
 import { CLIENT, type IdentityProvider, identityProvider } from '../node/web/identity-provider.ts';
 import { PASSWORD } from '../node/web/running-web.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
@@ -23,7 +24,8 @@ describe('signing in on the page', () => {
     await page.getByRole('dialog').getByRole('button', { name: action }).click();
   }
   async function look(name: string): Promise<void> {
-    await page.waitForFunction('document.getAnimations().length === 0');
+    const isStill = async () => (await page.evaluate('document.getAnimations().length')) === 0;
+    await until(isStill, 60_000, () => `${name} is still moving`);
     await stage.accessible(name);
     await stage.shot(name);
     await page.setViewportSize(PHONE);
@@ -54,8 +56,8 @@ describe('signing in on the page', () => {
 
   it('has an app set up before anything else once a second factor is demanded', async () => {
     await page.goto(`${stage.web.url}/operators/sign-in`);
-    await page.getByText('Demand a second factor').click();
-    await page.getByText('Ask again before sensitive steps').click();
+    await page.getByRole('switch', { name: 'Demand a second factor' }).click();
+    await page.getByRole('switch', { name: 'Ask again' }).click();
     await press('Put in force');
     await withReason('Put in force');
     await press('Add an authenticator app');

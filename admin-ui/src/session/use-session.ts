@@ -31,7 +31,9 @@ export function useSignOut(): () => Promise<void> {
   const client = useQueryClient();
   return async () => {
     await api.session.signOut.mutate();
-    client.clear();
+    // The session's own query stays: the gate listens to it, and would not hear of a new one.
+    client.removeQueries({ predicate: ({ queryKey }) => queryKey[0] !== SESSION_KEY[0] });
+    client.getMutationCache().clear();
     client.setQueryData(SESSION_KEY, null);
   };
 }

@@ -21,6 +21,7 @@ export const DANGEROUS: ReadonlySet<string> = new Set([
   // Passwords are shown.
   'pdf.show',
   'webmail.resetPassword',
+  'webmail.reopen',
   'webmail.removeSecondStep',
   'devices.newPassword',
   'cloud.words',
@@ -50,6 +51,9 @@ export const DANGEROUS: ReadonlySet<string> = new Set([
   'operators.setScope',
   'operators.resetPassword',
   'operators.setEnabled',
+  'roles.set',
+  'roles.remove',
+  'tokens.make',
   'signIn.setPolicy',
   'signIn.setProvider',
   'signIn.removeProvider',
