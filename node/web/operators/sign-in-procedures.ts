@@ -66,7 +66,7 @@ export const signInProcedures = router({
     .input(z.strictObject({ reason }))
     .mutation(({ ctx, input }) => ctx.ports.signIn.removeProvider(actorOf(ctx, input.reason))),
 
-  /** OpenID Connect Core §2: a subject has 255 characters at most. */
+  /** OpenID Connect Core 1.0, section 2: a subject has 255 characters at most. */
   bind: change
     .input(z.strictObject({ id, subject: line(255).min(1).nullable(), reason }))
     .mutation(({ ctx, input: { reason: why, ...request } }) =>
