@@ -12,9 +12,10 @@ import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const PATIENCE_MS = 120_000;
 const OFFERED = `[...document.querySelectorAll('a.sg-nav, a.sg-tab')].map((link) => new URL(link.href).pathname)`;
-/** Drawn twice, with a heading and nothing that is still on its way. */
-const IS_DRAWN = `new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() =>
-  done(document.querySelector('main h1') !== null && document.querySelector('main .mantine-Skeleton-root') === null))))`;
+/** The router has arrived, and its page is drawn with a heading and nothing that is still on its way. */
+const IS_DRAWN = `new Promise((done) => requestAnimationFrame(() => setTimeout(() => done(
+  __TSR_ROUTER__.state.status === 'idle' && __TSR_ROUTER__.state.resolvedLocation?.pathname === location.pathname &&
+  document.querySelector('main h1') !== null && document.querySelector('main .mantine-Skeleton-root') === null))))`;
 
 describe('the pages in each role', () => {
   let stage: PageStage;
@@ -94,11 +95,16 @@ describe('the pages in each role', () => {
       await become({ roles: [role] });
       const offered = await walk();
       const others = everyPage.filter((path) => !offered.includes(path));
-      assert.equal(others.length === 0, role === 'auditor', others.join(' '));
+      if (role === 'auditor') assert.deepEqual(others, ['/system/setup']);
+      else assert.ok(others.length > 10);
       for (const path of others) {
         await open(path);
         if (new URL(page.url()).pathname !== path) continue; // A place of the menu that leads on.
-        assert.match((await page.locator('main').textContent()) ?? '', /Your roles do not allow/, path);
+        await page
+          .getByText('Your roles do not allow')
+          .first()
+          .waitFor()
+          .catch(() => assert.fail(path));
       }
     });
   }
@@ -108,7 +114,10 @@ describe('the pages in each role', () => {
     for (const permission of areas.values()) {
       await become({ roles: [], permissions: [permission] });
       const offered = await walk().catch((error: Error) => assert.fail(`${permission}: ${error.message}`));
-      assert.ok(offered.length > 1, `${permission} has no page`);
+      assert.ok(
+        offered.some((path) => !['/', '/approvals'].includes(path)),
+        `${permission} has no page`,
+      );
     }
   });
 });

@@ -22,10 +22,12 @@ import {
 import { Link, Navigate, useLocation } from '@tanstack/react-router';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
+import { AT } from '../api/past.ts';
 import { SYSTEM_TABS } from '../pages/system/system-tabs.tsx';
 import { Logo } from '../parts/logo.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../parts/preferences.tsx';
 import { useSession, useSignOut } from '../session/use-session.ts';
+import { NotYours } from './not-yours.tsx';
 import { PastButton } from './past-button.tsx';
 
 const PLACES = [
@@ -50,14 +52,15 @@ export function Shell({ children }: { children: ReactNode }) {
   const [opened, { toggle, close }] = useDisclosure(false);
   const session = useSession();
   const signOut = useSignOut();
-  const places = PLACES.filter(
-    (place) =>
-      [place.needs].flat().some((one) => session.allowed.includes(one)) &&
-      (place.name !== 'mailbox' || session.mailbox),
-  );
+  const isOffered = ({ needs }: (typeof PLACES)[number]): boolean =>
+    [needs].flat().some((one) => session.allowed.includes(one));
+  const places = PLACES.filter((place) => isOffered(place) && (place.name !== 'mailbox' || session.mailbox));
   // The overview is of the whole gateway: who sees one organisation only begins with the first page that is theirs.
   const [home] = places;
-  const isHome = useLocation({ select: ({ pathname }) => pathname === '/' });
+  const path = useLocation({ select: ({ pathname }) => pathname });
+  // In the past a page is also closed when it has nothing of the log: that is said there.
+  const closed = AT === null && PLACES.find((place) => place.to === path && !isOffered(place));
+  const shown = closed ? <NotYours title={t(`${closed.name}.nav`)} /> : children;
   return (
     <AppShell
       layout="alt"
@@ -125,7 +128,7 @@ export function Shell({ children }: { children: ReactNode }) {
       </AppShell.Navbar>
       <AppShell.Main id="main" tabIndex={-1}>
         <Stack gap="lg" maw={1120} mx="auto">
-          {isHome && home && home.to !== '/' ? <Navigate to={home.to} replace /> : children}
+          {path === '/' && home && home.to !== '/' ? <Navigate to={home.to} replace /> : shown}
         </Stack>
       </AppShell.Main>
     </AppShell>

@@ -35,7 +35,7 @@ const AREAS = {
     has: 'people deputies directory directories',
     reads: 'people.domains',
   },
-  erasure: { role: 'user-operator', has: 'erasure' },
+  erasure: { role: 'user-operator', has: 'erasure', reads: 'people.domains' },
   partners: {
     role: 'user-operator',
     has: 'pdf webmail',

@@ -1,0 +1,14 @@
+/** In place of a page that the menu does not offer to this operator. */
+import { useTranslation } from 'react-i18next';
+import { Notice } from '../parts/notice.tsx';
+import { PageHead } from '../parts/page-head.tsx';
+
+export function NotYours({ title }: { title: string }) {
+  const { t } = useTranslation();
+  return (
+    <>
+      <PageHead title={title} />
+      <Notice tone="calm" title={t('error.forbidden')} />
+    </>
+  );
+}
