@@ -16,6 +16,7 @@ const BENCHES: Record<string, () => Promise<{ bench(): Promise<BenchRow[]> }>> =
   cms: () => import('./cms.ts'),
   hsm: () => import('./hsm.ts'),
   pdf: () => import('./pdf.ts'),
+  'admin-page': () => import('./admin-page.ts'),
   portal: () => import('./portal.ts'),
   webmail: () => import('./webmail.ts'),
   'webmail-page': () => import('./webmail-page.ts'),

@@ -96,7 +96,8 @@ const TARGETS: readonly Target[] = [
   less('P24', 'memory', 300, 100),
   less('P24', 'look-up', 1, 1),
   less('P24', 'search', 300, 100),
-  // Size and speed of the portal's pages.
+  // Size and speed of the admin page, and of those for partners.
+  less('P25', 'the overview with all it loads', 500, 250),
   less('P25', 'gzip', 150, 75),
   less('P25', 'paint', 1500, 750),
   // Mails a second into the mailboxes of a webmail server; what they leave in its memory.
