@@ -51,7 +51,11 @@ describe('the pages in each role', () => {
   async function become(rights: object): Promise<void> {
     const { operators } = stage.web.state;
     await page.goto('about:blank');
-    await until(() => underWay === 0, PATIENCE_MS);
+    await until(
+      () => underWay === 0,
+      PATIENCE_MS,
+      () => 'calls are still under way',
+    );
     operators.set('admin', { ...operators.get('admin')!, ...rights });
     refused.length = 0;
     await page.goto(`${stage.web.url}/password`);
