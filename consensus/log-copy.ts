@@ -27,22 +27,19 @@ export interface LogPiece {
 
 /** Throws `log-damaged` rather than copy a log that is known to be so. */
 export async function* copyOfLog(store: LevelStore): AsyncGenerator<LogPiece> {
-  // Between two writes. Only what can change is read from a snapshot, and first: while one is held, erased values stay on disk.
+  // What can change is read whole, between two writes. A snapshot that waited for a slow reader would keep a value that is
+  // erased meanwhile in LevelDB's files, also after its end.
   const { state, meta, sides } = await store.exclusive(async () => {
     if (store.damage) throw new LogError('log-damaged', store.damage.reason, store.damage.position);
     const meta = (await store.db.get(META_KEY)) ?? Buffer.alloc(0);
-    const spaces = ['vault', 'checkpoints'] as const;
-    const sides = spaces.map((space) => store.db.everything(sideRange(space), PIECE_ENTRIES));
+    const sides: Buffer[] = [];
+    for (const space of ['vault', 'checkpoints'] as const)
+      for await (const entries of paged(store.db, sideRange(space))) sides.push(encodePiece(entries));
     return { state: store.state, meta, sides };
   });
   const { position } = state;
   const piece = (entries: Entries): LogPiece => ({ position, octets: encodePiece(entries) });
-  try {
-    for (const side of sides) for await (const entries of side) yield piece(entries);
-  } finally {
-    // A generator that has not begun would not close its snapshot.
-    for (const side of sides) await side.next().finally(() => side.return(undefined));
-  }
+  for (let octets = sides.shift(); octets; octets = sides.shift()) yield { position, octets };
   for await (const entries of paged(store.db, { gte: eventKey(1n), lte: eventKey(position) }))
     yield piece(entries);
   for (const range of INDEX_RANGES) {

@@ -81,13 +81,15 @@ async function scrubIndexes(store: LevelStore, events: readonly StoredEvent[]): 
 }
 
 async function scrubSide(store: LevelStore, space: SideSpace, options: ScrubOptions): Promise<void> {
-  // Between writes, the range and the digest that belongs to it are taken together.
-  const { pieces, expected } = await store.exclusive(async () => ({
-    pieces: store.db.everything(sideRange(space), SIDE_ENTRIES),
-    expected: store.state[space],
-  }));
+  // Between writes, the range and the digest that belongs to it are taken together. Read at once: what is erased
+  // under an open iterator stays in LevelDB's files.
+  const { pieces, expected } = await store.exclusive(async () => {
+    const pieces: [Buffer, Buffer][][] = [];
+    for await (const piece of store.db.everything(sideRange(space), SIDE_ENTRIES)) pieces.push(piece);
+    return { pieces, expected: store.state[space] };
+  });
   let digest: Uint8Array = EMPTY_STATE[space];
-  for await (const piece of pieces) {
+  for (const piece of pieces) {
     const started = performance.now();
     for (const [key, stored] of piece) {
       const value = sideValue(key, stored);
