@@ -15,6 +15,8 @@ const KEPT_MIN = 3;
 export interface LastBackups {
   readonly testedAt: Instant | null;
   readonly triedAt: Instant | null;
+  /** How many were stored since the last tested one, and failed their test. */
+  readonly untested?: number;
 }
 
 /**
@@ -23,14 +25,16 @@ export interface LastBackups {
  */
 export function nextBackupAt(
   planned: PlannedBackups,
-  { testedAt, triedAt }: LastBackups,
+  { testedAt, triedAt, untested = 0 }: LastBackups,
   erasedAt: Instant,
 ): Instant | null {
   const { plan, redirectedAt } = planned;
   if (plan.everyHours === 0) return null;
   if (triedAt === null || triedAt < redirectedAt) return redirectedAt;
-  if (testedAt === null || testedAt < triedAt) return triedAt + AGAIN_MS;
   const everyMs = plan.everyHours * HOUR_MS;
+  // Nothing is removed before a test has passed: a whole backup each hour would fill the target.
+  const againMs = Math.min(everyMs, AGAIN_MS * 2 ** Math.max(0, untested - 1));
+  if (testedAt === null || testedAt < triedAt) return triedAt + againMs;
   const firstMs = SUNDAY_MS + plan.atHourUtc * HOUR_MS;
   const regular = firstMs + (Math.floor((testedAt - firstMs) / everyMs) + 1) * everyMs;
   return erasedAt >= testedAt ? Math.min(regular, erasedAt + AFTER_ERASURE_MS) : regular;

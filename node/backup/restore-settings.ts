@@ -42,9 +42,15 @@ export function restoreSettings(
   };
   if (resolve(folder, String(document.get('data') ?? 'data')) !== data) change(['data'], data);
   let filesFolder: string | null = null;
-  for (const [at, { entry, path }] of named.entries()) {
+  for (const [at, { entry, path, inData }] of named.entries()) {
+    const now = resolve(folder, String(document.getIn(entry)));
+    // It comes back with the data folder, and is renewed only there: an uploaded certificate, or one by ACME.
+    if (inData !== undefined && existsSync(join(unpacked, ENTRY.data, inData))) {
+      if (now !== join(data, inData)) change(entry, join(data, inData));
+      continue;
+    }
     const octets = readFileSync(join(unpacked, ENTRY.named + at));
-    if (holds(resolve(folder, String(document.getIn(entry))), octets)) continue;
+    if (holds(now, octets)) continue;
     filesFolder ??= mkdtempSync(join(folder, 'restored-files-'));
     const place = join(filesFolder, `${at + 1}-${basename(path)}`);
     writeDurable(place, octets);

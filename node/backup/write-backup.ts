@@ -117,8 +117,13 @@ async function writeSettings(settings: Settings, add: Add): Promise<Pick<Manifes
     if (entry.join('.') === 'data') continue;
     // Under systemd a file may be for the user of one process alone.
     const octets = NOT_TAKEN.includes(entry.join('.')) ? null : await readFile(path).catch(() => null);
-    if (octets) await add(ENTRY.named + named.length, octets);
-    (octets ? named : leftOut).push({ entry: [...entry], path });
+    if (!octets) {
+      leftOut.push({ entry: [...entry], path });
+      continue;
+    }
+    await add(ENTRY.named + named.length, octets);
+    const inData = relative(settings.data, path);
+    named.push({ entry: [...entry], path, ...(!inData.startsWith('../') && { inData }) });
   }
   return { named, leftOut };
 }

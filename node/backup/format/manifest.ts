@@ -41,7 +41,8 @@ const manifestSchema = z.object({
   digest: z.string(),
   /** Paths below `data/` whose files changed while they were read: they count as absent. */
   withdrawn: z.array(z.string()),
-  named: z.array(namedFile),
+  /** `inData`: its path below the data folder, if it lies there. */
+  named: z.array(namedFile.extend({ inData: z.string().optional() })),
   /** Named by the settings, and not in the backup. */
   leftOut: z.array(namedFile),
 });

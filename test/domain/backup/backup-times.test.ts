@@ -29,6 +29,12 @@ describe('the next backup', () => {
     assert.equal(nextBackupAt(every(24), { testedAt: at(2, 2), triedAt: at(3, 2) }, 0), at(3, 3));
   });
 
+  it('is later and later while each one is stored and fails its test', () => {
+    const after = (untested: number) =>
+      nextBackupAt(every(24), { testedAt: at(2, 2), triedAt: at(9, 2), untested }, 0);
+    assert.deepEqual([1, 2, 3, 60].map(after), [at(9, 3), at(9, 4), at(9, 6), at(10, 2)]);
+  });
+
   it('is soon after an erasure, once', () => {
     assert.equal(nextBackupAt(every(24), good(at(2, 2)), at(2, 11)), at(2, 11, 10));
     assert.equal(nextBackupAt(every(24), good(at(2, 11, 10)), at(2, 11)), at(3, 2));

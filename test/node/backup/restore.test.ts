@@ -23,6 +23,7 @@ import { restoreBackup } from '#node/backup/restore-backup.ts';
 import { startJob } from '#node/backup/start-job.ts';
 import { writeBackup } from '#node/backup/write-backup.ts';
 import { layoutOf } from '#node/config/layout.ts';
+import { loadSettings } from '#node/config/load-settings.ts';
 import { certificatesPort } from '#node/web/certificates/certificates-adapter.ts';
 import { peoplePort } from '#node/web/people/people-adapter.ts';
 import { type RealParts, realParts } from '../web/real-parts.ts';
@@ -39,8 +40,11 @@ function put(path: string, content: string | Buffer): void {
 }
 
 /** `meanwhile` sees each piece of the tar stream before it is written. */
-function backup(meanwhile: (piece: Buffer) => unknown = () => {}): Promise<Buffer> {
-  const order = { settings: stage.parts.settings, name: 'test', madeAtMs: Date.now() };
+function backup(
+  meanwhile: (piece: Buffer) => unknown = () => {},
+  settings = stage.parts.settings,
+): Promise<Buffer> {
+  const order = { settings, name: 'test', madeAtMs: Date.now() };
   const octets = sealed([key.publicKey], async (write) => {
     await writeBackup(order, async (piece) => {
       await meanwhile(Buffer.from(piece));
@@ -127,6 +131,24 @@ describe('a backup', () => {
     );
   });
 
+  it('does not keep on disk what is erased while it waits for its reader', async () => {
+    const { ledger, layout } = stage.parts;
+    const secret = randomBytes(32);
+    await ledger.vault.put('data-key/meanwhile', secret);
+    // So much that `ledger` has to wait in the middle of the vault.
+    for (let n = 0; n < 100; n++) await ledger.vault.put(`filler/${n}`, randomBytes(60_000));
+    let erased: Promise<void> | undefined;
+    await backup((piece) => {
+      if (piece.toString('latin1', 0, 4) === 'log/') erased ??= ledger.vault.delete('data-key/meanwhile');
+      return erased;
+    });
+    const files = join(layout.ledger, 'log');
+    assert.deepEqual(
+      readdirSync(files).filter((name) => readFileSync(join(files, name)).includes(secret)),
+      [],
+    );
+  });
+
   it('follows a mail that moves on while it is read, and not the file that is written over', async () => {
     const { spoolReady, spoolSpare, queueReady } = stage.parts.layout;
     put(join(spoolReady, 'moving.sgf'), 'spooled');
@@ -148,6 +170,17 @@ describe('a restore', () => {
     const { layout, done } = restore(good, { withMail: false });
     assert.equal((await done).proof.mails, 1);
     assert.ok(!existsSync(layout.spoolHold) && existsSync(layout.keys));
+  });
+
+  it('names a certificate of the data folder where it is renewed, not a copy of it', async () => {
+    const { root, serverCertificates } = stage.parts.layout;
+    const [pem, file] = [join(serverCertificates, 'web.pem'), join(folder, 'old', 'sealgate.yaml')];
+    put(pem, 'certificate and key');
+    put(file, `data: ${root}\nweb:\n  tlsCertificate: ${pem}\n  tlsKey: ${pem}\n`);
+    const { layout, done } = restore(await backup(() => {}, loadSettings(file, undefined)));
+    const { web } = loadSettings((await done).settings?.file, undefined);
+    const kept = join(layout.serverCertificates, 'web.pem');
+    assert.deepEqual([web.tlsCertificate, web.tlsKey], [kept, kept]);
   });
 
   it('refuses a wrong key', async () => {
