@@ -3,11 +3,15 @@
  *
  * It is given also while the log takes no changes: that is when an auditor needs an export, and an operator a token for another
  * gateway. The record then waits on stable storage, and is appended with its own time when the log takes it.
+ *
+ * It also waits while the log has a format from before these records: a mere look must not close the way back to the older version.
  */
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Disclosure, disclosureDecider, disclosureStream } from '#domain/audit/disclosure.ts';
+import { foldStream } from '#domain/decider.ts';
+import { formatOf, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/log-format.ts';
 import type { Layout } from '#node/config/layout.ts';
 import { writeDurable } from '#node/files/write-durable.ts';
 import { appendSurely, type CommandMeta, draftOf } from '#node/ledger/execute.ts';
@@ -18,7 +22,7 @@ const PATIENCE_MS = 3000; // Somebody waits for the answer; a cluster that elect
 const WAITING = /^unrecorded-[0-9a-f-]+\.json$/;
 
 export interface DisclosurePorts {
-  readonly ledger: Pick<LedgerPort, 'append' | 'status'>;
+  readonly ledger: Pick<LedgerPort, 'append' | 'status' | 'readStream'>;
   readonly layout: Pick<Layout, 'web'>;
 }
 
@@ -37,6 +41,8 @@ function append({ ledger }: DisclosurePorts, { disclosure, meta }: Told): Promis
 async function tryAppend(ports: DisclosurePorts, told: Told): Promise<boolean> {
   try {
     if (!(await ports.ledger.status()).writable) return false;
+    const reached = foldStream(logFormatDecider, await ports.ledger.readStream(LOG_FORMAT_STREAM));
+    if (reached < (formatOf({ kind: told.disclosure.type, schema: 1 }) ?? 1)) return false;
     await append(ports, told);
     return true;
   } catch (error) {

@@ -3,13 +3,14 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
-import { formatOf } from '#domain/log-format.ts';
+import { formatOf, LOG_FORMAT, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/log-format.ts';
 import {
   type DisclosurePorts,
   recordDisclosure,
   recordWaitingDisclosures,
 } from '#node/audit/record-disclosure.ts';
 import type { LedgerClient } from '#node/ledger/client.ts';
+import { execute } from '#node/ledger/execute.ts';
 import { adminRouter } from '#node/web/admin-router.ts';
 import type { AdminContext, AdminPorts } from '#node/web/api/context.ts';
 import { DISCLOSING } from '#node/web/api/disclosures.ts';
@@ -64,6 +65,19 @@ describe('a disclosure', () => {
     (log: DisclosurePorts['ledger']): AdminPorts['disclose'] =>
     (said, by) =>
       recordDisclosure({ ledger: log, layout: running.layout }, said, by);
+
+  it('does not raise the format of the log, and is recorded when a change has done so', async () => {
+    const ports = { ledger, layout: running.layout };
+    const meta = () => ({ requestId: randomUUID(), actor: 'cli', reason: '', atMs: Date.now() });
+    const before = await ledger.head();
+    await recordDisclosure(ports, { type: 'SecretShown', what: 'cluster.token', about: '' }, meta());
+    await recordWaitingDisclosures(ports);
+    assert.deepEqual(await ledger.head(), before);
+    const raise = { type: 'RaiseLogFormat', format: LOG_FORMAT, at: Date.now() } as const;
+    await execute(ledger, logFormatDecider, LOG_FORMAT_STREAM, raise, meta());
+    await recordWaitingDisclosures(ports);
+    assert.equal((await ledger.readStream('disclosure/cluster.token')).length, 1);
+  });
 
   it('is an event with who and what, without the secret, and only when something was given', async () => {
     await assert.rejects(operator(into(ledger)).cloud.words({ name: 'unknown' }));
