@@ -23,7 +23,7 @@ const REMAINS: Readonly<Record<RemainingKind, (count: number, names: string) => 
   backups: () =>
     'Backups and other copies of a data folder from before now still hold the data keys. After restoring one, erase the address again.',
   traces: (days) =>
-    `Traces name the address as sender or recipient. They can be searched for ${days} days; their files stay until newer traces displace them. The system's journal, reports of imports, and encrypted files of delivered mails that are not yet written over may name it, too.`,
+    `Traces name the address as sender or recipient. They can be searched for ${days} days; their files stay until newer traces displace them. The system's journal, alarms and their history, reports of imports, and encrypted files of delivered mails that are not yet written over may name it, too.`,
   decisions: (days) => `Encrypted records of decisions about mails stay for up to ${days} days.`,
   memory: () =>
     'A key that was in use may stay in the memory of a gateway until it restarts. It is not used any more.',
