@@ -15,13 +15,12 @@ import { portProblem } from '#node/config/start-problem.ts';
 import { ExtensionError } from '#node/extensions/extension-error.ts';
 import { tryExtensions } from '#node/extensions/try-extensions.ts';
 import { followLogLevel } from '#node/levels/log-level.ts';
-import { STOP_WAIT_MS, type StartNews } from '#node/owner/kept-process.ts';
+import type { StartNews } from '#node/owner/kept-process.ts';
 import { OwnedError, ownPart } from '#node/owner/own-part.ts';
 import type { ProcessName } from '#node/owner/process-table.ts';
 import { processLog } from '#node/process/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/process/running-process.ts';
-import { isAbandoned, isSupervised, isUnit } from '#node/process/started-by.ts';
-import { superviseGateway } from './supervisor.ts';
+import { isAbandoned, isSupervised, isUnit, STOP_WAIT_MS } from '#node/process/started-by.ts';
 
 /** Each process loads only its own code: what `receive` does not import it cannot be tricked into using. */
 const PROCESSES: Record<ProcessName, () => Promise<{ start: StartProcess }>> = {
@@ -140,6 +139,7 @@ async function main(): Promise<void> {
         tryExtensions(settings);
         return settings;
       };
+      const { superviseGateway } = await import('./supervisor.ts');
       stopOnSignals(await superviseGateway(context, args, readSettings), context);
     } else {
       const { commandLine } = await import('#node/cli/command-line.ts');

@@ -8,7 +8,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import type { ProcessContext } from '#node/process/running-process.ts';
-import { SUPERVISOR_VARIABLE } from '#node/process/started-by.ts';
+import { STOP_WAIT_MS, SUPERVISOR_VARIABLE } from '#node/process/started-by.ts';
 import { forwardLog, passLines } from '#node/syslog/forward-log.ts';
 import { type ProcessName, permissionsOf } from './process-table.ts';
 
@@ -16,7 +16,6 @@ const BACKOFF_MIN_MS = 100;
 const BACKOFF_MAX_MS = 30_000; // An operator who mends something sees it work within half a minute.
 const STEADY_MS = 60_000;
 const READY_WAIT_MS = 60_000; // Replay of a large log at first start; afterwards the next process is started anyway.
-export const STOP_WAIT_MS = 20_000; // Sessions and deliveries under way finish in this time; then SIGKILL, the spool is safe.
 
 /** What a process tells its supervisor: that it serves, or which setting keeps it from starting. */
 export type StartNews = 'ready' | { readonly problem: string };
@@ -86,8 +85,13 @@ export function keptProcess(
     });
     if (child.stderr) passLines(child.stderr);
     child.once('message', (news) => tell(news as StartNews));
-    child.on('error', (error) => log.error({ process: name, error: error.message }, 'cannot start'));
-    child.on('exit', (code, signal) => {
+    const { pid } = child;
+    child.on('error', (error) => {
+      log.error({ process: name, error: error.message }, 'cannot start');
+      if (pid === undefined) ended(null, null); // Out of processes or descriptors: no `exit` follows.
+    });
+    child.on('exit', ended);
+    function ended(code: number | null, signal: string | null): void {
       child = null;
       if (!kept) return;
       if (performance.now() - startedAtMs > STEADY_MS) backoffMs = BACKOFF_MIN_MS;
@@ -95,7 +99,7 @@ export function keptProcess(
       // One that waited in vain for another at its first attempt is ready with the next.
       timer = setTimeout(launch, backoffMs);
       backoffMs = Math.min(backoffMs * 2, BACKOFF_MAX_MS);
-    });
+    }
   }
 
   return {
@@ -117,7 +121,7 @@ export function keptProcess(
       clearTimeout(timer);
       tell({ problem: 'It was stopped before it was ready.' });
       const running = child;
-      if (!running) return;
+      if (running?.pid === undefined) return;
       const gone = new Promise((resolve) => running.once('exit', resolve));
       running.kill('SIGTERM');
       const kill = setTimeout(() => {

@@ -31,6 +31,8 @@ interface Supervised {
 }
 
 function concerns(name: ProcessName, before: Settings, after: Settings): boolean {
+  // Its lines pass through the supervisor only if it was started so. That is not worth a PIN that has to be typed again.
+  if (name !== 'hsm' && !before.logs.syslog && after.logs.syslog) return true;
   const all = Object.keys({ ...before, ...after }) as (keyof Settings)[];
   const read = READS_ONLY[name] ?? all.filter((key) => key !== 'ignored');
   return read.some((key) => !isDeepStrictEqual(before[key], after[key]));

@@ -5,6 +5,8 @@ import { isatty } from 'node:tty';
 /** Names the supervisor to its processes; their own children inherit it, and have another parent. */
 export const SUPERVISOR_VARIABLE = 'SEALGATE_SUPERVISOR';
 
+export const STOP_WAIT_MS = 20_000; // Sessions and deliveries under way finish in this time; then SIGKILL, the spool is safe.
+
 export function isSupervised(): boolean {
   return process.env[SUPERVISOR_VARIABLE] === String(process.ppid);
 }
