@@ -60,7 +60,7 @@ async function allRows(question: ReturnType<typeof questionOf>): Promise<SomeRow
 }
 
 export function LogPage() {
-  const { t } = useTranslation();
+  const { t, i18n } = useTranslation();
   const given = route.useSearch();
   const navigate = route.useNavigate();
   const [typed, setTyped] = useState<Filters>({
@@ -76,7 +76,7 @@ export function LogPage() {
     const search = Object.fromEntries(Object.entries(filters).filter(([, value]) => value !== ''));
     void navigate({ search, replace: true, resetScroll: false });
   }, [filters, navigate]);
-  const names = Object.entries(t('event', { returnObjects: true }) as Record<string, string>);
+  const names = Object.entries<string>(i18n.getResourceBundle(i18n.language, 'translation').event);
   const question = questionOf(filters, names);
   const query = useInfiniteQuery({
     queryKey: ['events', question],

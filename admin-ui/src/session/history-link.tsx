@@ -4,7 +4,7 @@ import { IconHistory } from '@tabler/icons-react';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { api } from '../api/client.ts';
-import { useMay } from '../session/use-session.ts';
+import { useMay } from './use-session.ts';
 
 export type Thing = Parameters<typeof api.audit.history.query>[0];
 
