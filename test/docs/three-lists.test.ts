@@ -24,8 +24,6 @@ const WITHOUT_COMMAND: Exceptions = {
 const WITHOUT_PAGE: Exceptions = {
   'the page calls a procedure that does this and more':
     'queue.list queue.held queue.release queue.drop cluster.remove directory.about',
-  'known gaps': `queue.giveBack certificates.createKeys directory.read directory.certificates directory.writeCertificates
-    residentKeys.find operators.setScope organisations.add organisations.remove organisations.giveDomain cloud.words mailbox.clear`,
 };
 
 const WITHOUT_PROCEDURE: Exceptions = {

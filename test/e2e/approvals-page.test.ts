@@ -1,5 +1,6 @@
 /** Two persons' consent in a real browser: a request is approved, an export is asked for, and what needs two is chosen. */
 import assert from 'node:assert/strict';
+import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { RunningWeb } from '../node/web/running-web.ts';
@@ -61,6 +62,46 @@ describe('the page of approvals', () => {
     await stage.fitsWidth('ending');
     await stage.shot('ending on a phone');
     await page.setViewportSize(DESK);
+  });
+
+  it('makes a custom role, offers it for operators, and removes it', async () => {
+    await page.goto(`${web.url}/operators/roles`);
+    await page.getByRole('button', { name: 'Add a role' }).click();
+    await page.getByLabel('Name of the role').fill('Night Shift');
+    await page.getByLabel('Queue and held mail').selectOption('see and change');
+    await stage.confirm('Save');
+    await page.getByText('Queue and held mail: see and change').waitFor();
+    await page.setViewportSize(PHONE);
+    await stage.fitsWidth('roles');
+    await stage.shot('roles on a phone');
+    await page.setViewportSize(DESK);
+    await page.getByRole('button', { name: 'Remove the role' }).first().click();
+    await stage.confirm('Remove the role');
+    await page.goto(`${web.url}/operators`);
+    await page.getByRole('button', { name: 'Add an operator' }).click();
+    await page.getByLabel('night-shift').check();
+    assert.equal(await page.getByLabel('help-desk').count(), 0);
+  });
+
+  it('sorts a long list, and saves what fits the search as a file', async () => {
+    const admin = web.state.operators.get('admin')!;
+    for (let n = 3; n <= 11; n++)
+      web.state.operators.set(`desk-${n}`, { ...admin, id: `desk-${n}`, name: '' });
+    await page.reload();
+    await page.getByLabel('Order').selectOption('-0');
+    await page.getByLabel('Search').fill('desk-1');
+    await page.getByText('desk-9').waitFor({ state: 'detached' });
+    assert.deepEqual(await page.getByText(/^desk-/).allTextContents(), ['desk-11', 'desk-10']);
+    await stage.accessible('a long list');
+    await stage.shot('a long list');
+    const [file] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: 'CSV file' }).click(),
+    ]);
+    assert.deepEqual((await text(await file.createReadStream())).match(/^"[^"]*"/gm), [
+      '"desk-11"',
+      '"desk-10"',
+    ]);
   });
 
   it('has heard no complaint of the browser', () => {

@@ -149,6 +149,12 @@ describe('the page of our own authorities', () => {
     await stage.shot('issued anew');
   });
 
+  it('looks for keys in the security module', async () => {
+    await page.getByRole('button', { name: 'Look for keys in this module' }).click();
+    await page.getByText('Newly found: 0').waitFor();
+    await stage.shot('keys in the module');
+  });
+
   it('fits a phone', async () => {
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('own authorities');

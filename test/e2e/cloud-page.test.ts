@@ -72,10 +72,14 @@ describe('the page of mail servers in the cloud', () => {
   });
 
   it('changes a secret word, and drops the old one later', async () => {
+    await page.getByRole('button', { name: 'Show the words' }).click();
+    await page.getByText('k3j4h5g6f7').waitFor();
+    await stage.shot('secret words');
     await page.getByRole('button', { name: 'Change the word' }).first().click();
     await page.getByLabel('Why?').fill('somebody has left');
     await page.getByRole('dialog').getByRole('button', { name: 'Change the word' }).click();
     await page.getByRole('button', { name: 'Drop the old word' }).waitFor();
+    assert.equal(await page.getByText('k3j4h5g6f7').count(), 0);
   });
 
   it('shows the settings of Google with the values to copy, also on a phone and in the dark', async () => {

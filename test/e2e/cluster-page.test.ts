@@ -9,7 +9,7 @@ import { type MailParts, NO_PARTS } from '#node/web/mails/trace-records.ts';
 import { momentOf } from '#node/web/mails/trace-story.ts';
 import { degraded, glanceOf, pairWithWitness, single } from '../node/web/demo-cluster.ts';
 import { healthy } from '../node/web/demo-ports.ts';
-import type { RunningWeb } from '../node/web/running-web.ts';
+import { PASSWORD, type RunningWeb } from '../node/web/running-web.ts';
 import { journals } from '../node/web/trace-fixture.ts';
 import { DESK, NARROW, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
@@ -220,17 +220,23 @@ describe('the page of a cluster', () => {
     web.state.cluster = pairWithWitness;
   });
 
-  it('needs nobody named where only the own database of the operator has lost what it held', async () => {
+  it('needs nobody named where only the own database of the operator has lost what it held; a second operator signs', async () => {
     web.state.cluster = { ...degraded['changes-stopped'], external: 'https://etcd.example.org:2379' };
+    web.state.approvals.demandedFor = ['recover-cluster'];
+    await web.addOperator('sven', ['system-operator']);
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Go on without the lost ones' }).click();
     await page.getByText('name none').waitFor();
+    await page.getByLabel(/^Second operator/).fill('sven');
+    await page.getByLabel('Password of the second operator').fill(PASSWORD);
     await page.getByLabel('Why?').fill('its disk died');
     await page.getByLabel('Type gw-1 to confirm').fill('gw-1');
     await accessible('recover, external');
+    await shot('cluster-recover-second');
     await page.getByRole('dialog').getByRole('button', { name: 'Go on without the lost ones' }).click();
     await page.getByText('The new generation is being made').first().waitFor();
     assert.equal(web.state.commands.at(-1)?.name, 'recover ');
+    assert.match(web.state.commands.at(-1)!.by.reason, /agreed by operator\/sven/);
     web.state.cluster = pairWithWitness;
   });
 

@@ -87,7 +87,7 @@ describe('the page of a mail that waits', () => {
     await stage.shot('mail-replay');
   });
 
-  it('stops and deletes it, and lets a held one past its rule, each with a reason', async () => {
+  it('stops, returns and deletes it, and lets a held one past its rule, each with a reason', async () => {
     const { page, web } = stage;
     const perform = async (path: string, action: string): Promise<void> => {
       await page.goto(`${web.url}${path}`);
@@ -100,12 +100,14 @@ describe('the page of a mail that waits', () => {
       await dialog.waitFor({ state: 'detached' });
     };
     await perform(`/mails/${MAIL_ID}`, 'Stop');
+    await perform(`/mails/${MAIL_ID}`, 'Return');
     await perform(`/mails/${MAIL_ID}`, 'Delete');
     await perform(`/mails/${HELD_ID}`, 'Release despite the rule');
     assert.deepEqual(
-      web.state.commands.slice(-3).map(({ name, by }) => [name, by.actor, by.reason]),
+      web.state.commands.slice(-4).map(({ name, by }) => [name, by.actor, by.reason]),
       [
         ['stop', 'operator/admin', 'because of Stop'],
+        ['giveBack', 'operator/admin', 'because of Return'],
         ['remove', 'operator/admin', 'because of Delete'],
         ['pastRule', 'operator/admin', 'because of Release despite the rule'],
       ],

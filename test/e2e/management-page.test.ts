@@ -112,10 +112,13 @@ describe('the management page', () => {
     });
   }
 
-  it('sends a sample from the mailbox', async () => {
+  it('sends a sample from the mailbox, and empties it', async () => {
     await page.goto(`${web.url}/mailbox`);
     await page.getByRole('button', { name: 'Send with OpenPGP' }).click();
     await page.getByText('OpenPGP, encrypted').first().waitFor();
+    await page.getByRole('button', { name: 'Delete all' }).click();
+    await page.getByText('OpenPGP, encrypted').first().waitFor({ state: 'detached' });
+    assert.deepEqual(web.state.mailbox, []);
   });
 
   it('says so when a search finds nothing, and what was searched for', async () => {

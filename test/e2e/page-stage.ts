@@ -25,6 +25,8 @@ export interface PageStage {
   /** What the browser said about the page: a blocked style, a failed request, an exception. */
   readonly complaints: readonly string[];
   signIn(): Promise<void>;
+  /** Gives the open dialog a reason, looks at it, presses its button, and waits until it is gone. */
+  confirm(action: string): Promise<void>;
   accessible(name: string): Promise<void>;
   fitsWidth(name: string): Promise<void>;
   shot(name: string): Promise<void>;
@@ -38,6 +40,9 @@ export async function pageStage(): Promise<PageStage> {
   await web.addOperator('admin', ['administrator']);
   const browser = await testBrowser();
   const page = await browser.context.newPage();
+  const shot = async (name: string): Promise<void> => {
+    if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`), fullPage: true });
+  };
   return {
     page,
     web,
@@ -50,11 +55,17 @@ export async function pageStage(): Promise<PageStage> {
       await page.keyboard.press('Enter');
       await page.getByText('All is well').waitFor();
     },
+    async confirm(action) {
+      const dialog = page.getByRole('dialog');
+      await dialog.getByLabel('Why?').fill(`because of ${action}`);
+      await look.accessible(page, action);
+      await shot(`dialog ${action}`);
+      await dialog.getByRole('button', { name: action, exact: true }).click();
+      await dialog.waitFor({ state: 'detached' });
+    },
     accessible: (name) => look.accessible(page, name),
     fitsWidth: (name) => look.fitsWidth(page, name),
-    async shot(name) {
-      if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`), fullPage: true });
-    },
+    shot,
     async dispose() {
       await browser.dispose();
       await web.dispose();

@@ -96,6 +96,34 @@ describe('the lists on the page People', () => {
     await page.getByText('No list and no directory knows this address').waitFor();
   });
 
+  it('come from a server that is asked once, which can be given certificates, too', async () => {
+    const { page, web } = stage;
+    const dialog = page.getByRole('dialog');
+    await page.goto(`${web.url}/people`);
+    await page.getByRole('button', { name: 'Make keys for anna@example.org' }).click();
+    await stage.confirm('Make keys');
+    assert.equal(web.state.commands.at(-1)?.name, 'createKeys');
+    const ask = async (aim: string): Promise<void> => {
+      await page.getByRole('button', { name: 'Ask a server once' }).click();
+      await dialog.getByLabel(aim).check();
+      await dialog.getByRole('combobox').first().fill('dc1.example.org');
+      await page.keyboard.press('Enter');
+      await stage.shot(`once ${aim}`);
+      await dialog.getByRole('button', { name: 'Show the changes' }).click();
+    };
+    await ask('Import people');
+    await dialog.getByText('dc2.example.org').waitFor();
+    await dialog.getByLabel('Keep people who are not in the file').check();
+    await stage.confirm('Import');
+    assert.equal(web.state.commands.at(-1)?.name, 'import people');
+    await ask('for Outlook');
+    await dialog.getByText('2 certificates of the gateway').waitFor();
+    await dialog.getByLabel('Why?').fill('for colleagues');
+    await dialog.getByRole('button', { name: 'Write the certificates' }).click();
+    await dialog.getByText('Refused by the server (1)').waitFor();
+    assert.equal(web.state.commands.at(-1)?.name, 'write certificates for Outlook');
+  });
+
   it('offer their groups to who writes a rule', async () => {
     const { page } = stage;
     await page.goto(`${stage.web.url}/rules`);

@@ -179,6 +179,24 @@ describe('the page of the rules', () => {
     });
   });
 
+  it('chooses a time for the draft, calls it off, and goes back to the rules before', async () => {
+    const press = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click();
+    const from = `${new Date().getFullYear() + 1}-06-15T12:00`;
+    await press('Choose a time');
+    await page.getByLabel('In force from').fill(from);
+    await stage.confirm('Choose a time');
+    assert.equal(web.state.commands.at(-1)?.name, `schedule ${await page.evaluate(`Date.parse('${from}')`)}`);
+    await page.getByText('This draft comes into force on').waitFor();
+    await shot('rule-scheduled');
+    await press('Call off the time');
+    await stage.confirm('Call off the time');
+    assert.equal(web.state.commands.at(-1)?.name, 'schedule null');
+    await press('Back to the rules before');
+    await page.getByRole('dialog').getByText('name: Confidential').waitFor();
+    await stage.confirm('Back to the rules before');
+    assert.notEqual(web.state.published.rules[0]?.name, 'Confidential');
+  });
+
   it('has heard no complaint of the browser', () => {
     assert.deepEqual(stage.complaints, []);
   });

@@ -241,6 +241,14 @@ const roles = createRoute({
   path: '/operators/roles',
   component: lazyRouteComponent(() => import('../pages/operators/roles-page.tsx'), 'RolesPage'),
 });
+const organisations = createRoute({
+  getParentRoute: () => root,
+  path: '/operators/organisations',
+  component: lazyRouteComponent(
+    () => import('../pages/operators/organisations-page.tsx'),
+    'OrganisationsPage',
+  ),
+});
 const cluster = createRoute({
   getParentRoute: () => root,
   path: '/cluster',
@@ -315,6 +323,7 @@ export const router = createRouter({
     tokens,
     operators,
     roles,
+    organisations,
     cluster,
     system,
     mailbox,

@@ -16,6 +16,15 @@ bert@example.org;HR;HR team
 carla@example.org;Sales;Sales team
 `;
 
+const NOBODY = { count: 0, first: [] };
+const LACKING = {
+  added: { count: 2, first: ['anna@example.org', 'bert@example.org'] },
+  removed: NOBODY,
+  absent: NOBODY,
+  hidden: NOBODY,
+  refused: NOBODY,
+};
+
 export function demoDirectory(done: (name: string, by: Actor) => void): DirectoryPort {
   const directory = new DirectoryProjection();
   const models = { directory, directories: new DirectoriesProjection(), policy: new PolicyProjection() };
@@ -73,20 +82,20 @@ export function demoDirectory(done: (name: string, by: Actor) => void): Director
     names: async () => directory.names(),
     about: async ({ address }) => directory.about([address]),
     person: async ({ address }) => personView(models, [address], directory.about([address]), []),
-    async read() {
-      throw refusal('unknown');
-    },
+    read: async () => ({
+      file: Buffer.from(`${STAFF}dora@example.org;Sales;Sales team\n`),
+      notAsked: ['dc2.example.org'],
+    }),
     preview: async (request) => planImport(models, request).preview,
     import: take,
     async remove({ list }, by) {
       record(list, { type: 'RemovePeopleList', at: by.atMs });
       done('remove list', by);
     },
-    async certificates() {
-      throw refusal('unknown');
-    },
-    async writeCertificates() {
-      throw refusal('unknown');
+    certificates: async () => LACKING,
+    async writeCertificates({ alsoSmime }, by) {
+      done(`write certificates${alsoSmime ? ' for Outlook' : ''}`, by);
+      return { ...LACKING, refused: { count: 1, first: ['bert@example.org: no right to write'] } };
     },
     seats: async () => ({ taken: 3, limit }),
     async limitSeats(request, by) {

@@ -372,6 +372,9 @@ export function demoPorts(state: DemoState): AdminPorts {
     if (value === undefined) throw new AdminRefusal('unknown', 'no such thing');
     return value;
   };
+  let before: RuleBook | null = null;
+  let schedule: { fromMs: number; by: string; reason: string } | null = null;
+  const roles = new Map<string, readonly string[]>([['help-desk', ['change-partners', 'see-mails']]]);
   const paged = <T>(rows: T[], page: number, pageRows: number) => ({
     rows: rows.slice(page * pageRows, (page + 1) * pageRows),
     total: rows.length,
@@ -724,13 +727,21 @@ export function demoPorts(state: DemoState): AdminPorts {
           by: 'operator/admin',
           reason: 'first rules',
         },
-        draft: state.draft && { book: state.draft, savedAtMs: NOW, by: 'operator/admin' },
+        draft: state.draft && { book: state.draft, savedAtMs: NOW, by: 'operator/admin', schedule },
         version: state.version,
-        canUndo: false,
+        canUndo: before !== null,
       }),
-      schedule: async (_, by) => done('schedule', by),
-      before: async () => null,
-      undo: async (_, by) => done('undo', by),
+      schedule: async ({ version, fromMs }, by) => {
+        fitsVersion(version);
+        schedule = fromMs === null ? null : { fromMs, by: by.actor, reason: by.reason };
+        done(`schedule ${fromMs}`, by);
+      },
+      before: async () => before,
+      undo: async ({ version }, by) => {
+        fitsVersion(version);
+        [state.published, before] = [known(before ?? undefined), state.published];
+        done('undo', by);
+      },
       saveDraft: async ({ book, version }, by) => {
         fitsVersion(version);
         state.draft = book;
@@ -743,6 +754,7 @@ export function demoPorts(state: DemoState): AdminPorts {
       },
       publish: async ({ version }, by) => {
         fitsVersion(version);
+        before = state.published;
         state.published = state.draft ?? state.published;
         state.draft = null;
         done('publish', by);
@@ -824,9 +836,15 @@ export function demoPorts(state: DemoState): AdminPorts {
       },
     },
     roles: {
-      list: async () => [{ name: 'help-desk', permissions: ['change-partners', 'see-mails'], operators: [] }],
-      set: async (_, by) => done('setRole', by),
-      remove: async (_, by) => done('removeRole', by),
+      list: async () => [...roles].map(([name, permissions]) => ({ name, permissions, operators: [] })),
+      set: async ({ name, permissions }, by) => {
+        roles.set(name, permissions);
+        done('setRole', by);
+      },
+      remove: async ({ name }, by) => {
+        roles.delete(name);
+        done('removeRole', by);
+      },
     },
     organisations: {
       list: async () => [...state.organisations.values()],
@@ -845,6 +863,8 @@ export function demoPorts(state: DemoState): AdminPorts {
         done('removeOrganisation', by);
       },
       giveDomain: async ({ domain, organisation }, by) => {
+        for (const [name, one] of state.organisations)
+          state.organisations.set(name, { ...one, domains: one.domains.filter((other) => other !== domain) });
         const row = known(state.organisations.get(organisation));
         state.organisations.set(organisation, { ...row, domains: [...row.domains, domain] });
         done('giveDomain', by);

@@ -1,5 +1,5 @@
 /** A decision about one certificate or key, with its reason: trust, distrust, renew, revoke, or save what revokes it. */
-import { Checkbox, Select } from '@mantine/core';
+import { Checkbox, Select, Text } from '@mantine/core';
 import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -55,6 +55,11 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
       onClose={onClose}
       onConfirm={perform}
     >
+      {shown === 'trusted' && (
+        <Text size="sm" className="sg-long">
+          {t('certificate.fingerprint')} <code>{certificate.fingerprint.replace(/.{4}(?=.)/g, '$& ')}</code>
+        </Text>
+      )}
       {shown === 'trusted' && certificate.technology === 'openpgp' && (
         <Checkbox
           label={t('decision.trusted.publicly')}

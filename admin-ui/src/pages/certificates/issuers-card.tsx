@@ -7,6 +7,7 @@ import { api } from '../../api/client.ts';
 import type { IssuerOutcome, IssuerRow } from '../../api/types.ts';
 import { Notice } from '../../parts/notice.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { dayOf, fullTime } from '../../parts/time.tsx';
 import { useMay } from '../../session/use-session.ts';
@@ -30,20 +31,32 @@ export function IssuersCard() {
         {t('issuers.text')}
       </Text>
       <Stack gap="md">
-        {query.data?.map((row) => (
-          <IssuerLine key={row.domain} row={row}>
-            {mayChange && (
-              <>
-                <Button variant="default" size="compact-sm" onClick={() => setEdited(row)}>
-                  {t('issuers.change')}
-                </Button>
-                <Button variant="default" size="compact-sm" onClick={() => setRemoved(row.domain)}>
-                  {t('issuers.remove.action')}
-                </Button>
-              </>
-            )}
-          </IssuerLine>
-        ))}
+        <RowList
+          name={t('issuers.title')}
+          rows={query.data ?? []}
+          columns={[
+            { label: t('list.domain'), value: (row) => row.domain },
+            { label: t('list.address'), value: (row) => row.url },
+            {
+              label: t('list.details'),
+              value: ({ issued, waiting }) => t('issuers.counts', { issued, waiting }),
+            },
+          ]}
+          line={(row) => (
+            <IssuerLine key={row.domain} row={row}>
+              {mayChange && (
+                <>
+                  <Button variant="default" size="compact-sm" onClick={() => setEdited(row)}>
+                    {t('issuers.change')}
+                  </Button>
+                  <Button variant="default" size="compact-sm" onClick={() => setRemoved(row.domain)}>
+                    {t('issuers.remove.action')}
+                  </Button>
+                </>
+              )}
+            </IssuerLine>
+          )}
+        />
         {outcome && <Outcome outcome={outcome} />}
         {mayChange && (
           <Group>

@@ -8,6 +8,7 @@ import { api } from '../../api/client.ts';
 import type { ProfileRow } from '../../api/types.ts';
 import { NumberField } from '../../parts/number-field.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { useMay } from '../../session/use-session.ts';
 
@@ -44,32 +45,40 @@ export function ProfilesCard() {
         {t('profiles.text')}
       </Text>
       <Stack gap="sm">
-        {query.data?.map((row) => (
-          <Group key={row.domain} justify="space-between" wrap="nowrap">
-            <div>
-              <Text size="sm" fw={600}>
-                {nameOf(row.domain)}
-              </Text>
-              <Text size="xs" c="dimmed" className="sg-long">
-                {factsOf(row, t).join(' · ')}
-              </Text>
-            </div>
-            {mayChange && (
-              <Group gap="xs" wrap="nowrap">
-                <Button variant="default" size="compact-sm" onClick={() => setEdited(row)}>
-                  {t('profiles.change')}
-                </Button>
-                <ActionIcon
-                  variant="subtle"
-                  aria-label={t('profiles.remove', { name: nameOf(row.domain) })}
-                  onClick={() => setRemoved(row.domain)}
-                >
-                  <IconTrash size={16} aria-hidden />
-                </ActionIcon>
-              </Group>
-            )}
-          </Group>
-        ))}
+        <RowList
+          name={t('profiles.title')}
+          rows={query.data ?? []}
+          columns={[
+            { label: t('list.domain'), value: (row) => nameOf(row.domain) },
+            { label: t('list.details'), value: (row) => factsOf(row, t).join(', ') },
+          ]}
+          line={(row) => (
+            <Group key={row.domain} justify="space-between" wrap="nowrap">
+              <div>
+                <Text size="sm" fw={600}>
+                  {nameOf(row.domain)}
+                </Text>
+                <Text size="xs" c="dimmed" className="sg-long">
+                  {factsOf(row, t).join(' · ')}
+                </Text>
+              </div>
+              {mayChange && (
+                <Group gap="xs" wrap="nowrap">
+                  <Button variant="default" size="compact-sm" onClick={() => setEdited(row)}>
+                    {t('profiles.change')}
+                  </Button>
+                  <ActionIcon
+                    variant="subtle"
+                    aria-label={t('profiles.remove', { name: nameOf(row.domain) })}
+                    onClick={() => setRemoved(row.domain)}
+                  >
+                    <IconTrash size={16} aria-hidden />
+                  </ActionIcon>
+                </Group>
+              )}
+            </Group>
+          )}
+        />
         {mayChange && (
           <Group>
             <Button variant="default" onClick={() => setEdited(DEFAULT)}>

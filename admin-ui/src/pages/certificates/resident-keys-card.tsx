@@ -1,11 +1,11 @@
 /** Which private keys are made in the hardware security module, and who reaches those that are there. */
 import { Button, Checkbox, Group, Stack, Text } from '@mantine/core';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ResidentKeys } from '../../api/types.ts';
-import { Notice } from '../../parts/notice.tsx';
+import { ErrorNotice, Notice } from '../../parts/notice.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { useToast } from '../../parts/toast.tsx';
@@ -22,6 +22,7 @@ export function ResidentKeysCard() {
   return (
     <Surface title={t('residentKeys.title')}>
       <Choice found={found} />
+      {found.hasHsm && <Find />}
     </Surface>
   );
 }
@@ -82,6 +83,32 @@ function Choice({ found: { residence, keys } }: { found: ResidentKeys }) {
         onClose={() => setSaving(false)}
         onConfirm={save}
       />
+    </Stack>
+  );
+}
+
+/** After a token was copied or restored. */
+function Find() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const find = useMutation({
+    mutationFn: () => api.residentKeys.find.mutate(),
+    onSuccess: () => client.invalidateQueries({ queryKey: ['resident-keys'] }),
+  });
+  if (!may('residentKeys.find')) return null;
+  const { data } = find;
+  return (
+    <Stack gap="sm" mt="sm">
+      <Group>
+        <Button variant="default" loading={find.isPending} onClick={() => find.mutate()}>
+          {t('residentKeys.find')}
+        </Button>
+      </Group>
+      {data && (
+        <Notice tone={data.withdrawn > 0 ? 'warn' : 'calm'}>{t('residentKeys.found', { ...data })}</Notice>
+      )}
+      <ErrorNotice error={find.error} />
     </Stack>
   );
 }

@@ -9,6 +9,7 @@ import type { KeySearchState, KeySource } from '../../api/types.ts';
 import { Notice } from '../../parts/notice.tsx';
 import { NumberField } from '../../parts/number-field.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
 import { useToast } from '../../parts/toast.tsx';
@@ -74,15 +75,29 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
   return (
     <>
       <Surface title={t('keyServers.order')} aside={mayChange && sources.length > 0 ? add : undefined} flush>
-        {sources.map((source, at) => (
-          <SourceLine
-            key={source.name}
-            source={source}
-            onEdit={mayChange ? () => setEditing({ at, source }) : null}
-            onUp={mayChange && at > 0 ? () => move(at, at - 1) : null}
-            onRemove={mayChange ? () => put(sources.filter((_, i) => i !== at)) : null}
-          />
-        ))}
+        <RowList
+          name={t('keyServers.title')}
+          rows={[...sources.entries()]}
+          columns={[
+            { label: t('list.order'), value: ([at]) => at + 1 },
+            { label: t('list.name'), value: ([, source]) => source.name },
+            {
+              label: t('list.what'),
+              value: ([, source]) => t(`keyServers.kind.${source.kind}.name`),
+              filter: true,
+            },
+            { label: t('list.address'), value: ([, source]) => ('server' in source ? source.server : null) },
+          ]}
+          line={([at, source]) => (
+            <SourceLine
+              key={source.name}
+              source={source}
+              onEdit={mayChange ? () => setEditing({ at, source }) : null}
+              onUp={mayChange && at > 0 ? () => move(at, at - 1) : null}
+              onRemove={mayChange ? () => put(sources.filter((_, i) => i !== at)) : null}
+            />
+          )}
+        />
         {sources.length === 0 && (
           <Teaching
             icon={<IconWorldSearch />}

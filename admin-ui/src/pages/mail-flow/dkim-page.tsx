@@ -6,6 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { PageHead } from '../../parts/page-head.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
@@ -46,9 +47,21 @@ export function DkimPage() {
                 </Teaching>
               </Surface>
             )}
-            {state.domains.map((one) => (
-              <DkimDomainCard key={one.domain} row={one} onStep={setStep} />
-            ))}
+            <RowList
+              name={t('dkim.title')}
+              rows={state.domains}
+              columns={[
+                { label: t('list.domain'), value: (row) => row.domain },
+                {
+                  label: t('list.state'),
+                  value: ({ keys }) =>
+                    t(keys.some(({ status }) => status === 'signing') ? 'dkim.isSigned' : 'dkim.isNotSigned'),
+                  filter: true,
+                },
+                { label: t('list.name'), value: ({ keys }) => keys.map(({ name }) => name).join(', ') },
+              ]}
+              line={(one) => <DkimDomainCard key={one.domain} row={one} onStep={setStep} />}
+            />
             <MailChecksCard state={state} onDone={changed} />
           </>
         )}

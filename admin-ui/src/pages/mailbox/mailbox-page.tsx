@@ -1,12 +1,13 @@
 /** The try-out's mailbox: what left the gateway, as it left; and the two buttons that make something happen. */
-import { Grid, Group, Stack, Text } from '@mantine/core';
+import { Button, Grid, Group, Stack, Text } from '@mantine/core';
 import { IconInbox } from '@tabler/icons-react';
-import { useQuery } from '@tanstack/react-query';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailboxRow } from '../../api/types.ts';
 import { Mark } from '../../parts/mark.tsx';
+import { ErrorNotice } from '../../parts/notice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
@@ -31,12 +32,22 @@ export function MailboxPage() {
     queryFn: () => api.mailbox.list.query(),
     refetchInterval: REFRESH_MS,
   });
+  const clear = useMutation({
+    mutationFn: () => api.mailbox.clear.mutate(),
+    onSuccess: () => query.refetch(),
+  });
   const shown = query.data?.slice(0, SHOWN) ?? [];
   const id = shown.find((row) => row.id === chosen)?.id ?? shown[0]?.id ?? null;
+  const clearButton = may('mailbox.clear') && (
+    <Button size="compact-sm" variant="default" loading={clear.isPending} onClick={() => clear.mutate()}>
+      {t('mailbox.clear')}
+    </Button>
+  );
   return (
     <>
       <PageHead title={t('mailbox.title')} lead={t('mailbox.lead')} />
       {may('mailbox.sendSample') && <SampleCard />}
+      <ErrorNotice error={clear.error} />
       <Waiting query={query}>
         {(rows) =>
           rows.length === 0 ? (
@@ -48,7 +59,7 @@ export function MailboxPage() {
           ) : (
             <Grid gap="lg">
               <Grid.Col span={{ base: 12, md: 5 }}>
-                <Surface title={t('mailbox.list')} flush>
+                <Surface title={t('mailbox.list')} aside={clearButton} flush>
                   {shown.map((row) => (
                     <MailboxLine
                       key={row.id}

@@ -1,5 +1,5 @@
-/** What an operator can do with a copy that waits in the queue: have it tried at once, stop it, delete it. */
-import { Button, Group } from '@mantine/core';
+/** What an operator can do with a copy that waits in the queue: have it tried at once, stop it, return it, delete it. */
+import { Button, Group, TextInput } from '@mantine/core';
 import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -10,7 +10,7 @@ import { useToast } from '../../parts/toast.tsx';
 import { useMay } from '../../session/use-session.ts';
 import { RetryButton } from './retry-button.tsx';
 
-type Way = 'stop' | 'remove';
+type Way = 'stop' | 'giveBack' | 'remove';
 
 export function QueuedActions({ copy: { queueId, attempts } }: { copy: CopyTrace }) {
   const { t } = useTranslation();
@@ -18,11 +18,13 @@ export function QueuedActions({ copy: { queueId, attempts } }: { copy: CopyTrace
   const client = useQueryClient();
   const toast = useToast();
   const [way, setWay] = useState<Way | null>(null);
+  const [text, setText] = useState('');
   const last = attempts.at(-1)?.outcome ?? 'resumed';
   if (!may('queue.remove') || !['deferred', 'resumed', 'stopped'].includes(last)) return null;
   const perform = async (reason: string): Promise<void> => {
     if (way === null) return;
-    await (way === 'stop' ? api.queue.stop : api.queue.remove).mutate({ queueId, reason });
+    if (way === 'giveBack') await api.queue.giveBack.mutate({ queueId, reason, text });
+    else await (way === 'stop' ? api.queue.stop : api.queue.remove).mutate({ queueId, reason });
     toast(t(`queued.${way}.done`));
     await client.invalidateQueries({ queryKey: ['mail'] });
   };
@@ -37,6 +39,11 @@ export function QueuedActions({ copy: { queueId, attempts } }: { copy: CopyTrace
           {t('queued.stop.action')}
         </Button>
       )}
+      {attempts.length > 0 && (
+        <Button size="compact-sm" variant="default" onClick={() => setWay('giveBack')}>
+          {t('queued.giveBack.action')}
+        </Button>
+      )}
       <Button size="compact-sm" variant="default" onClick={() => setWay('remove')}>
         {t('queued.remove.action')}
       </Button>
@@ -45,10 +52,20 @@ export function QueuedActions({ copy: { queueId, attempts } }: { copy: CopyTrace
         title={t(`queued.${shown}.title`)}
         explanation={t(`queued.${shown}.text`)}
         action={t(`queued.${shown}.action`)}
-        dangerous={shown === 'remove'}
+        dangerous={shown !== 'stop'}
         onClose={() => setWay(null)}
         onConfirm={perform}
-      />
+      >
+        {shown === 'giveBack' && (
+          <TextInput
+            label={t('queue.words')}
+            description={t('queue.wordsHelp')}
+            value={text}
+            onChange={(event) => setText(event.currentTarget.value)}
+            maxLength={300}
+          />
+        )}
+      </ReasonDialog>
     </Group>
   );
 }

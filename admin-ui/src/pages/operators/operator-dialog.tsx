@@ -1,16 +1,18 @@
-/** A change to one operator: roles, a new password, disabled or enabled. Each asks why. */
-import { Button, Stack } from '@mantine/core';
+/** A change to one operator: roles, organisation, a new password, disabled or enabled. Each asks why. */
+import { Button, NativeSelect, Stack } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { OperatorRow } from '../../api/types.ts';
 import { Dialog } from '../../parts/dialog.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { organisationsQuery, organisationText } from './organisations.ts';
 import { RoleChoice, splitRoles } from './role-choice.tsx';
 import { ShownOnce } from './shown-once.tsx';
 
 export interface OperatorChange {
-  readonly kind: 'roles' | 'password' | 'enabled';
+  readonly kind: 'roles' | 'scope' | 'password' | 'enabled';
   readonly operator: OperatorRow;
 }
 
@@ -23,13 +25,17 @@ interface OperatorDialogProps {
 export function OperatorDialog({ change, onClose, onChanged }: OperatorDialogProps) {
   const { t } = useTranslation();
   const [roles, setRoles] = useState<readonly string[]>([]);
+  const [scope, setScope] = useState('');
   const [shown, setShown] = useState<{ id: string; password: string } | null>(null);
   useEffect(() => {
     if (change) setRoles([...change.operator.roles, ...(change.operator.ownRoles ?? [])]);
+    setScope(change?.operator.organisation ?? '');
   }, [change]);
   const id = change?.operator.id ?? '';
   const perform = async (reason: string): Promise<void> => {
     if (change?.kind === 'roles') await api.operators.setRoles.mutate({ id, ...splitRoles(roles), reason });
+    else if (change?.kind === 'scope')
+      await api.operators.setScope.mutate({ id, organisation: scope || null, reason });
     else if (change?.kind === 'enabled') {
       await api.operators.setEnabled.mutate({ id, enabled: !change.operator.enabled, reason });
     } else if (change?.kind === 'password') {
@@ -59,6 +65,7 @@ export function OperatorDialog({ change, onClose, onChanged }: OperatorDialogPro
         onConfirm={perform}
       >
         {change?.kind === 'roles' && <RoleChoice value={roles} onChange={setRoles} />}
+        {change?.kind === 'scope' && <ScopeChoice value={scope} onChange={setScope} />}
       </ReasonDialog>
       <Dialog opened={shown !== null} onClose={() => setShown(null)} title={t('operators.password')}>
         {shown && (
@@ -69,5 +76,22 @@ export function OperatorDialog({ change, onClose, onChanged }: OperatorDialogPro
         )}
       </Dialog>
     </>
+  );
+}
+
+/** Also where only one organisation is left: somebody may still be bound to it. */
+function ScopeChoice({ value, onChange }: { value: string; onChange(name: string): void }) {
+  const { t } = useTranslation();
+  const { data = [] } = useQuery(organisationsQuery);
+  return (
+    <NativeSelect
+      label={t('organisation.sees')}
+      data={[
+        { value: '', label: t('organisation.seesAll') },
+        ...data.map(({ name }) => ({ value: name, label: organisationText(name, t) })),
+      ]}
+      value={value}
+      onChange={(event) => onChange(event.currentTarget.value)}
+    />
   );
 }

@@ -7,6 +7,8 @@ const TABS: readonly PageTab[] = [
   { to: '/operators/sign-in', name: 'signIn', needs: 'signIn.state' },
   { to: '/operators/roles', name: 'roles', needs: 'roles.list' },
   { to: '/operators/tokens', name: 'tokens', needs: 'tokens.list' },
+  // Everybody may list them, for the choice of rules.
+  { to: '/operators/organisations', name: 'organisations', needs: 'operators.list' },
 ];
 
 export const OperatorTabs = () => <PageTabs topic="operators" tabs={TABS} />;

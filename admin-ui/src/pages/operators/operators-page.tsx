@@ -18,6 +18,7 @@ import { useMay } from '../../session/use-session.ts';
 import { CreateOperatorDialog } from './create-operator-dialog.tsx';
 import { type OperatorChange, OperatorDialog } from './operator-dialog.tsx';
 import { OperatorTabs } from './operator-tabs.tsx';
+import { organisationsQuery } from './organisations.ts';
 
 const rolesText = ({ roles, ownRoles = [] }: OperatorRow, t: TFunction): string =>
   [...roles.map((role) => t(`role.${role}`)), ...ownRoles].join(', ');
@@ -29,7 +30,8 @@ export function OperatorsPage() {
   const [creating, setCreating] = useState(false);
   const [change, setChange] = useState<OperatorChange | null>(null);
   const query = useQuery({ queryKey: ['operators'], queryFn: () => api.operators.list.query() });
-  const refresh = () => client.invalidateQueries({ queryKey: ['operators'] });
+  const refresh = () =>
+    Promise.all(['operators', 'organisations'].map((key) => client.invalidateQueries({ queryKey: [key] })));
   return (
     <>
       <PageHead
@@ -84,6 +86,7 @@ interface OperatorLineProps {
 
 function OperatorLine({ operator, onChange }: OperatorLineProps) {
   const { t } = useTranslation();
+  const { data: organisations = [] } = useQuery(organisationsQuery);
   return (
     <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
       <div style={{ minWidth: 0 }}>
@@ -117,6 +120,11 @@ function OperatorLine({ operator, onChange }: OperatorLineProps) {
               <Menu.Item onClick={() => onChange({ kind: 'roles', operator })}>
                 {t('operators.roles')}
               </Menu.Item>
+              {(organisations.length > 1 || operator.organisation !== null) && (
+                <Menu.Item onClick={() => onChange({ kind: 'scope', operator })}>
+                  {t('operators.scope')}
+                </Menu.Item>
+              )}
               <Menu.Item onClick={() => onChange({ kind: 'password', operator })}>
                 {t('operators.password')}
               </Menu.Item>

@@ -8,6 +8,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailDomainRow } from '../../api/types.ts';
 import { ErrorNotice } from '../../parts/notice.tsx';
+import { OrganisationChoice } from '../../parts/organisation-choice.tsx';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
 import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
@@ -175,11 +176,15 @@ function AddDomain() {
   const { t } = useTranslation();
   const client = useQueryClient();
   const [domain, setDomain] = useState('');
+  const [organisation, setOrganisation] = useState('');
   const add = useMutation({
-    mutationFn: () => api.people.addDomain.mutate({ domain: domain.trim() }),
+    mutationFn: () =>
+      api.people.addDomain.mutate({ domain: domain.trim(), ...(organisation !== '' && { organisation }) }),
     onSuccess: async () => {
       setDomain('');
-      await client.invalidateQueries({ queryKey: DOMAINS_KEY });
+      await Promise.all(
+        [DOMAINS_KEY, ['organisations']].map((queryKey) => client.invalidateQueries({ queryKey })),
+      );
     },
   });
   const submit = (event: FormEvent): void => {
@@ -196,6 +201,12 @@ function AddDomain() {
             placeholder="example.org"
             value={domain}
             onChange={(event) => setDomain(event.currentTarget.value)}
+          />
+          <OrganisationChoice
+            label={t('organisations.owner')}
+            none=""
+            value={organisation}
+            onChange={setOrganisation}
           />
           <Button type="submit" variant="default" loading={add.isPending}>
             {t('add')}

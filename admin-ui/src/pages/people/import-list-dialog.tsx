@@ -10,37 +10,47 @@ import { ReasonDialog } from '../../parts/reason-dialog.tsx';
 import { packedAsBase64 } from '../../parts/save-file.ts';
 import { useToast } from '../../parts/toast.tsx';
 import { ImportPreviewView } from './directories/import-preview.tsx';
+import { NotAsked } from './directories/test-result.tsx';
 
 type Request = Parameters<typeof api.directory.preview.mutate>[0];
 type Options = Required<Omit<Request, 'base64'>>;
 
 const BEGIN: Options = { list: '', isPartial: false, encoding: null, columns: [] };
 
-export function ImportListDialog({ onClose }: { onClose(): void }) {
+interface ImportListDialogProps {
+  /** What a directory server gave, instead of a file. */
+  readonly read?: {
+    readonly base64: string;
+    readonly notAsked: readonly string[];
+    readonly columns: string[];
+  };
+  onClose(): void;
+}
+
+export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
   const { t } = useTranslation();
   const client = useQueryClient();
   const toast = useToast();
   const [file, setFile] = useState<File | null>(null);
-  const [options, setOptions] = useState(BEGIN);
+  const [options, setOptions] = useState({ ...BEGIN, columns: read?.columns ?? [] });
   const [confirmed, setConfirmed] = useState(false);
+  const isGiven = file !== null || read !== undefined;
+  const content = async (): Promise<string> => (file ? packedAsBase64(file) : (read?.base64 ?? ''));
   const preview = useQuery({
     queryKey: ['import-preview', file?.name, file?.size, file?.lastModified, options],
-    queryFn: async () =>
-      file && api.directory.preview.mutate({ ...options, base64: await packedAsBase64(file) }),
-    enabled: file !== null,
+    queryFn: async () => api.directory.preview.mutate({ ...options, base64: await content() }),
+    enabled: isGiven,
     placeholderData: keepPreviousData,
     retry: false,
     gcTime: 0, // The lists may change meanwhile.
   });
-  const shown = file === null || preview.isError ? null : (preview.data ?? null);
+  const shown = !isGiven || preview.isError ? null : (preview.data ?? null);
   const change = (next: Partial<Options>): void => {
     setOptions({ ...options, ...next });
     setConfirmed(false);
   };
   const take = async (reason: string): Promise<void> => {
-    if (file === null) return;
-    const base64 = await packedAsBase64(file);
-    await api.directory.import.mutate({ ...options, base64, confirmed, reason });
+    await api.directory.import.mutate({ ...options, base64: await content(), confirmed, reason });
     toast(t('directory.imported', { list: shown?.list ?? '' }));
     await client.invalidateQueries({ queryKey: ['directory'] });
   };
@@ -48,22 +58,26 @@ export function ImportListDialog({ onClose }: { onClose(): void }) {
     <ReasonDialog
       opened
       title={t('directory.import')}
-      explanation={t('directory.importText')}
+      explanation={t(read ? 'once.importText' : 'directory.importText')}
       action={t('directory.take')}
       blocked={shown === null || preview.isFetching || (shown.mustConfirm && !confirmed)}
       onClose={onClose}
       onConfirm={take}
     >
       <Stack>
-        <FileInput
-          label={t('people.listFile')}
-          value={file}
-          onChange={(chosen) => {
-            setFile(chosen);
-            change({ columns: [], encoding: null });
-          }}
-          required
-        />
+        {read ? (
+          <NotAsked hosts={read.notAsked} />
+        ) : (
+          <FileInput
+            label={t('people.listFile')}
+            value={file}
+            onChange={(chosen) => {
+              setFile(chosen);
+              change({ columns: [], encoding: null });
+            }}
+            required
+          />
+        )}
         <ErrorNotice error={preview.error} />
         {shown && (
           <>

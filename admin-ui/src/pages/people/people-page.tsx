@@ -1,7 +1,7 @@
 /** Our mail domains and our people: who may sign, whose mail is opened here. */
 
 import { ActionIcon, Button, Group, Text } from '@mantine/core';
-import { IconUserMinus, IconUserPlus, IconUsers } from '@tabler/icons-react';
+import { IconKey, IconUserMinus, IconUserPlus, IconUsers } from '@tabler/icons-react';
 import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -15,6 +15,7 @@ import { Teaching } from '../../parts/teaching.tsx';
 import { useToast } from '../../parts/toast.tsx';
 import { HistoryLink } from '../../session/history-link.tsx';
 import { useMay } from '../../session/use-session.ts';
+import { CreateKeysDialog } from './create-keys-dialog.tsx';
 import { DeputiesCard } from './deputies-card.tsx';
 import { DirectoriesCard } from './directories/directories-card.tsx';
 import { DirectoryCard } from './directory-card.tsx';
@@ -66,6 +67,7 @@ function PeopleList() {
   const client = useQueryClient();
   const toast = useToast();
   const [leaving, setLeaving] = useState<PersonRow | null>(null);
+  const [equipping, setEquipping] = useState<string | null>(null);
   const withdraw = async (reason: string): Promise<void> => {
     if (leaving === null) return;
     await api.people.withdraw.mutate({ address: leaving.address, reason });
@@ -90,6 +92,7 @@ function PeopleList() {
           <PersonLine
             key={row.address}
             row={row}
+            onKeys={may('certificates.createKeys') ? () => setEquipping(row.address) : null}
             onWithdraw={may('people.withdraw') ? () => setLeaving(row) : null}
           />
         )}
@@ -99,6 +102,7 @@ function PeopleList() {
           </Teaching>
         }
       />
+      {equipping && <CreateKeysDialog address={equipping} onClose={() => setEquipping(null)} />}
       <ReasonDialog
         opened={leaving !== null}
         title={t('people.withdrawTitle')}
@@ -112,11 +116,17 @@ function PeopleList() {
   );
 }
 
-function PersonLine({ row, onWithdraw }: { row: PersonRow; onWithdraw: (() => void) | null }) {
+interface PersonLineProps {
+  readonly row: PersonRow;
+  readonly onKeys: (() => void) | null;
+  readonly onWithdraw: (() => void) | null;
+}
+
+function PersonLine({ row, onKeys, onWithdraw }: PersonLineProps) {
   const { t } = useTranslation();
   return (
-    <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
-      <div style={{ minWidth: 0 }}>
+    <Group className="sg-row" justify="space-between" gap="sm">
+      <div style={{ minWidth: 0, flex: '1 1 180px' }}>
         <Text size="sm" fw={600} truncate>
           {row.address}
         </Text>
@@ -132,6 +142,17 @@ function PersonLine({ row, onWithdraw }: { row: PersonRow; onWithdraw: (() => vo
           {t(row.enrolled ? 'people.enrolled' : 'people.notEnrolled')}
         </Mark>
         <HistoryLink of="person" id={row.address} />
+        {onKeys && row.enrolled && (
+          <ActionIcon
+            variant="subtle"
+            color="gray.7"
+            aria-label={t('people.createKeys.title', { address: row.address })}
+            title={t('domainKeys.renew.action')}
+            onClick={onKeys}
+          >
+            <IconKey size={18} />
+          </ActionIcon>
+        )}
         {onWithdraw && row.enrolled && (
           <ActionIcon
             variant="subtle"

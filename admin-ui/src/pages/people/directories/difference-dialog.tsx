@@ -127,7 +127,7 @@ function Certificates({ certificates }: { certificates: ClientCertificatesPrevie
   );
 }
 
-function Published({ published }: { published: PublishedPreview }) {
+export function Published({ published }: { published: PublishedPreview }) {
   const { t } = useTranslation();
   return (
     <>

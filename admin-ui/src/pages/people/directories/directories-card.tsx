@@ -7,13 +7,15 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DirectoryRow, DirectorySettings } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../parts/reason-dialog.tsx';
+import { RowList } from '../../../parts/row-list.tsx';
 import { Surface } from '../../../parts/surface.tsx';
 import { Waiting } from '../../../parts/waiting.tsx';
 import { useMay } from '../../../session/use-session.ts';
 import { DifferenceDialog } from './difference-dialog.tsx';
 import { DirectoryDialog } from './directory-dialog.tsx';
-import { DirectoryLine } from './directory-line.tsx';
+import { DirectoryLine, stateOf } from './directory-line.tsx';
 import { newDirectory } from './new-directory.ts';
+import { OnceDialog } from './once-dialog.tsx';
 
 export function DirectoriesCard() {
   const { t } = useTranslation();
@@ -22,6 +24,7 @@ export function DirectoriesCard() {
   const [editing, setEditing] = useState<DirectorySettings | null>(null);
   const [looking, setLooking] = useState<string | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
+  const [isOnce, setOnce] = useState(false);
   const query = useQuery({ queryKey: ['directories'], queryFn: () => api.directories.list.query() });
   const rows: readonly DirectoryRow[] = query.data ?? [];
   const remove = async (reason: string): Promise<void> => {
@@ -35,20 +38,34 @@ export function DirectoriesCard() {
           {t('directories.lead')}
         </Text>
         <Waiting query={query}>
-          {(all) =>
-            all.map((row) => (
-              <DirectoryLine
-                key={row.settings.name}
-                row={row}
-                onLook={() => setLooking(row.settings.name)}
-                onChange={() => setEditing(row.settings)}
-                onRemove={() => setRemoving(row.settings.name)}
-              />
-            ))
-          }
+          {(all) => (
+            <RowList
+              name={t('directories.title')}
+              rows={all}
+              columns={[
+                { label: t('list.name'), value: (row) => row.settings.name },
+                { label: t('directories.servers'), value: (row) => row.settings.servers.join(', ') },
+                {
+                  label: t('list.state'),
+                  value: (row) => t(`directories.state.${stateOf(row)}`),
+                  filter: true,
+                },
+                { label: t('list.time'), value: (row) => row.readAtMs, isTime: true },
+              ]}
+              line={(row) => (
+                <DirectoryLine
+                  key={row.settings.name}
+                  row={row}
+                  onLook={() => setLooking(row.settings.name)}
+                  onChange={() => setEditing(row.settings)}
+                  onRemove={() => setRemoving(row.settings.name)}
+                />
+              )}
+            />
+          )}
         </Waiting>
-        {may('directories.set') && (
-          <Group>
+        <Group>
+          {may('directories.set') && (
             <Button
               variant="default"
               leftSection={<IconPlugConnected size={16} aria-hidden />}
@@ -56,8 +73,13 @@ export function DirectoriesCard() {
             >
               {t('directories.connect')}
             </Button>
-          </Group>
-        )}
+          )}
+          {may('directory.read') && (
+            <Button variant="default" onClick={() => setOnce(true)}>
+              {t('once.title')}
+            </Button>
+          )}
+        </Group>
       </Stack>
       {editing && (
         <DirectoryDialog
@@ -70,6 +92,7 @@ export function DirectoriesCard() {
           }}
         />
       )}
+      {isOnce && <OnceDialog onClose={() => setOnce(false)} />}
       {looking !== null && <DifferenceDialog name={looking} onClose={() => setLooking(null)} />}
       <ReasonDialog
         opened={removing !== null}

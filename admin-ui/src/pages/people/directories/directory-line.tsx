@@ -19,12 +19,14 @@ type State = 'new' | DirectoryRow['condition']['kind'];
 
 const TONES: Readonly<Record<State, Tone>> = { new: 'warn', well: 'good', silent: 'warn', halted: 'bad' };
 
+/** Nothing reads it before it is confirmed, so its condition may be long past. */
+export const stateOf = (row: DirectoryRow): State => (row.isStarted ? row.condition.kind : 'new');
+
 export function DirectoryLine({ row, onLook, onChange, onRemove }: DirectoryLineProps) {
   const { t } = useTranslation();
   const may = useMay();
-  const { settings, isStarted, condition, readAtMs, seats } = row;
-  // Nothing reads it before it is confirmed, so its condition may be long past.
-  const state: State = isStarted ? condition.kind : 'new';
+  const { settings, condition, readAtMs, seats } = row;
+  const state = stateOf(row);
   const look = state === 'new' ? 'first' : state === 'halted' ? 'letThrough' : 'sync';
   const { name } = settings;
   return (

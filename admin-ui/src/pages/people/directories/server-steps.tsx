@@ -10,16 +10,18 @@ export interface StepProps {
   readonly isNew: boolean;
   /** Of the last test; null: none was made of these settings. */
   readonly found: DirectoryTest | null;
+  /** What a server is asked for once: nothing is kept, and only what that needs is asked. */
+  readonly once?: 'people' | 'groups' | 'certificates' | 'outlook';
   put(change: Partial<DirectorySettings>): void;
 }
 
-export function ServerStep({ draft, isNew, put }: StepProps) {
+export function ServerStep({ draft, isNew, once, put }: StepProps) {
   const { t } = useTranslation();
   const { name, servers, startTls, authority } = draft;
   const wrong = servers.find((one) => !isServer(one));
   return (
     <>
-      {isNew && (
+      {isNew && !once && (
         <TextInput
           data-autofocus
           label={t('directories.name')}
@@ -33,10 +35,10 @@ export function ServerStep({ draft, isNew, put }: StepProps) {
       <TagsInput
         data-autofocus
         label={t('directories.servers')}
-        description={t('directories.serversHelp')}
+        description={!once && t('directories.serversHelp')}
         placeholder={servers.length === 0 ? 'dc1.example.org' : undefined}
         value={[...servers]}
-        maxTags={10}
+        maxTags={once ? 1 : 10}
         acceptValueOnBlur
         required
         error={wrong === undefined ? undefined : t('directories.wrongServer', { server: wrong })}
@@ -50,14 +52,14 @@ export function ServerStep({ draft, isNew, put }: StepProps) {
   );
 }
 
-export function UserStep({ draft: { user }, isNew, put }: StepProps) {
+export function UserStep({ draft: { user }, isNew, once, put }: StepProps) {
   const { t } = useTranslation();
   return (
     <>
       <TextInput
         data-autofocus
         label={t('directories.user')}
-        description={t('directories.userHelp')}
+        description={!once && t('directories.userHelp')}
         placeholder="sealgate@example.org"
         autoComplete="off"
         maxLength={500}
@@ -66,7 +68,7 @@ export function UserStep({ draft: { user }, isNew, put }: StepProps) {
       />
       <PasswordInput
         label={t('keyServers.password')}
-        description={isNew ? t('directories.passwordHelp') : t('directories.passwordKept')}
+        description={!once && (isNew ? t('directories.passwordHelp') : t('directories.passwordKept'))}
         autoComplete="new-password"
         value={user?.password ?? ''}
         onChange={(event) => put({ user: changedUser(user, { password: event.currentTarget.value }) })}
@@ -75,7 +77,11 @@ export function UserStep({ draft: { user }, isNew, put }: StepProps) {
   );
 }
 
-export function PeopleStep({ draft: { base, peopleFilter, groupsFilter, columns, follow }, put }: StepProps) {
+export function PeopleStep({
+  draft: { base, peopleFilter, groupsFilter, columns, follow },
+  once,
+  put,
+}: StepProps) {
   const { t } = useTranslation();
   return (
     <>
@@ -88,38 +94,46 @@ export function PeopleStep({ draft: { base, peopleFilter, groupsFilter, columns,
         value={base}
         onChange={(event) => put({ base: event.currentTarget.value })}
       />
-      <TextInput
-        label={t('directories.filter')}
-        description={t('directories.filterHelp')}
-        placeholder="(employeeType=internal)"
-        maxLength={1000}
-        value={peopleFilter}
-        onChange={(event) => put({ peopleFilter: event.currentTarget.value })}
-      />
-      <TextInput
-        label={t('directories.groupsFilter')}
-        description={t('directories.groupsFilterHelp')}
-        maxLength={1000}
-        value={groupsFilter}
-        onChange={(event) => put({ groupsFilter: event.currentTarget.value })}
-      />
-      <TagsInput
-        label={t('directories.columns')}
-        description={t('directories.columnsHelp')}
-        value={[...columns]}
-        maxTags={100}
-        acceptValueOnBlur
-        onChange={(names) => put({ columns: names })}
-      />
-      <TagsInput
-        label={t('directories.follow')}
-        description={t('directories.followHelp')}
-        placeholder={follow.length === 0 ? 'dc1.berlin.example.org' : undefined}
-        value={[...follow]}
-        maxTags={50}
-        acceptValueOnBlur
-        onChange={(typed) => put({ follow: [...new Set(typed.map(hostOf))] })}
-      />
+      {once !== 'groups' && (
+        <TextInput
+          label={t('directories.filter')}
+          description={t('directories.filterHelp')}
+          placeholder="(employeeType=internal)"
+          maxLength={1000}
+          value={peopleFilter}
+          onChange={(event) => put({ peopleFilter: event.currentTarget.value })}
+        />
+      )}
+      {(!once || once === 'groups') && (
+        <TextInput
+          label={t('directories.groupsFilter')}
+          description={t('directories.groupsFilterHelp')}
+          maxLength={1000}
+          value={groupsFilter}
+          onChange={(event) => put({ groupsFilter: event.currentTarget.value })}
+        />
+      )}
+      {(!once || once === 'people') && (
+        <TagsInput
+          label={t('directories.columns')}
+          description={t('directories.columnsHelp')}
+          value={[...columns]}
+          maxTags={100}
+          acceptValueOnBlur
+          onChange={(names) => put({ columns: names })}
+        />
+      )}
+      {(!once || once === 'people' || once === 'groups') && (
+        <TagsInput
+          label={t('directories.follow')}
+          description={t('directories.followHelp')}
+          placeholder={follow.length === 0 ? 'dc1.berlin.example.org' : undefined}
+          value={[...follow]}
+          maxTags={50}
+          acceptValueOnBlur
+          onChange={(typed) => put({ follow: [...new Set(typed.map(hostOf))] })}
+        />
+      )}
     </>
   );
 }

@@ -1,0 +1,159 @@
+/** The companies that share this gateway, and which mail domains are whose. */
+import { Button, Group, NativeSelect, Stack, Text, TextInput } from '@mantine/core';
+import { IconPlus } from '@tabler/icons-react';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { Notice } from '../../parts/notice.tsx';
+import { PageHead } from '../../parts/page-head.tsx';
+import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { RowList } from '../../parts/row-list.tsx';
+import { Surface } from '../../parts/surface.tsx';
+import { Waiting } from '../../parts/waiting.tsx';
+import { useMay } from '../../session/use-session.ts';
+import { OperatorTabs } from './operator-tabs.tsx';
+import { organisationsQuery, organisationText } from './organisations.ts';
+
+type Organisation = Awaited<ReturnType<typeof organisationsQuery.queryFn>>[number];
+
+interface Step {
+  readonly does: 'add' | 'giveDomain' | 'remove';
+  readonly name: string;
+}
+
+export function OrganisationsPage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const query = useQuery(organisationsQuery);
+  const [step, setStep] = useState<Step | null>(null);
+  const domainsBeside = (name: string): string[] =>
+    query.data?.flatMap((one) => (one.name === name ? [] : one.domains)) ?? [];
+  const rulesText = (row: Organisation): string => t(`organisations.${row.ownRules ? 'own' : 'common'}`);
+  const button = (does: Step['does'], name: string) =>
+    may(`organisations.${does}`) && (
+      <Button size="compact-sm" variant="default" onClick={() => setStep({ does, name })}>
+        {t(`organisations.${does}.action`)}
+      </Button>
+    );
+  const line = (row: Organisation) => (
+    <Stack
+      key={row.name}
+      className="sg-row sg-long"
+      gap="xs"
+      role="group"
+      aria-label={organisationText(row.name, t)}
+    >
+      <Group justify="space-between" gap="sm">
+        <Stack gap={2} flex="1 1 240px">
+          <Text size="sm" fw={600}>
+            {organisationText(row.name, t)}
+          </Text>
+          <Text size="sm">{row.domains.join(', ') || t('organisations.noDomain')}</Text>
+          <Text size="xs" c="dimmed">
+            {rulesText(row)}
+            {row.operators.length > 0 && ` · ${t('operators.title')}: ${row.operators.join(', ')}`}
+          </Text>
+        </Stack>
+        <Group gap="xs">
+          {domainsBeside(row.name).length > 0 && button('giveDomain', row.name)}
+          {row.name !== 'first' && button('remove', row.name)}
+        </Group>
+      </Group>
+      {row.domains.length > 0 && row.readElsewhere.length > 0 && (
+        <Notice tone="warn">
+          {t('organisations.readElsewhere', { readers: row.readElsewhere.join(', ') })}
+        </Notice>
+      )}
+    </Stack>
+  );
+  const add = (
+    <Button
+      leftSection={<IconPlus size={16} aria-hidden />}
+      onClick={() => setStep({ does: 'add', name: '' })}
+    >
+      {t('organisations.add.action')}
+    </Button>
+  );
+  const title = t('operators.tab.organisations');
+  return (
+    <>
+      <PageHead title={title} lead={t('organisations.lead')} actions={may('organisations.add') && add} />
+      <OperatorTabs />
+      <Waiting query={query}>
+        {(rows) => (
+          <Surface flush>
+            <RowList
+              name={title}
+              rows={rows}
+              columns={[
+                { label: t('list.name'), value: (row) => row.name },
+                { label: t('domains.title'), value: (row) => row.domains.join(', ') },
+                { label: t('rules.title'), value: rulesText, filter: true },
+                { label: t('operators.title'), value: (row) => row.operators.join(', ') },
+              ]}
+              line={line}
+            />
+          </Surface>
+        )}
+      </Waiting>
+      {step && <StepDialog step={step} domains={domainsBeside(step.name)} onClose={() => setStep(null)} />}
+    </>
+  );
+}
+
+function StepDialog({
+  step: { does, name },
+  domains,
+  onClose,
+}: {
+  step: Step;
+  domains: string[];
+  onClose(): void;
+}) {
+  const { t } = useTranslation();
+  const client = useQueryClient();
+  /** The new name, or the domain that is given. */
+  const [value, setValue] = useState('');
+  const confirm = async (reason: string): Promise<void> => {
+    if (does === 'add') await api.organisations.add.mutate({ name: value, reason });
+    else if (does === 'remove') await api.organisations.remove.mutate({ name, reason });
+    else await api.organisations.giveDomain.mutate({ domain: value, organisation: name, reason });
+    await client.invalidateQueries(organisationsQuery);
+  };
+  return (
+    <ReasonDialog
+      opened
+      title={t(`organisations.${does}.action`)}
+      explanation={t(`organisations.${does}.text`, { name: organisationText(name, t) })}
+      action={t(`organisations.${does}.action`)}
+      needed={does !== 'add'}
+      dangerous={does === 'remove'}
+      blocked={does !== 'remove' && value === ''}
+      onClose={onClose}
+      onConfirm={confirm}
+    >
+      {does === 'add' && (
+        <TextInput
+          label={t('list.name')}
+          description={t('organisations.nameHelp')}
+          value={value}
+          onChange={(event) => setValue(event.currentTarget.value.toLowerCase().replace(/\s/g, '-'))}
+          maxLength={40}
+          required
+          data-autofocus
+        />
+      )}
+      {does === 'giveDomain' && (
+        <NativeSelect
+          label={t('list.domain')}
+          data={['', ...domains]}
+          value={value}
+          onChange={(event) => setValue(event.currentTarget.value)}
+          required
+          data-autofocus
+        />
+      )}
+    </ReasonDialog>
+  );
+}

@@ -1,0 +1,119 @@
+/** A directory server that is asked once, with a password that is not kept: for a list, or to write certificates there. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { type FormEvent, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { TextError } from '../../../api/error-text.ts';
+import { Dialog } from '../../../parts/dialog.tsx';
+import { ErrorNotice } from '../../../parts/notice.tsx';
+import { RadioChoice } from '../../../parts/radio-choice.tsx';
+import { ReasonDialog } from '../../../parts/reason-dialog.tsx';
+import { useToast } from '../../../parts/toast.tsx';
+import { ImportListDialog } from '../import-list-dialog.tsx';
+import { Published } from './difference-dialog.tsx';
+import { Some } from './import-preview.tsx';
+import { isServer, newDirectory } from './new-directory.ts';
+import { PeopleStep, ServerStep, type StepProps, UserStep } from './server-steps.tsx';
+
+const AIMS = ['people', 'groups', 'certificates', 'outlook'] as const;
+type Aim = (typeof AIMS)[number];
+type CertificatesRequest = Parameters<typeof api.directory.certificates.mutate>[0];
+type Preview = Awaited<ReturnType<typeof api.directory.certificates.mutate>>;
+
+export function OnceDialog({ onClose }: { onClose(): void }) {
+  const { t } = useTranslation();
+  const [draft, setDraft] = useState(newDirectory([]));
+  const [aim, setAim] = useState<Aim>('people');
+  const { servers, startTls, authority, user, base, columns, follow } = draft;
+  const ask = useMutation({
+    gcTime: 0, // It holds the password.
+    async mutationFn() {
+      const filter = aim === 'groups' ? draft.groupsFilter : draft.peopleFilter;
+      const where = { server: servers[0] ?? '', startTls, authority, user, base, filter };
+      if (aim === 'people' || aim === 'groups') {
+        const request = { ...where, what: aim, columns: [...columns], follow: [...follow] };
+        return { read: { ...(await api.directory.read.mutate(request)), columns: request.columns } };
+      }
+      const request = { ...where, alsoSmime: aim === 'outlook' };
+      return { write: { request, preview: await api.directory.certificates.mutate(request) } };
+    },
+  });
+  if (ask.data?.read) return <ImportListDialog read={ask.data.read} onClose={onClose} />;
+  if (ask.data?.write) return <WriteDialog {...ask.data.write} onClose={onClose} />;
+  const step: StepProps = {
+    draft,
+    isNew: true,
+    found: null,
+    once: aim,
+    put: (change) => setDraft({ ...draft, ...change }),
+  };
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    ask.mutate();
+  };
+  return (
+    <Dialog opened title={t('once.title')} onClose={onClose}>
+      <form onSubmit={submit}>
+        <Stack>
+          <Text size="sm">{t('once.text')}</Text>
+          <RadioChoice<Aim>
+            label={t('list.what')}
+            value={aim}
+            choices={Object.fromEntries(AIMS.map((one) => [one, t(`once.${one}`)])) as Record<Aim, string>}
+            onChange={setAim}
+          />
+          <ServerStep {...step} />
+          <UserStep {...step} />
+          <PeopleStep {...step} />
+          <ErrorNotice error={ask.error} />
+          <Group justify="flex-end">
+            <Button variant="default" onClick={onClose}>
+              {t('cancel')}
+            </Button>
+            <Button type="submit" loading={ask.isPending} disabled={!isServer(servers[0] ?? '')}>
+              {t('once.look')}
+            </Button>
+          </Group>
+        </Stack>
+      </form>
+    </Dialog>
+  );
+}
+
+function WriteDialog({
+  request,
+  preview,
+  onClose,
+}: {
+  request: CertificatesRequest;
+  preview: Preview;
+  onClose(): void;
+}) {
+  const { t } = useTranslation();
+  const toast = useToast();
+  const [refused, setRefused] = useState<Preview['refused'] | null>(null);
+  const write = async (reason: string): Promise<void> => {
+    setRefused(null);
+    const done = await api.directory.writeCertificates.mutate({ ...request, reason });
+    if (done.refused.count === 0) return toast(t('once.written'));
+    setRefused(done.refused);
+    throw new TextError('once.refusedText');
+  };
+  return (
+    <ReasonDialog
+      opened
+      title={t('once.write')}
+      explanation={t('directories.published.help')}
+      action={t('once.write')}
+      onClose={onClose}
+      onConfirm={write}
+    >
+      {refused ? (
+        <Some title={t('once.refused')} lines={refused.first} count={refused.count} />
+      ) : (
+        <Published published={preview} />
+      )}
+    </ReasonDialog>
+  );
+}
