@@ -33,6 +33,8 @@ export function totpCode(secret: string, step: number): string {
   return String(number % 10 ** DIGITS).padStart(DIGITS, '0');
 }
 
+export const isTotpShaped = (typed: string): boolean => typed.replace(/\s/g, '').length === DIGITS;
+
 /** The step whose code it is; null: none of now. `usedStep`: each code is good once (RFC 6238 §5.2). */
 export function totpStepOf(secret: string, typed: string, usedStep: number, nowMs: number): number | null {
   const code = Buffer.from(typed.replace(/\s/g, ''));

@@ -72,6 +72,10 @@ const COMMAND_LINE: Caller = {
   mustChange: false,
 };
 
+/** Metrics are of all organisations, and not for a session that may only finish its sign-in. */
+const seesWholeGateway = (caller: Caller | null): boolean =>
+  caller?.organisation === null && !caller.mustChange && !caller.mustSetUpFactor;
+
 /** How a request proves who it is: by a session cookie, or by having come over the socket. */
 interface Entrance {
   readonly tls: boolean;
@@ -167,7 +171,7 @@ function serveApi(
     signIn,
     isSignedIn: async (request) =>
       (await mayReadMetrics(ports, request.headers.authorization)) ||
-      (await entrance.callerOf(request)) !== null,
+      seesWholeGateway(await entrance.callerOf(request)),
   });
   app.register(async (api) => {
     // They belong to the routes, however a request writes their path.
@@ -241,12 +245,15 @@ function serveTokenApi(
 
 function cookieEntrance(signIn: SignIn, tls: boolean): Entrance {
   // The prefix makes a browser refuse the cookie from anything but this host over TLS (RFC 6265bis §4.1.3.2).
-  const name = tls ? '__Host-sealgate' : 'sealgate';
-  const attributes = `Path=/; HttpOnly; SameSite=Strict${tls ? '; Secure' : ''}`;
+  // A trusted proxy that ends TLS says so in X-Forwarded-Proto.
+  const cookieFor = ({ protocol }: FastifyRequest) =>
+    tls || protocol === 'https'
+      ? { name: '__Host-sealgate', more: '; Secure' }
+      : { name: 'sealgate', more: '' };
   const tokenOf = (request: FastifyRequest): string | null => {
     for (const pair of (request.headers.cookie ?? '').split(';')) {
       const [key, value] = pair.trim().split('=');
-      if (key === name && value) return value;
+      if (key === cookieFor(request).name && value) return value;
     }
     return null;
   };
@@ -258,9 +265,10 @@ function cookieEntrance(signIn: SignIn, tls: boolean): Entrance {
       return token === null ? null : signIn.callerOf(token, request.headers[IDLE_HEADER] === undefined);
     },
     setToken(reply, token) {
+      const { name, more } = cookieFor(reply.request);
       reply.header(
         'set-cookie',
-        `${name}=${token ?? ''}; ${attributes}${token === null ? '; Max-Age=0' : ''}`,
+        `${name}=${token ?? ''}; Path=/; HttpOnly; SameSite=Strict${more}${token === null ? '; Max-Age=0' : ''}`,
       );
     },
   };

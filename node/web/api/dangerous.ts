@@ -18,6 +18,9 @@ export const DANGEROUS: ReadonlySet<string> = new Set([
   'erasure.erase',
   'keyHome.move',
 
+  // The whole log, with the hashes of all operators' passwords.
+  'logExport.begin',
+
   // Passwords are shown.
   'pdf.show',
   'webmail.resetPassword',

@@ -73,6 +73,8 @@ const withRefusals = t.middleware(async ({ next }) => {
 
 const withAccess = t.middleware(({ path, ctx, next }) => {
   if (!(ctx.caller ? ctx.caller.procedures.has(path) : mayCall(path, null))) {
+    if (ctx.caller)
+      ctx.log.warn({ actor: ctx.caller.actor, address: ctx.address, procedure: path }, 'call refused');
     throw ctx.caller
       ? new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow this' })
       : new TRPCError({ code: 'UNAUTHORIZED', message: 'sign in first' });

@@ -4,6 +4,7 @@
  * The command line on the machine needs none: whoever has it has the data folder, and may be the only one left.
  */
 import type { ChosenAct } from '#domain/approvals/guarded-acts.ts';
+import { personBehind } from '#domain/machines/token-actor.ts';
 import { AdminRefusal } from '#node/web/api/admin-request.ts';
 import type { AdminContext } from '#node/web/api/context.ts';
 import { actsOf } from '#node/web/api/guarded-procedures.ts';
@@ -23,16 +24,23 @@ export async function agreedReason(
 ): Promise<string> {
   const { demandedFor } = await ctx.ports.approvals.policy();
   if (!demandedFor.includes(act) || ctx.caller?.actor === 'cli') return reason;
+  const first = personBehind(ctx.caller?.actor ?? '');
+  if (!first.startsWith('operator/')) {
+    throw new AdminRefusal(
+      'not-allowed',
+      'Two persons have to agree to this. Use a token that an operator made.',
+    );
+  }
   if (!second)
     throw new AdminRefusal('needs-consent', 'A second operator has to give name and password here.');
   const other = await ctx.signIn.secondPerson(second, ctx.address);
   if (!other || other.mustChange || other.mustSetUpFactor) {
     throw new AdminRefusal(
       'not-allowed',
-      'The name, the password or the code of the second operator is wrong.',
+      'The name, the password or the code of the second operator is wrong. Who has only passkeys, or signs in at the provider, cannot agree here: then use sealgate cluster recover on the machine.',
     );
   }
-  if (other.name === ctx.caller?.name || !actsOf(other.procedures).includes(act)) {
+  if (other.actor === first || !actsOf(other.procedures).includes(act)) {
     throw new AdminRefusal('not-allowed', 'The second one has to be another operator who may do this, too.');
   }
   return `${reason} (agreed by ${other.actor})`;

@@ -38,9 +38,13 @@ export function serveMachines(app: FastifyInstance, parts: MachineParts): void {
     const procedure = byPath.get((request.params as { '*': string })['*']);
     if (!procedure) throw new Problem('no-such-procedure', 'There is no procedure at this address.');
     if (request.method !== 'POST') throw new Problem('wrong-method', 'Procedures are called with POST.');
-    if (!isOpenToTokens(procedure)) throw new Problem('for-persons', `No token may call ${procedure.name}.`);
-    if (!holder.caller.procedures.has(procedure.name))
-      throw new Problem('out-of-scope', `This token may not call ${procedure.name}.`);
+    const { actor, procedures } = holder.caller;
+    if (!procedures.has(procedure.name)) {
+      parts.log.warn({ actor, address: request.ip, procedure: procedure.name }, 'call refused');
+      throw isOpenToTokens(procedure)
+        ? new Problem('out-of-scope', `This token may not call ${procedure.name}.`)
+        : new Problem('for-persons', `No token may call ${procedure.name}.`);
+    }
     admitted.set(request, { holder, procedure });
   };
   let document: string | null = null;
@@ -105,9 +109,13 @@ function sendProblem(error: Error, request: FastifyRequest, reply: FastifyReply,
     log.error({ procedure: (request.params as { '*'?: string })['*'], error: error.message, stack }, 'fault');
   }
   if (problem.code === 'no-token') {
-    reply.header('www-authenticate', 'Bearer');
-    if (request.headers.authorization !== undefined) log.warn({ address: request.ip }, 'token refused');
+    // RFC 6750 §3.1: no error code for a request without a token.
+    const hasToken = /^Bearer /i.test(request.headers.authorization ?? '');
+    reply.header('www-authenticate', `Bearer realm="sealgate"${hasToken ? ', error="invalid_token"' : ''}`);
+    if (hasToken) log.warn({ address: request.ip }, 'token refused');
   }
+  if (problem.code === 'out-of-scope')
+    reply.header('www-authenticate', 'Bearer realm="sealgate", error="insufficient_scope"');
   if (problem.code === 'wrong-method') reply.header('allow', 'POST');
   // RFC 9457 §4.2.1: without a type, the title is the phrase of the status.
   const body = JSON.stringify({ title: STATUS_CODES[problem.status], ...problem });

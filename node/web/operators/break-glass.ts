@@ -2,13 +2,15 @@
  * The account for the day on which the identity provider or the second factors fail: an administrator with a long password of the
  * machine's and nothing else. Each sign-in raises an alarm until somebody else acknowledges it.
  */
+import { credentialsDecider, credentialsStream } from '#domain/operators/credentials.ts';
 import { SIGN_IN_STREAM, signInDecider } from '#domain/operators/sign-in-settings.ts';
 import { type Actor, AdminRefusal } from '#node/web/api/admin-request.ts';
 import type { AlarmSource } from '#node/web/api/alarm-source.ts';
+import { bind } from './bind-operator.ts';
 import type { OperatorsPort } from './operators-port.ts';
 import { hashPassword, readablePassword } from './password.ts';
 import { knownSessions, rowOf, type SessionParts, type SessionRow } from './sessions.ts';
-import { record } from './sign-in-parts.ts';
+import { attempt, record } from './sign-in-parts.ts';
 
 const ID = 'break-glass';
 
@@ -27,6 +29,10 @@ export async function makeBreakGlass(parts: SessionParts, operators: OperatorsPo
   const roles = ['administrator'] as const;
   if (known === null) await operators.create({ ...account, name: '', roles }, step('create'));
   else {
+    // With a passkey or by the provider, whoever had this name before would come in as administrator, and raise no alarm.
+    const remove = { type: 'RemoveFactor', factor: 'all', keeps: null, at: by.atMs } as const;
+    await attempt(parts, credentialsDecider, credentialsStream(ID), remove, step('factors'));
+    await bind(parts, ID, null, step('unbind'));
     await operators.setPassword(account, step('password'));
     await operators.setScope({ id: ID, organisation: null }, step('scope'));
     await operators.setRoles({ id: ID, roles, ownRoles: [] }, step('roles'));

@@ -12,7 +12,7 @@ import type { SignInMethod } from '#domain/operators/session.ts';
 import { lockOut, networkOf } from '#node/sign-in/lock-out.ts';
 import { claimOfPasskey, placeOf, signingPasskey } from '#node/sign-in/passkey.ts';
 import { recoveryDigest } from '#node/sign-in/recovery-codes.ts';
-import { totpStepOf } from '#node/sign-in/totp.ts';
+import { isTotpShaped, totpStepOf } from '#node/sign-in/totp.ts';
 import { AdminRefusal } from '#node/web/api/admin-request.ts';
 import type { OperatorsPort } from './operators-port.ts';
 import { NO_PASSWORD_HASH, passwordMatches } from './password.ts';
@@ -75,7 +75,7 @@ export class Proofs {
     const { models, nowMs } = this.#parts;
     const isBreakGlass = name === models.signIn.settings.breakGlass;
     // Its password is the machine's and cannot be guessed; strangers must not be able to keep it locked.
-    const locked = isBreakGlass ? `${name} ${networkOf(address)}` : name;
+    const locked = isBreakGlass ? `from ${networkOf(address)}` : `named ${name}`;
     const waitMs = this.#passwords.attempt(locked, address, nowMs());
     if (waitMs > 0) return this.#wait(waitMs);
     const found = await this.#operators.credential(name);
@@ -114,17 +114,27 @@ export class Proofs {
   }
 
   /**
-   * For a second person who agrees to something while the log takes no changes: the code of the app is remembered on this
-   * gateway alone. That is too little for a session, and enough beside the session of another operator.
+   * For a confirmation, and for a second person: both are needed to recover a cluster, whose log takes no changes. The code of the
+   * app is then remembered on this gateway alone. That is too little for a new session, and enough beside one that is open.
+   * A recovery code is not taken so: it would stay good for ever.
    */
-  async witnessCode(operator: string, code: string, address: string): Promise<boolean> {
+  async besideSession(shown: Shown, address: string): Promise<Proven | Unproven> {
+    if (shown.password === undefined) return this.#passkeyAlone(shown, address);
+    const first = await this.password(shown.name ?? '', shown.password, address);
+    if (first.kind !== 'proven') return first;
+    const second = await this.secondStep(first, shown, address);
+    const { id } = first.account;
+    const { app } = this.#parts.models.signIn.credentialsOf(id);
+    const { code = '' } = shown;
+    if (second.kind !== 'no-codes-now' || app === null || !isTotpShaped(code)) return second;
     const at = this.#parts.nowMs();
-    const { app } = this.#parts.models.signIn.credentialsOf(operator);
-    if (app === null || this.#codes.attempt(operator, address, at) > 0) return false;
+    const waitMs = this.#codes.attempt(id, address, at);
+    if (waitMs > 0) return this.#wait(waitMs);
     const step = totpStepOf(await openSecret(this.#parts, app.secret), code, app.usedStep, at);
-    if (step === null || !this.#isFirstUse(`${operator} ${step}`)) return false;
-    this.#codes.succeeded(operator, address);
-    return true;
+    if (step === null || !this.#isFirstUse(`${id} ${step}`))
+      return this.#wrong('wrong-second-step', address, id);
+    this.#codes.succeeded(id, address);
+    return { ...first, method: 'app' };
   }
 
   #isFirstUse(proof: string): boolean {
@@ -149,9 +159,10 @@ export class Proofs {
   async #useCode(operator: string, code: string): Promise<SignInMethod | null> {
     const at = this.#parts.nowMs();
     const { app } = this.#parts.models.signIn.credentialsOf(operator);
-    const step = app && totpStepOf(await openSecret(this.#parts, app.secret), code, app.usedStep, at);
-    if (app && step !== null) {
-      if (this.#used.includes(`${operator} ${step}`)) return null;
+    // A recovery code must work without `keys`, too.
+    if (app && isTotpShaped(code)) {
+      const step = totpStepOf(await openSecret(this.#parts, app.secret), code, app.usedStep, at);
+      if (step === null || this.#used.includes(`${operator} ${step}`)) return null;
       return (await this.#use(operator, { type: 'UseAppCode', secret: app.secret, step, at })) ? 'app' : null;
     }
     const isUsed = await this.#use(operator, { type: 'UseRecoveryCode', digest: recoveryDigest(code), at });

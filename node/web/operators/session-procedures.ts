@@ -71,7 +71,7 @@ export const sessionProcedures = router({
   /** Takes what a sign-in takes. */
   confirm: change.input(proof).mutation(async ({ ctx, input }) => {
     const { id, operator } = ownSession(ctx);
-    const result = await ctx.signIn.proofs.whole({ ...input, name: operator }, ctx.address);
+    const result = await ctx.signIn.proofs.besideSession({ ...input, name: operator }, ctx.address);
     if (result.kind !== 'proven') return result;
     await ctx.signIn.confirm(id, operator, result.method);
     return { kind: 'confirmed' } as const;

@@ -134,14 +134,9 @@ export class SignIn {
 
   /** An operator who agrees, within the request of another one; null when something is wrong. */
   async secondPerson(shown: Shown, address: string): Promise<Caller | null> {
-    const { name = '', password = '', code } = shown;
-    const first = await this.proofs.password(name, password, address);
-    if (first.kind !== 'proven' || first.method !== 'password') return null;
-    const { kind } = await this.proofs.secondStep(first, shown, address);
-    const isProven =
-      kind === 'proven' ||
-      (kind === 'no-codes-now' && (await this.proofs.witnessCode(name, code ?? '', address)));
-    return isProven ? this.#caller(first.account, 'password') : null;
+    const result = await this.proofs.besideSession(shown, address);
+    const isPerson = result.kind === 'proven' && result.method !== 'break-glass';
+    return isPerson ? this.#caller(result.account, result.method) : null;
   }
 
   #caller(account: Account, method: SignInMethod): Caller {

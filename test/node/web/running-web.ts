@@ -19,6 +19,8 @@ export interface RunningWeb {
   readonly url: string;
   readonly layout: Layout;
   readonly state: DemoState;
+  /** The log messages so far. */
+  readonly lines: readonly Record<string, unknown>[];
   /** Moves the server's clock. */
   advance(ms: number): void;
   /** An operator with PASSWORD. */
@@ -32,6 +34,7 @@ export interface RunningWeb {
 
 interface RunningWebOptions {
   readonly pageRoot?: string;
+  readonly trustedProxies?: readonly string[];
   /** In place of the one over a log in memory. */
   readonly signIn?: DemoState['signIn'];
   /** Called before the journals are first read. */
@@ -42,14 +45,16 @@ interface RunningWebOptions {
 
 export async function runningWeb({
   pageRoot,
+  trustedProxies,
   prepare,
   realPorts,
   signIn,
 }: RunningWebOptions = {}): Promise<RunningWeb> {
   const root = await mkdtemp(join(tmpdir(), 'sealgate-web-'));
   const layout = layoutOf(root);
-  const settings = settingsSchema.parse({ data: root, web: { port: 0 }, tryOut: true });
-  const log = pino({ level: 'silent' });
+  const settings = settingsSchema.parse({ data: root, web: { port: 0, trustedProxies }, tryOut: true });
+  const lines: Record<string, unknown>[] = [];
+  const log = pino({}, { write: (line) => lines.push(JSON.parse(line)) });
   prepare?.(layout);
   let clockMs = Date.now(); // It stands: how long a test takes decides nothing.
   const now = (): number => clockMs;
@@ -71,7 +76,7 @@ export async function runningWeb({
       ports,
       trace,
       flow: held.flow,
-      signIn: signIn ?? state.signIn,
+      signIn: signIn ?? { ...state.signIn, log },
       // The ports themselves: that these are closed to whoever may not call them is what the tests of procedures look at.
       within: () => ({ ports, trace }),
       publications: () => null,
@@ -83,6 +88,7 @@ export async function runningWeb({
     url: server.url,
     layout,
     state,
+    lines,
     advance(ms) {
       clockMs += ms;
     },

@@ -47,6 +47,7 @@ describe('the web process', () => {
     const asset = await fetch(`${web.url}/assets/app-1a2b.js`);
     assert.equal(asset.status, 200);
     assert.match(asset.headers.get('cache-control') ?? '', /immutable/);
+    assert.doesNotMatch((await raw(web.url, '/assets/')).body, /app-1a2b/, 'no list of a folder');
     for (const path of [
       '/assets/../../beside.txt',
       '/..%2fbeside.txt',
