@@ -1,0 +1,58 @@
+/** docs/asvs.tsv is whole and names files that exist; and the sources lack what it says they lack. */
+import assert from 'node:assert/strict';
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+
+/** Of version 5.0.0, by level. */
+const REQUIREMENTS = { 1: 70, 2: 183 };
+
+const rows = readFileSync('docs/asvs.tsv', 'utf8')
+  .split('\n')
+  .filter(Boolean)
+  .map((line) => line.split('\t'));
+
+const counted = (column: number): Record<string, number> =>
+  Object.fromEntries([...Map.groupBy(rows, (row) => row[column])].map(([key, some]) => [key, some.length]));
+
+const having = (files: string, pattern: RegExp): string[] => {
+  const all = globSync(files);
+  assert.ok(all.length > 0, files);
+  return all.filter((file) => pattern.test(readFileSync(file, 'utf8')));
+};
+
+describe('docs/asvs.tsv', () => {
+  it('has each requirement of levels 1 and 2 once, a file for each Yes and a note for all others', () => {
+    assert.deepEqual(counted(1), REQUIREMENTS);
+    assert.equal(new Set(rows.map(([id]) => id)).size, rows.length);
+    for (const row of rows) {
+      const [id = '', , title, state = '', file, note] = row;
+      assert.equal(row.length, 6, id);
+      assert.match(id, /^V\d+\.\d+\.\d+$/);
+      assert.match(state, /^(Yes|Partial|No|Does not apply)$/, id);
+      assert.ok(title && (state === 'Yes' ? file : note), id);
+      if (file) assert.ok(existsSync(file), `${id}: ${file}`);
+    }
+  });
+
+  it('is counted rightly in docs/asvs.md', () => {
+    const text = readFileSync('docs/asvs.md', 'utf8');
+    for (const [state, count] of Object.entries(counted(3)))
+      assert.ok(text.includes(`| ${state} | ${count} |`), `${state}: ${count}`);
+  });
+});
+
+describe('the sources', () => {
+  it('write no raw HTML into the page', () => {
+    const raw = /dangerouslySetInnerHTML|innerHTML|outerHTML|insertAdjacentHTML|document\.write/;
+    assert.deepEqual(having('admin-ui/src/**/*.{ts,tsx}', raw), []);
+  });
+
+  it('run no text as code, and start no shell', () => {
+    const runs = /\beval\(|new Function\(|shell: true|\b(exec|execSync)\b.*from 'node:child_process'/;
+    assert.deepEqual(having('{node,domain,projections,admin-ui/src}/**/*.{ts,tsx}', runs), []);
+  });
+
+  it('take no secret of the management from Math.random', () => {
+    assert.deepEqual(having('node/{web,sign-in}/**/*.ts', /Math\.random/), []);
+  });
+});
