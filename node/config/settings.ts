@@ -8,13 +8,11 @@ import { z } from 'zod';
 import { parseMailbox } from '#domain/address/address.ts';
 import { clusterSettings } from './cluster-settings.ts';
 import { hsmSettings } from './hsm-settings.ts';
+import { KEPT_DAYS_MAX } from './kept-days.ts';
 import { alarmSettings, logSettings } from './monitoring-settings.ts';
 import { sendSettings } from './send-settings.ts';
 import { filePath, port, portalFilePath, programPath } from './setting-schemas.ts';
 import { isRange, rangeList, writtenHost } from './written-settings.ts';
-
-/** As long as a mail can be found (node/trace/journal.ts). */
-const TRACE_KEPT_DAYS = 90;
 
 const RANGE = 'an IP address or a range as 192.0.2.0/24';
 /** CIDR; one text with several is read as a list. */
@@ -116,7 +114,9 @@ export const settingsSchema = z.strictObject({
       mailTimeoutMs: z.number().int().positive().default(120_000),
       workerMemoryMb: z.number().int().positive().default(256),
       /** How long the gateway can say again how a mail was decided, and try a draft of the rules on it; 0 = not at all. */
-      decisionsKeptDays: z.number().int().min(0).max(TRACE_KEPT_DAYS).default(30),
+      decisionsKeptDays: z.number().int().min(0).max(KEPT_DAYS_MAX).default(KEPT_DAYS_MAX),
+      /** How long a mail can be found. */
+      tracesKeptDays: z.number().int().min(1).max(KEPT_DAYS_MAX).default(KEPT_DAYS_MAX),
     })
     .prefault({}),
   send: sendSettings,

@@ -12,9 +12,6 @@ import { type RotatedFileOptions, rotatedFile } from '#node/files/rotated-file.t
 export const JOURNALS = ['receive', 'protect', 'send', 'web'] as const;
 export type JournalName = (typeof JOURNALS)[number];
 
-/** How long a mail can be found, here and in the copies on other gateways. */
-export const TRACE_KEPT_MS = 90 * 86_400_000;
-
 const GATHER_MS = 25; // One write for what happens together; a page that follows the journal sees no delay.
 const GATHERED_BYTES_MAX = 256 * 1024;
 

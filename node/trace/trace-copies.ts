@@ -9,6 +9,7 @@
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { KEPT_DAYS_MAX } from '#node/config/kept-days.ts';
 import { type RotatedFile, rotatedFile } from '#node/files/rotated-file.ts';
 import {
   jsonAnswer,
@@ -17,9 +18,10 @@ import {
   type PeerRoute,
   wholeBody,
 } from '#node/peer/link/peer-route.ts';
-import { JOURNALS, type JournalName, TRACE_KEPT_MS } from './journal.ts';
+import { JOURNALS, type JournalName } from './journal.ts';
 
 const PIECE_BYTES_MAX = 8 * 1024 * 1024; // A piece of a megabyte, and a line of a mail to thousands.
+const KEPT_MS = KEPT_DAYS_MAX * 86_400_000;
 const PRUNE_EVERY_MS = 3_600_000;
 const PLACE = /^\d{1,20}\.\d{1,16}$/;
 
@@ -36,9 +38,9 @@ export interface TraceCopies {
 
 export function traceCopies(root: string): TraceCopies {
   const copies = new Map<string, OneCopy>();
-  const pruning = setInterval(() => prune(root, Date.now() - TRACE_KEPT_MS, forget), PRUNE_EVERY_MS);
+  const pruning = setInterval(() => prune(root, Date.now() - KEPT_MS, forget), PRUNE_EVERY_MS);
   pruning.unref();
-  prune(root, Date.now() - TRACE_KEPT_MS, forget);
+  prune(root, Date.now() - KEPT_MS, forget);
 
   function forget(owner: string): void {
     for (const journal of JOURNALS) {

@@ -71,6 +71,7 @@ export const start: StartProcess = async (context) => {
     log,
     heldRecords(reader, models),
     (address) => models.people.domainOf(address) !== null,
+    settings.protect.tracesKeptDays,
   );
   const gateways = otherGateways(cluster);
   const askTraces = askingGateways(held, others, gateways);

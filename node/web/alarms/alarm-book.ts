@@ -7,8 +7,9 @@
 import { z } from 'zod';
 import type { AlarmChannel } from '#domain/operators/alarm-channels.ts';
 import type { Settings } from '#node/config/settings.ts';
-import { TRACE_KEPT_MS } from '#node/trace/journal.ts';
 import type { ToldAlarm } from '#node/web/api/alarm-source.ts';
+
+const HISTORY_KEPT_MS = 90 * 86_400_000; // Enough to see what comes again and again.
 
 const ENDED_KEPT = 500; // The page gets all at once.
 
@@ -99,7 +100,7 @@ export function observe(
   }
   // Their texts name addresses, so they go when the traces do.
   const ended = book.records.filter(
-    ({ endedAtMs }) => endedAtMs !== null && endedAtMs > nowMs - TRACE_KEPT_MS,
+    ({ endedAtMs }) => endedAtMs !== null && endedAtMs > nowMs - HISTORY_KEPT_MS,
   );
   const kept = new Set(ended.slice(-ENDED_KEPT));
   book.records = book.records.filter((record) => record.endedAtMs === null || kept.has(record));

@@ -1,5 +1,6 @@
 /** Procedures about decisions of before: the replay of one, and the draft of the rules tried on the newest ones. */
 import { z } from 'zod';
+import { KEPT_DAYS_MAX } from '#node/config/kept-days.ts';
 import { actorOf, read, router } from '#node/web/api/trpc.ts';
 import type { DecisionsPort } from './decisions-port.ts';
 
@@ -11,7 +12,7 @@ declare module '#node/web/api/context.ts' {
 
 const ID_CHARS_MAX = 100;
 const MAILS_MAX = 100_000;
-const DAYS_MAX = 90; // No trace is older.
+const DAYS_USUAL = 90;
 
 export const decisionsProcedures = router({
   /** Not a query: it is written down who looked. */
@@ -23,7 +24,7 @@ export const decisionsProcedures = router({
     .input(
       z.strictObject({
         mailsMax: z.number().int().min(1).max(MAILS_MAX).default(1000),
-        days: z.number().int().min(1).max(DAYS_MAX).default(DAYS_MAX),
+        days: z.number().int().min(1).max(KEPT_DAYS_MAX).default(DAYS_USUAL),
       }),
     )
     .mutation(({ ctx, input }) => ctx.ports.decisions.compare(input)),

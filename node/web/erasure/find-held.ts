@@ -3,15 +3,11 @@ import { addressKey } from '#domain/address/address.ts';
 import type { Erasable, ErasedKind, Remaining, RemainingKind } from '#domain/erasure/erasure.ts';
 import { exportStream } from '#domain/keys/key-export.ts';
 import { entryKey } from '#domain/people/list-entry.ts';
+import { KEPT_DAYS_MAX } from '#node/config/kept-days.ts';
 import type { ClusterClient } from '#node/ledger/cluster-client.ts';
-import { TRACE_KEPT_MS } from '#node/trace/journal.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type HeldKeys, heldKeys } from './held-keys.ts';
-
-const DAY_MS = 86_400_000;
-/** Each gateway of a cluster has its own setting; none may be longer. */
-const DECISIONS_DAYS_MAX = 90;
 
 export interface FindingParts extends PortParts {
   readonly cluster: Pick<ClusterClient, 'view'>;
@@ -91,8 +87,9 @@ async function remainsOf(
   const hasSecrets = goes['data-key'] !== undefined;
   told('log', true);
   told('backups', true);
-  counted('traces', TRACE_KEPT_MS / DAY_MS);
-  counted('decisions', isCluster ? DECISIONS_DAYS_MAX : settings.protect.decisionsKeptDays);
+  // Each gateway of a cluster has its own settings; none may be longer.
+  counted('traces', isCluster ? KEPT_DAYS_MAX : settings.protect.tracesKeptDays);
+  counted('decisions', isCluster ? KEPT_DAYS_MAX : settings.protect.decisionsKeptDays);
   told('memory', hasSecrets);
   told('cluster', isCluster && hasSecrets);
   told(

@@ -28,10 +28,11 @@ export async function heldTraces(
   log: Log,
   records: HeldRecords,
   isOurs: IsOurs,
+  keptDays?: number,
 ): Promise<HeldTraces> {
   const flow = openFlowTally(layout, log, isOurs);
   const folders = { journals: layout.trace, index: join(layout.web, 'trace-index') };
-  const own = await openTraceIndex(folders, log);
+  const own = await openTraceIndex(folders, log, keptDays);
   const copies = new Map<string, Promise<TraceIndex>>();
   const indexOf = (owner: string): string => join(layout.web, 'trace-copies', owner);
 
@@ -40,7 +41,8 @@ export async function heldTraces(
     const owners = namesIn(layout.traceCopies).filter((name) => OWNER.test(name));
     for (const owner of owners) {
       const journals = join(layout.traceCopies, owner);
-      if (!copies.has(owner)) copies.set(owner, openTraceIndex({ journals, index: indexOf(owner) }, log));
+      if (!copies.has(owner))
+        copies.set(owner, openTraceIndex({ journals, index: indexOf(owner) }, log, keptDays));
     }
     for (const [owner, index] of copies) {
       if (owners.includes(owner)) continue;

@@ -9,8 +9,9 @@
  */
 import { mkdirSync } from 'node:fs';
 import { ClassicLevel } from 'classic-level';
+import { KEPT_DAYS_MAX } from '#node/config/kept-days.ts';
 import type { Log } from '#node/process/log.ts';
-import { JOURNALS, TRACE_KEPT_MS } from '#node/trace/journal.ts';
+import { JOURNALS } from '#node/trace/journal.ts';
 import { newLines, type TailCheckpoint } from '#node/trace/journal-tail.ts';
 import type { Store } from './trace-postings.ts';
 import { type MailParts, NO_PARTS, readTraceLine, type TraceRecord, withRecord } from './trace-records.ts';
@@ -21,6 +22,7 @@ import { termsOf } from './trace-terms.ts';
 const FORMAT = '2'; // Of the keys.
 const FOLLOW_MS = 2_000; // Only so that a question after a quiet night finds little left to read.
 const PRUNE_ROWS_MAX = 20_000; // An hour's worth at five mails a second; the rest goes an hour later.
+const DAY_MS = 86_400_000;
 const PRUNE_EVERY_MS = 3_600_000;
 
 export interface KnownParts {
@@ -49,7 +51,11 @@ function indexKeys(parts: MailParts, spoolId: string): string[] {
   return [`time!${moment}`, ...[...termsOf(parts)].map((term) => termPrefix(term) + moment)];
 }
 
-export async function openTraceIndex(folders: TraceFolders, log: Log): Promise<TraceIndex> {
+export async function openTraceIndex(
+  folders: TraceFolders,
+  log: Log,
+  keptDays = KEPT_DAYS_MAX,
+): Promise<TraceIndex> {
   mkdirSync(folders.index, { recursive: true, mode: 0o700 });
   const store: Store = new ClassicLevel(folders.index);
   await store.open();
@@ -71,7 +77,7 @@ export async function openTraceIndex(folders: TraceFolders, log: Log): Promise<T
     catchUp().catch((error: Error) => log.error({ error: error.message }, 'trace journals cannot be read'));
   }, FOLLOW_MS);
   const pruning = setInterval(() => {
-    prune(store, Date.now() - TRACE_KEPT_MS).catch((error: Error) =>
+    prune(store, Date.now() - keptDays * DAY_MS).catch((error: Error) =>
       log.error({ error: error.message }, 'trace index cannot be pruned'),
     );
   }, PRUNE_EVERY_MS);

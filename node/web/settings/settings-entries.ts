@@ -16,7 +16,7 @@ const NETWORK = `
   fetch.allowPrivate fetch.resolver web.crl validate.ocsp portal publish`;
 const SYSTEM = `
   web.address web.port web.tls web.trustedProxies receive.freeBytesMin
-  protect.workers protect.mailTimeoutMs protect.workerMemoryMb protect.decisionsKeptDays
+  protect.workers protect.mailTimeoutMs protect.workerMemoryMb protect.decisionsKeptDays protect.tracesKeptDays
   spool.shadow spool.selfFenceGraceMs
   alarms.raiseAfterMs alarms.endAfterMs alarms.remindAfterMs alarms.pageUrl`;
 
