@@ -5,10 +5,12 @@ import { randomUUID } from 'node:crypto';
 import { operatorDecider, operatorStream } from '#domain/operators/operator.ts';
 import { SIGN_IN_STREAM, signInDecider } from '#domain/operators/sign-in-settings.ts';
 import { execute } from '#node/ledger/execute.ts';
+import { readsFormat } from '#node/ledger/log/own-format.ts';
 import type { LedgerPort } from '#node/ledger/port.ts';
 import { hashPassword, readablePassword } from './password.ts';
 
 const FIRST_OPERATOR = 'admin';
+const SIGN_IN_FORMAT = 3; // Of the log: the first that has a policy for signing in.
 
 /**
  * Adds `admin` when the log has no such operator; null when there is one already (another gateway may have
@@ -26,7 +28,8 @@ export async function ensureFirstOperator(
   const meta = () => ({ requestId: randomUUID(), actor: 'system', reason: 'first start', atMs });
   // Only a new gateway has no scripts yet that a question would stop.
   const policy = { secondFactor: false, confirmDangerous: true };
-  await execute(ledger, signInDecider, SIGN_IN_STREAM, { type: 'SetPolicy', policy, at: atMs }, meta());
+  if (readsFormat() >= SIGN_IN_FORMAT)
+    await execute(ledger, signInDecider, SIGN_IN_STREAM, { type: 'SetPolicy', policy, at: atMs }, meta());
   const added = await execute(
     ledger,
     operatorDecider,

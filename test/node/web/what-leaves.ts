@@ -34,6 +34,8 @@ export const GIVES_NOTHING_AWAY = names(`
   authorities.decide authorities.requestForPerson authorities.requests authorities.requestAuthority
   authorities.dropRequest authorities.installAuthority
   backups.state backups.stored backups.set
+  settings.state settings.preview settings.changeNetwork settings.changeSystem
+  setup.state setup.plan setup.answer setup.decline setup.check setup.carryOut setup.sendTestMail
   certificates.list certificates.get certificates.import certificates.look certificates.conflicts certificates.endings
   certificates.ownerNotices certificates.chooseOwnerNotices certificates.recoverable certificates.setTrust
   certificates.revoke certificates.renewKey certificates.chooseProfile certificates.assign certificates.unassign
