@@ -69,7 +69,7 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
       return all;
     },
     subscribe: (from, on) => followLedger(stream, from, on, closed.signal),
-    head: () => call<'head', Head>('head', null),
+    head: (level) => call<'head', Head>('head', level ?? null),
     status: () => call<'status', LogStatus>('status', null),
     identity: () => call('identity', null),
     signers: () => call('signers', null),

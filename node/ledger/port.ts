@@ -31,7 +31,8 @@ export interface LedgerPort {
     from: Position,
     on: (batch: { events: readonly StoredEvent[]; caughtUp: boolean }) => Promise<void> | void,
   ): Subscription;
-  head(): Promise<Head>;
+  /** Of this gateway's copy. `quorum` asks the cluster, which may be ahead, and fails without a majority. */
+  head(level?: 'quorum'): Promise<Head>;
   status(): Promise<LogStatus>;
   /** Who this gateway is: its node id and the public key (raw Ed25519) its events are signed with. */
   identity(): Promise<{ node: string; publicKey: Uint8Array; clusterId: string }>;

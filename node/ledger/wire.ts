@@ -9,7 +9,7 @@ import type { CommandMeta } from './execute.ts';
 export interface LedgerCalls {
   append: { batch: readonly Draft[]; expect: Expect };
   read: { from: Position; limit: number };
-  head: null;
+  head: 'quorum' | null;
   status: null;
   identity: null;
   signers: null;

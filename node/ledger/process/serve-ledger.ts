@@ -19,17 +19,33 @@ const CHECKPOINTS_MAX = 1000; // Of one answer, about 300 octets each.
 
 type Push = (item: unknown) => Promise<void>;
 
+/** Strangers can cause the question, so one is under way at a time. Who comes meanwhile shares the next: no answer is too old. */
+function shared<T>(ask: () => Promise<T>): () => Promise<T> {
+  let last: Promise<unknown> = Promise.resolve();
+  let next: Promise<T> | null = null;
+  return () => {
+    if (next !== null) return next;
+    next = last.then(() => {
+      next = null;
+      return ask();
+    });
+    last = next.catch(() => {});
+    return next;
+  };
+}
+
 export function ledgerService(
   { log, append, cluster, administration, signers }: OpenedLedger,
   identity: LedgerIdentity,
   onFault: IpcService['onFault'],
 ): IpcService {
   const { clusterId, node, publicKey } = identity;
+  const quorumHead = shared(() => log.head('quorum'));
   return {
     calls: {
       append: ({ batch, expect }: LedgerCalls['append']) => append(batch, expect),
       read: ({ from, limit }: LedgerCalls['read']) => readPiece(log, from, limit),
-      head: () => log.head('local'),
+      head: (level: LedgerCalls['head']) => (level === 'quorum' ? quorumHead() : log.head('local')),
       status: () => log.status(),
       identity: () => ({ clusterId, node, publicKey }),
       signers: () => ({ ...signers(), [node]: publicKey }),

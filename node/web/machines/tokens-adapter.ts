@@ -3,6 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { apiTokenDecider, apiTokenStream } from '#domain/machines/api-token.ts';
 import { knownOrganisation } from '#node/web/api/known-organisation.ts';
 import { type PortParts, perform } from '#node/web/api/port-parts.ts';
+import { seenInCluster } from '#node/web/api/seen-in-cluster.ts';
 import type { KnownApiToken } from '#projections/api-tokens.ts';
 import { doOnce } from './do-once.ts';
 import type { TokenRow, TokensPort } from './tokens-port.ts';
@@ -34,7 +35,8 @@ export function tokensPort(parts: PortParts & { readonly nowMs: () => number }):
     },
     async find(token) {
       const sha256 = sha256Of(token);
-      const found = [...apiTokens.all()].find(({ facts }) => facts.sha256 === sha256);
+      const known = () => [...apiTokens.all()].find(({ facts }) => facts.sha256 === sha256);
+      const found = known() ?? (await seenInCluster(parts).then(known));
       return found ? rowOf(found, parts.nowMs()) : null;
     },
     once: doOnce(parts),

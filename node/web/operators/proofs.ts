@@ -14,6 +14,7 @@ import { claimOfPasskey, placeOf, signingPasskey } from '#node/sign-in/passkey.t
 import { recoveryDigest } from '#node/sign-in/recovery-codes.ts';
 import { isTotpShaped, totpStepOf } from '#node/sign-in/totp.ts';
 import { AdminRefusal } from '#node/web/api/admin-request.ts';
+import { seenInCluster } from '#node/web/api/seen-in-cluster.ts';
 import type { OperatorsPort } from './operators-port.ts';
 import { NO_PASSWORD_HASH, passwordMatches } from './password.ts';
 import { openSecret, openTicket } from './sealed-texts.ts';
@@ -78,6 +79,7 @@ export class Proofs {
     const locked = isBreakGlass ? `from ${networkOf(address)}` : `named ${name}`;
     const waitMs = this.#passwords.attempt(locked, address, nowMs());
     if (waitMs > 0) return this.#wait(waitMs);
+    await seenInCluster(this.#parts);
     const found = await this.#operators.credential(name);
     const account = found?.enabled === true ? found : null;
     const isRight = await passwordMatches(password, account?.passwordHash ?? NO_PASSWORD_HASH);

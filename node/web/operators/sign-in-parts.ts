@@ -17,7 +17,7 @@ const LOG_WAIT_MS = 10_000;
 
 export interface SignInParts {
   readonly ledger: Pick<LedgerPort, 'append' | 'readStream'> & {
-    head(): Promise<{ readonly position: bigint }>;
+    head(level?: 'quorum'): Promise<{ readonly position: bigint }>;
     status(): Promise<{ readonly writable: boolean }>;
   };
   readonly feed: Pick<ModelsFeed, 'reached'>;

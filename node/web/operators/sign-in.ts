@@ -5,6 +5,7 @@ import { hasFactor } from '#domain/operators/credentials.ts';
 import { isRunning, SESSION_IDLE_MS, type SignInMethod } from '#domain/operators/session.ts';
 import type { Caller } from '#node/web/api/context.ts';
 import { proceduresOf } from '#node/web/api/may-call.ts';
+import { seenInCluster } from '#node/web/api/seen-in-cluster.ts';
 import type { OperatorRow, OperatorsPort } from './operators-port.ts';
 import { Proofs, type Shown } from './proofs.ts';
 import { type ProviderSignIn, providerSignIn } from './provider-sign-in.ts';
@@ -18,7 +19,7 @@ import {
   sessionOf,
   stampOf,
 } from './sessions.ts';
-import { catchUp, inTime, ownActor } from './sign-in-parts.ts';
+import { ownActor } from './sign-in-parts.ts';
 
 const TOKEN_BYTES = 32;
 /** Use is recorded this seldom, not for each request. So a session ends up to this much before its idle time is over, never after. */
@@ -95,7 +96,7 @@ export class SignIn {
   async callerOf(token: string, active: boolean): Promise<Caller | null> {
     const { parts } = this;
     const id = digestOf(token);
-    if (sessionOf(parts, id) === null) await inTime(catchUp(parts)); // Another gateway may have opened it just now.
+    if (sessionOf(parts, id) === null) await seenInCluster(parts); // Another gateway may have opened it just now.
     const account = await this.operators.credential(sessionOf(parts, id)?.operator ?? '');
     const [session, at] = [sessionOf(parts, id), parts.nowMs()];
     if (!session || !account || !isRunning(session, at) || !fitsAccount(parts, id, session, account))
