@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { ledgerClient } from '#node/ledger/client.ts';
+import { REQUEST_HEADER } from '#node/web/api/request-guard.ts';
 import type { ImportReport } from '#node/web/certificates/certificates-port.ts';
 import { type OpensslPartner, opensslPartner } from '../gateway/openssl.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
@@ -69,6 +70,35 @@ describe('a cluster of three', () => {
     }
   });
 
+  it('knows an operator, a session and a token on the next gateway at once, and ends the session on all', async () => {
+    const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
+    const operator = { id: 'otto', name: 'Otto', roles: ['auditor'] };
+    const { password } = await first.admin.change<{ password: string }>('operators.create', operator);
+    const post = (on: Gateway, path: string, body: object, more: Record<string, string> = {}) =>
+      fetch(`${on.webUrl}/${path}`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json', [REQUEST_HEADER]: '1', ...more },
+        body: JSON.stringify(body),
+      });
+    const signedIn = await post(second, 'trpc/session.signIn', { name: 'otto', password });
+    const cookie = signedIn.headers.get('set-cookie')?.split(';')[0] ?? '';
+    const isIn = async ({ webUrl }: Gateway): Promise<boolean> =>
+      (await (await fetch(`${webUrl}/trpc/session.current`, { headers: { cookie } })).text()).includes(
+        'otto',
+      );
+    assert.deepEqual(await Promise.all(cluster.gateways.map(isIn)), [true, true, true]);
+    await post(third, 'trpc/session.signOut', {}, { cookie });
+    const isOut = async (): Promise<boolean> =>
+      !(await Promise.all(cluster.gateways.map(isIn))).includes(true);
+    await until(isOut, APPEARS_MS, () => cluster.output());
+    const { token } = await first.admin.change<{ token: string }>('tokens.make', {
+      name: 't',
+      scope: ['read'],
+    });
+    const answer = await post(third, 'api/v1/people/domains', {}, { authorization: `Bearer ${token}` });
+    assert.equal(answer.status, 200);
+  });
+
   it('equips a person once, although all gateways need it at the same moment', async () => {
     const imported = await cluster.gateways[1]!.admin.change<ImportReport>('certificates.import', {
       fileName: 'bob.pem',
@@ -97,6 +127,11 @@ describe('a cluster of three', () => {
       signers.push(signerOf(raw, `secret plans ${i}`));
     }
     assert.equal(new Set(signers).size, 1, signers.join('\n'));
+  });
+
+  it('restarts from another gateway the very process that carries the request', async () => {
+    await cluster.first.admin.change('system.restart', { gateway: 'gw-2', process: 'peer', reason: 'test' });
+    assert.match(cluster.gateways[1]!.output(), /"processes":\["peer"\],"msg":"restart on request"/);
   });
 
   it('erases a person on all gateways, also on one that was away', async () => {

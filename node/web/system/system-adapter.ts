@@ -5,13 +5,14 @@ import type { ClusterClient } from '#node/ledger/cluster-client.ts';
 import { isWanted } from '#node/owner/process-table.ts';
 import type { OthersClient } from '#node/peer/others-client.ts';
 import { ASK_OTHERS_MS } from '#node/peer/others-wire.ts';
-import { AdminRefusal } from '#node/web/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/web/api/admin-request.ts';
 import type { StatusPort } from '#node/web/status/status-port.ts';
 import type { RecordParts } from './act-record.ts';
 import { actOnMachine, machineState } from './own-machine.ts';
-import { type MachineState, machineRequest, type SystemPort } from './system-port.ts';
+import { type MachineRequest, type MachineState, machineRequest, type SystemPort } from './system-port.ts';
 
 const ACT_THERE_MS = 90_000; // A process has 20 seconds to stop, and a minute to start.
+const LOOK_MS = 500;
 const MEMBERS_WAIT_MS = 2000; // Without its `ledger` this machine is still to be seen, and that process to be restarted.
 
 const actor = z.object({ actor: z.string(), reason: z.string(), requestId: z.string(), atMs: z.number() });
@@ -46,6 +47,23 @@ export function systemPort(parts: SystemParts, status: StatusPort): SystemPort {
     return text === null ? null : (JSON.parse(text) as Answer);
   }
 
+  async function peerSince(node: string): Promise<number | null> {
+    const said = await ask(node, { ask: 'machine' }, ASK_OTHERS_MS);
+    return said?.state?.processes.find(({ name }) => name === 'peer')?.sinceMs ?? null;
+  }
+
+  /** A `peer` that is restarted cannot carry the answer back: the new one shows that it was done. */
+  async function actThere(node: string, request: MachineRequest, by: Actor): Promise<Answer | null> {
+    const sinceMs = request.act === 'restart' && request.process === 'peer' ? await peerSince(node) : null;
+    const endMs = performance.now() + ACT_THERE_MS;
+    const said = await ask(node, { ask: 'machine-act', request, by }, ACT_THERE_MS);
+    if (said !== null || sinceMs === null) return said;
+    for (; performance.now() < endMs; await wait(LOOK_MS)) {
+      if (((await peerSince(node)) ?? sinceMs) !== sinceMs) return {};
+    }
+    return null;
+  }
+
   async function answer(question: Question): Promise<Answer> {
     try {
       if (question.ask === 'machine') return { state: await machineState(parts, status) };
@@ -70,7 +88,7 @@ export function systemPort(parts: SystemParts, status: StatusPort): SystemPort {
       if (gateway === undefined || gateway === settings.node) return actOnMachine(parts, request, by);
       const found = (await otherGateways()).find(({ name }) => name === gateway);
       if (!found) throw new AdminRefusal('unknown', `There is no gateway ${gateway}.`);
-      const said = await ask(found.node, { ask: 'machine-act', request, by }, ACT_THERE_MS);
+      const said = await actThere(found.node, request, by);
       const silent = `${gateway} has not answered. It may have obeyed all the same: look at its state, or use its own page.`;
       const problem = said === null ? silent : said.refused;
       if (problem !== undefined) throw new AdminRefusal('not-allowed', problem);
