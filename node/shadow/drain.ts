@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { z } from 'zod';
 import type { Layout } from '#node/config/layout.ts';
+import { followRunLevel } from '#node/levels/run-level.ts';
 import type { Log } from '#node/process/log.ts';
 import { listQueue } from '#node/queue/queue-tools.ts';
 import { spoolIdIn } from '#node/spool/spool-id.ts';
@@ -28,6 +29,8 @@ const SETTLE_MS = 1000; // `receive` looks at its policy several times within it
 /** Queued mails have so long for a first attempt: what a next server takes at once needs no other gateway. */
 const FIRST_ATTEMPT_MS = 5000;
 const AT_ONCE = 500; // Mails of one request: the holder moves each file and syncs some times.
+/** `protect` and `send` then touch no mail, so none becomes ready to be handed over. */
+const STOPPED = 'its run level is "stopped": set it to "draining", under System or by sealgate system level';
 
 const handingSchema = z.object({ v: z.literal(1), holder: z.string(), ids: z.array(z.string()) });
 type Handing = Omit<z.infer<typeof handingSchema>, 'v'>;
@@ -64,6 +67,7 @@ export class Drain {
   #handedOver = 0;
   #waitsFor = '';
   readonly #holds: DrainHolds;
+  readonly #runLevel: ReturnType<typeof followRunLevel>;
 
   constructor(ports: DrainPorts) {
     this.#ports = ports;
@@ -71,6 +75,7 @@ export class Drain {
     this.#handingFile = join(ports.layout.shadow, 'handing.json');
     this.#draining = existsSync(this.#marker);
     this.#holds = new DrainHolds(ports.layout, join(ports.layout.shadow, 'on-hold.json'));
+    this.#runLevel = followRunLevel(ports.layout, ports.log);
     this.#handing = readHanding(this.#handingFile);
   }
 
@@ -117,7 +122,7 @@ export class Drain {
       queued: queued.size,
       held: held.size,
       handedOver: this.#handedOver,
-      waitsFor: this.#waitsFor,
+      waitsFor: line.size + queued.size > 0 && this.#runLevel() === 'stopped' ? STOPPED : this.#waitsFor,
     };
   }
 
