@@ -8,6 +8,7 @@ import { z } from 'zod';
 import type { AlarmChannel } from '#domain/operators/alarm-channels.ts';
 import type { Settings } from '#node/config/settings.ts';
 import type { ToldAlarm } from '#node/web/api/alarm-source.ts';
+import type { AlarmCode } from '#node/web/status/alarms.ts';
 
 const HISTORY_KEPT_MS = 90 * 86_400_000; // Enough to see what comes again and again.
 
@@ -62,6 +63,25 @@ export const keyOf = ({ code, facts }: Pick<ToldAlarm, 'code' | 'facts'>): strin
 /** With these, other alarms cannot be seen; that must not be told as their end. */
 const BLINDING = ['log-unreachable', 'alarms-unknown'];
 
+/** Of these a gateway shows only the last that holds. One that has given way to a later one has not ended: it has got worse. */
+const WORSENING: readonly string[] = [
+  'witness-gone',
+  'gateway-gone',
+  'one-copy',
+  'no-second-copy',
+  'pair-apart',
+  'no-majority',
+  'cut-off',
+  'log-not-writable',
+  'superseded',
+  'log-damaged',
+] satisfies AlarmCode[];
+
+function isHidden({ code }: Pick<ToldAlarm, 'code'>, by: readonly ToldAlarm[]): boolean {
+  const rank = WORSENING.indexOf(code);
+  return rank >= 0 && by.some((other) => WORSENING.indexOf(other.code) > rank);
+}
+
 /** Takes in what is wrong now; gives the records that were raised or ended by it. */
 export function observe(
   book: AlarmBook,
@@ -81,7 +101,7 @@ export function observe(
     now.delete(key);
     record.alarm = seen ?? record.alarm;
     const goneMs = goneSince.get(key) ?? nowMs;
-    if (seen || isBlind) goneSince.delete(key);
+    if (seen || isBlind || isHidden(record.alarm, alarms)) goneSince.delete(key);
     else if (nowMs - goneMs < patience.endAfterMs) goneSince.set(key, goneMs);
     else {
       goneSince.delete(key);

@@ -123,6 +123,14 @@ it('tells no end while it cannot see', async () => {
   );
 });
 
+it('tells no end of what has only got worse', async () => {
+  const watch = watchOf();
+  const [bad, worse] = ['one-copy', 'no-majority'].map((code) => ({ ...stuck, code, isUrgent: true }));
+  const told = [];
+  for (const alarm of [bad!, worse!, worse!, bad!, bad!]) told.push(...(await look(watch, 9, alarm)));
+  assert.deepEqual(told, ['raised one-copy', 'raised no-majority', 'ended no-majority']);
+});
+
 it('tells an alarm of the cluster from one gateway, and from the next when that one is gone', async () => {
   let leader = 'one';
   const [one, two] = ['one', 'two'].map((name) => watchOf(name, { leads: async () => leader === name }));
