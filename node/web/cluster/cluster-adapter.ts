@@ -11,6 +11,7 @@ import type { OthersClient } from '#node/peer/others-client.ts';
 import { readCounts } from '#node/shadow/counts-file.ts';
 import { AdminRefusal, type RefusalCode } from '#node/web/api/admin-request.ts';
 import { metaOf, type PortParts, unavailable } from '#node/web/api/port-parts.ts';
+import { withConsent } from '#node/web/approvals/with-consent.ts';
 import { conditionOf, memberRows } from './cluster-members.ts';
 import type { ClusterAdminPort, ClusterMemberRow, ClusterStatus } from './cluster-port.ts';
 import { departures } from './departures.ts';
@@ -94,6 +95,9 @@ export function clusterPort(
     takeOut: (request, by) => asked(leaving.takeOut(request, by)),
     recover: (request, by) => asked(cluster.recover(request, metaOf(by))),
     async token({ role }, by) {
+      // A gateway that joins gets every private key. Whoever has the command line on this machine has them already.
+      if (role !== 'witness' && by.actor !== 'cli' && models.approvals.isDemandedFor('export-private-key'))
+        await withConsent(parts, { act: 'export-private-key', about: { joins: role } }, by, async () => {});
       const { text, expiresAtMs } = await asked(
         patiently(
           () => cluster.token(role, metaOf(by)),

@@ -7,6 +7,7 @@ import type { RuleBook } from '#domain/policy/rule-book.ts';
 import { seen } from '#node/web/api/port-parts.ts';
 import { approvalsPort } from '#node/web/approvals/approvals-adapter.ts';
 import type { ApprovalsPort } from '#node/web/approvals/approvals-port.ts';
+import { clusterPort } from '#node/web/cluster/cluster-adapter.ts';
 import { policyPort } from '#node/web/policy/policy-adapter.ts';
 import type { PolicyPort } from '#node/web/policy/policy-port.ts';
 import { publishDue } from '#node/web/policy/publish-when-due.ts';
@@ -112,6 +113,20 @@ describe('where two persons have to agree', () => {
     const viewer = { actor: 'operator/carl', acts: ['export-private-key'] as const };
     assert.deepEqual(await approvals.list({ ...viewer, seesAll: false }), []);
     assert.ok((await approvals.list({ ...viewer, seesAll: true })).every((row) => !row.mayApprove));
+  });
+
+  it('no operator lets a gateway in alone while keys need two, but a witness', async () => {
+    for (const id of ['carl', 'cora']) await stage.addOperator(id, 'ca-operator');
+    await approvals.setPolicy(
+      { acts: ['export-private-key', 'publish-rules', 'release-held-mail'] },
+      stage.by('cli'),
+    );
+    const cluster = { token: async () => assert.fail('the token is made') };
+    const port = clusterPort({ ...stage.parts, cluster, others: {} } as never);
+    await assert.rejects(port.token({ role: 'voter' }, stage.by('paul')), NEEDED);
+    await assert.rejects(port.token({ role: 'witness' }, stage.by('paul')), /the token is made/);
+    await approveNewest();
+    await assert.rejects(port.token({ role: 'voter' }, stage.by('paul')), /the token is made/);
   });
 
   it('held mails go on with one approval for exactly these, and are sent back without one', async () => {
