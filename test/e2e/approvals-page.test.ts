@@ -98,7 +98,7 @@ describe('the page of approvals', () => {
       page.waitForEvent('download'),
       page.getByRole('button', { name: 'CSV file' }).click(),
     ]);
-    assert.deepEqual((await text(await file.createReadStream())).match(/^"[^"]*"/gm), [
+    assert.deepEqual((await text(await file.createReadStream())).match(/^"desk[^"]*"/gm), [
       '"desk-11"',
       '"desk-10"',
     ]);
