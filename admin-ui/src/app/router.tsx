@@ -1,8 +1,13 @@
 /** The addresses of the page; the pages are fetched after the sign-in, when the first of them is opened. */
 
-import { createRootRoute, createRoute, createRouter, lazyRouteComponent } from '@tanstack/react-router';
+import {
+  createRootRoute,
+  createRoute,
+  createRouter,
+  lazyRouteComponent as lazy,
+  type RouteComponent,
+} from '@tanstack/react-router';
 import { AT } from '../api/past.ts';
-import { machineRoutes } from '../pages/system/machine-routes.ts';
 import { FirstSystemPage } from '../pages/system/system-tabs.tsx';
 import { Gate } from './gate.tsx';
 import { NotFound } from './not-found.tsx';
@@ -38,11 +43,6 @@ const root = createRootRoute({
   },
 });
 
-const overview = createRoute({
-  getParentRoute: () => root,
-  path: '/',
-  component: lazyRouteComponent(() => import('../pages/overview/overview-page.tsx'), 'OverviewPage'),
-});
 const mails = createRoute({
   getParentRoute: () => root,
   path: '/mails',
@@ -51,17 +51,7 @@ const mails = createRoute({
     state: text(search.state) || undefined,
     ...mailFilters(search),
   }),
-  component: lazyRouteComponent(() => import('../pages/mails/mails-page.tsx'), 'MailsPage'),
-});
-const mail = createRoute({
-  getParentRoute: () => root,
-  path: '/mails/$spoolId',
-  component: lazyRouteComponent(() => import('../pages/mails/mail-page.tsx'), 'MailPage'),
-});
-const held = createRoute({
-  getParentRoute: () => root,
-  path: '/mails/held',
-  component: lazyRouteComponent(() => import('../pages/mails/held-page.tsx'), 'HeldPage'),
+  component: lazy(() => import('../pages/mails/mails-page.tsx'), 'MailsPage'),
 });
 const certificates = createRoute({
   getParentRoute: () => root,
@@ -70,122 +60,13 @@ const certificates = createRoute({
     search: text(search.search) || undefined,
     kind: text(search.kind) || undefined,
   }),
-  component: lazyRouteComponent(
-    () => import('../pages/certificates/certificates-page.tsx'),
-    'CertificatesPage',
-  ),
-});
-const timeStamps = createRoute({
-  getParentRoute: () => root,
-  path: '/certificates/time-stamps',
-  component: lazyRouteComponent(() => import('../pages/certificates/time-stamps-page.tsx'), 'TimeStampsPage'),
-});
-const backup = createRoute({
-  getParentRoute: () => root,
-  path: '/system/backup',
-  component: lazyRouteComponent(() => import('../pages/backup/backup-page.tsx'), 'BackupPage'),
-});
-const certificate = createRoute({
-  getParentRoute: () => root,
-  path: '/certificates/$technology/$fingerprint',
-  component: lazyRouteComponent(
-    () => import('../pages/certificates/certificate-page.tsx'),
-    'CertificatePage',
-  ),
-});
-const ending = createRoute({
-  getParentRoute: () => root,
-  path: '/certificates/ending',
-  component: lazyRouteComponent(() => import('../pages/certificates/ending-page.tsx'), 'EndingPage'),
-});
-const importMany = createRoute({
-  getParentRoute: () => root,
-  path: '/certificates/import',
-  component: lazyRouteComponent(() => import('../pages/certificates/import-many-page.tsx'), 'ImportManyPage'),
-});
-const conflicts = createRoute({
-  getParentRoute: () => root,
-  path: '/certificates/conflicts',
-  component: lazyRouteComponent(() => import('../pages/certificates/conflicts-page.tsx'), 'ConflictsPage'),
+  component: lazy(() => import('../pages/certificates/certificates-page.tsx'), 'CertificatesPage'),
 });
 const recovery = createRoute({
   getParentRoute: () => root,
   path: '/certificates/recovery',
   validateSearch: (search: Record<string, unknown>) => ({ address: text(search.address) || undefined }),
-  component: lazyRouteComponent(() => import('../pages/certificates/recovery-page.tsx'), 'RecoveryPage'),
-});
-const approvals = createRoute({
-  getParentRoute: () => root,
-  path: '/approvals',
-  component: lazyRouteComponent(() => import('../pages/approvals/approvals-page.tsx'), 'ApprovalsPage'),
-});
-const keyServers = createRoute({
-  getParentRoute: () => root,
-  path: '/certificates/servers',
-  component: lazyRouteComponent(() => import('../pages/key-servers/key-servers-page.tsx'), 'KeyServersPage'),
-});
-const authorities = createRoute({
-  getParentRoute: () => root,
-  path: '/certificates/authorities',
-  component: lazyRouteComponent(
-    () => import('../pages/certificates/authorities-page.tsx'),
-    'AuthoritiesPage',
-  ),
-});
-const flowDoor = createRoute({
-  getParentRoute: () => root,
-  path: '/mail-flow/door',
-  component: lazyRouteComponent(() => import('../pages/mail-flow/door-page.tsx'), 'DoorPage'),
-});
-const flowDevices = createRoute({
-  getParentRoute: () => root,
-  path: '/mail-flow/devices',
-  component: lazyRouteComponent(() => import('../pages/mail-flow/devices-page.tsx'), 'DevicesPage'),
-});
-const flowDkim = createRoute({
-  getParentRoute: () => root,
-  path: '/mail-flow/dkim',
-  component: lazyRouteComponent(() => import('../pages/mail-flow/dkim-page.tsx'), 'DkimPage'),
-});
-const flowTls = createRoute({
-  getParentRoute: () => root,
-  path: '/mail-flow/tls',
-  component: lazyRouteComponent(() => import('../pages/mail-flow/tls-page.tsx'), 'TlsPage'),
-});
-const people = createRoute({
-  getParentRoute: () => root,
-  path: '/people',
-  component: lazyRouteComponent(() => import('../pages/people/people-page.tsx'), 'PeoplePage'),
-});
-const rules = createRoute({
-  getParentRoute: () => root,
-  path: '/rules',
-  component: lazyRouteComponent(() => import('../pages/rules/rules-page.tsx'), 'RulesPage'),
-});
-const pdf = createRoute({
-  getParentRoute: () => root,
-  path: '/pdf',
-  component: lazyRouteComponent(() => import('../pages/pdf/pdf-page.tsx'), 'PdfPage'),
-});
-const webmail = createRoute({
-  getParentRoute: () => root,
-  path: '/webmail',
-  component: lazyRouteComponent(() => import('../pages/webmail/webmail-page.tsx'), 'WebmailPage'),
-});
-const flowQueue = createRoute({
-  getParentRoute: () => root,
-  path: '/mail-flow/queue',
-  component: lazyRouteComponent(() => import('../pages/mail-flow/queue-page.tsx'), 'QueuePage'),
-});
-const mailFlow = createRoute({
-  getParentRoute: () => root,
-  path: '/mail-flow',
-  component: lazyRouteComponent(() => import('../pages/mail-flow/flow-pages.tsx'), 'FirstFlowPage'),
-});
-const systemSettings = createRoute({
-  getParentRoute: () => root,
-  path: '/system/settings',
-  component: lazyRouteComponent(() => import('../pages/settings/settings-page.tsx'), 'SettingsPage'),
+  component: lazy(() => import('../pages/certificates/recovery-page.tsx'), 'RecoveryPage'),
 });
 const systemSetup = createRoute({
   getParentRoute: () => root,
@@ -196,139 +77,189 @@ const systemSetup = createRoute({
     to: text(search.to) || undefined,
     since: typeof search.since === 'number' ? search.since : undefined,
   }),
-  component: lazyRouteComponent(() => import('../pages/setup/setup-page.tsx'), 'SetupPage'),
-});
-const cloudServers = createRoute({
-  getParentRoute: () => root,
-  path: '/mail-flow/cloud',
-  component: lazyRouteComponent(() => import('../pages/cloud/cloud-page.tsx'), 'CloudPage'),
-});
-const cloudServer = createRoute({
-  getParentRoute: () => root,
-  path: '/mail-flow/cloud/$name',
-  component: lazyRouteComponent(() => import('../pages/cloud/cloud-server-page.tsx'), 'CloudServerPage'),
+  component: lazy(() => import('../pages/setup/setup-page.tsx'), 'SetupPage'),
 });
 const log = createRoute({
   getParentRoute: () => root,
   path: '/log',
   validateSearch: given('search', 'actor', 'kind', 'from', 'to'),
-  component: lazyRouteComponent(() => import('../pages/log/log-page.tsx'), 'LogPage'),
+  component: lazy(() => import('../pages/log/log-page.tsx'), 'LogPage'),
 });
 const logDifference = createRoute({
   getParentRoute: () => root,
   path: '/log/difference',
   validateSearch: given('from', 'to'),
-  component: lazyRouteComponent(() => import('../pages/log/difference-page.tsx'), 'DifferencePage'),
+  component: lazy(() => import('../pages/log/difference-page.tsx'), 'DifferencePage'),
 });
 const logHistory = createRoute({
   getParentRoute: () => root,
   path: '/log/history',
   validateSearch: given('of', 'id', 'organisation'),
-  component: lazyRouteComponent(() => import('../pages/log/history-page.tsx'), 'HistoryPage'),
-});
-const tokens = createRoute({
-  getParentRoute: () => root,
-  path: '/operators/tokens',
-  component: lazyRouteComponent(() => import('../pages/tokens/tokens-page.tsx'), 'TokensPage'),
-});
-const operators = createRoute({
-  getParentRoute: () => root,
-  path: '/operators',
-  component: lazyRouteComponent(() => import('../pages/operators/operators-page.tsx'), 'OperatorsPage'),
-});
-const roles = createRoute({
-  getParentRoute: () => root,
-  path: '/operators/roles',
-  component: lazyRouteComponent(() => import('../pages/operators/roles-page.tsx'), 'RolesPage'),
-});
-const organisations = createRoute({
-  getParentRoute: () => root,
-  path: '/operators/organisations',
-  component: lazyRouteComponent(
-    () => import('../pages/operators/organisations-page.tsx'),
-    'OrganisationsPage',
-  ),
-});
-const cluster = createRoute({
-  getParentRoute: () => root,
-  path: '/cluster',
-  component: lazyRouteComponent(() => import('../pages/cluster/cluster-page.tsx'), 'ClusterPage'),
-});
-const system = createRoute({
-  getParentRoute: () => root,
-  path: '/system',
-  component: FirstSystemPage,
-});
-const alarms = createRoute({
-  getParentRoute: () => root,
-  path: '/system/alarms',
-  component: lazyRouteComponent(() => import('../pages/alarms/alarms-page.tsx'), 'AlarmsPage'),
-});
-const mailbox = createRoute({
-  getParentRoute: () => root,
-  path: '/mailbox',
-  component: lazyRouteComponent(() => import('../pages/mailbox/mailbox-page.tsx'), 'MailboxPage'),
+  component: lazy(() => import('../pages/log/history-page.tsx'), 'HistoryPage'),
 });
 
-const password = createRoute({
-  getParentRoute: () => root,
-  path: '/password',
-  component: lazyRouteComponent(() => import('../session/account-page.tsx'), 'AccountPage'),
-});
-const signIn = createRoute({
-  getParentRoute: () => root,
-  path: '/operators/sign-in',
-  component: lazyRouteComponent(
-    () => import('../pages/sign-in/sign-in-settings-page.tsx'),
-    'SignInSettingsPage',
-  ),
-});
+/** One that takes nothing from the search of its address. */
+const page = <Path extends string>(path: Path, component: RouteComponent) =>
+  createRoute({ getParentRoute: () => root, path, component });
 
 export const router = createRouter({
   routeTree: root.addChildren([
-    overview,
+    page(
+      '/',
+      lazy(() => import('../pages/overview/overview-page.tsx'), 'OverviewPage'),
+    ),
     mails,
-    held,
-    mail,
+    page(
+      '/mails/held',
+      lazy(() => import('../pages/mails/held-page.tsx'), 'HeldPage'),
+    ),
+    page(
+      '/mails/$spoolId',
+      lazy(() => import('../pages/mails/mail-page.tsx'), 'MailPage'),
+    ),
     certificates,
-    certificate,
-    approvals,
-    keyServers,
-    authorities,
+    page(
+      '/certificates/$technology/$fingerprint',
+      lazy(() => import('../pages/certificates/certificate-page.tsx'), 'CertificatePage'),
+    ),
+    page(
+      '/approvals',
+      lazy(() => import('../pages/approvals/approvals-page.tsx'), 'ApprovalsPage'),
+    ),
+    page(
+      '/certificates/servers',
+      lazy(() => import('../pages/key-servers/key-servers-page.tsx'), 'KeyServersPage'),
+    ),
+    page(
+      '/certificates/authorities',
+      lazy(() => import('../pages/certificates/authorities-page.tsx'), 'AuthoritiesPage'),
+    ),
     recovery,
-    conflicts,
-    importMany,
-    ending,
-    timeStamps,
-    backup,
-    flowTls,
-    flowDoor,
-    flowDevices,
-    flowDkim,
-    ...machineRoutes(root),
-    alarms,
-    people,
-    rules,
-    pdf,
-    webmail,
-    mailFlow,
-    flowQueue,
-    systemSettings,
+    page(
+      '/certificates/conflicts',
+      lazy(() => import('../pages/certificates/conflicts-page.tsx'), 'ConflictsPage'),
+    ),
+    page(
+      '/certificates/import',
+      lazy(() => import('../pages/certificates/import-many-page.tsx'), 'ImportManyPage'),
+    ),
+    page(
+      '/certificates/ending',
+      lazy(() => import('../pages/certificates/ending-page.tsx'), 'EndingPage'),
+    ),
+    page(
+      '/certificates/time-stamps',
+      lazy(() => import('../pages/certificates/time-stamps-page.tsx'), 'TimeStampsPage'),
+    ),
+    page(
+      '/system/backup',
+      lazy(() => import('../pages/backup/backup-page.tsx'), 'BackupPage'),
+    ),
+    page(
+      '/mail-flow/tls',
+      lazy(() => import('../pages/mail-flow/tls-page.tsx'), 'TlsPage'),
+    ),
+    page(
+      '/mail-flow/door',
+      lazy(() => import('../pages/mail-flow/door-page.tsx'), 'DoorPage'),
+    ),
+    page(
+      '/mail-flow/devices',
+      lazy(() => import('../pages/mail-flow/devices-page.tsx'), 'DevicesPage'),
+    ),
+    page(
+      '/mail-flow/dkim',
+      lazy(() => import('../pages/mail-flow/dkim-page.tsx'), 'DkimPage'),
+    ),
+    page(
+      '/system/machines',
+      lazy(() => import('../pages/system/machines-page.tsx'), 'MachinesPage'),
+    ),
+    page(
+      '/system/certificates',
+      lazy(() => import('../pages/system/server-certificates-page.tsx'), 'ServerCertificatesPage'),
+    ),
+    page(
+      '/system/network',
+      lazy(() => import('../pages/system/network-page.tsx'), 'NetworkPage'),
+    ),
+    page(
+      '/system/alarms',
+      lazy(() => import('../pages/alarms/alarms-page.tsx'), 'AlarmsPage'),
+    ),
+    page(
+      '/people',
+      lazy(() => import('../pages/people/people-page.tsx'), 'PeoplePage'),
+    ),
+    page(
+      '/rules',
+      lazy(() => import('../pages/rules/rules-page.tsx'), 'RulesPage'),
+    ),
+    page(
+      '/pdf',
+      lazy(() => import('../pages/pdf/pdf-page.tsx'), 'PdfPage'),
+    ),
+    page(
+      '/webmail',
+      lazy(() => import('../pages/webmail/webmail-page.tsx'), 'WebmailPage'),
+    ),
+    page(
+      '/mail-flow',
+      lazy(() => import('../pages/mail-flow/flow-pages.tsx'), 'FirstFlowPage'),
+    ),
+    page(
+      '/mail-flow/queue',
+      lazy(() => import('../pages/mail-flow/queue-page.tsx'), 'QueuePage'),
+    ),
+    page(
+      '/system/settings',
+      lazy(() => import('../pages/settings/settings-page.tsx'), 'SettingsPage'),
+    ),
     systemSetup,
-    cloudServers,
-    cloudServer,
+    page(
+      '/mail-flow/cloud',
+      lazy(() => import('../pages/cloud/cloud-page.tsx'), 'CloudPage'),
+    ),
+    page(
+      '/mail-flow/cloud/$name',
+      lazy(() => import('../pages/cloud/cloud-server-page.tsx'), 'CloudServerPage'),
+    ),
     log,
     logDifference,
     logHistory,
-    tokens,
-    operators,
-    roles,
-    organisations,
-    cluster,
-    system,
-    mailbox,
-    signIn,
-    password,
+    page(
+      '/operators/tokens',
+      lazy(() => import('../pages/tokens/tokens-page.tsx'), 'TokensPage'),
+    ),
+    page(
+      '/operators',
+      lazy(() => import('../pages/operators/operators-page.tsx'), 'OperatorsPage'),
+    ),
+    page(
+      '/operators/roles',
+      lazy(() => import('../pages/operators/roles-page.tsx'), 'RolesPage'),
+    ),
+    page(
+      '/operators/organisations',
+      lazy(() => import('../pages/operators/organisations-page.tsx'), 'OrganisationsPage'),
+    ),
+    page(
+      '/cluster',
+      lazy(() => import('../pages/cluster/cluster-page.tsx'), 'ClusterPage'),
+    ),
+    page('/system', FirstSystemPage),
+    page(
+      '/mailbox',
+      lazy(() => import('../pages/mailbox/mailbox-page.tsx'), 'MailboxPage'),
+    ),
+    page(
+      '/operators/sign-in',
+      lazy(() => import('../pages/sign-in/sign-in-settings-page.tsx'), 'SignInSettingsPage'),
+    ),
+    page(
+      '/password',
+      lazy(() => import('../session/account-page.tsx'), 'AccountPage'),
+    ),
   ]),
   defaultPreload: 'intent',
   defaultErrorComponent: Unexpected,
