@@ -487,7 +487,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 29, shape: '25b4c882c160dc69847fa9e7140c1940c1a8d61598d85784430c169d6788a7b2' },
+      { format: 31, shape: '823e824ef3533665be593e01ee54157a11a3d6872e01181309b2765849fc7fad' },
     );
   });
 });

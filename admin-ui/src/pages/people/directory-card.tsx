@@ -14,7 +14,7 @@ import { Ago } from '../../parts/time.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useMay } from '../../session/use-session.ts';
 import { Circles } from './directories/group-circles.tsx';
-import { ImportListDialog } from './import-list-dialog.tsx';
+import { ImportListDialog } from './directories/import-list-dialog.tsx';
 import { SeatsLine } from './seats-line.tsx';
 
 export function DirectoryCard() {

@@ -3,14 +3,14 @@ import { Autocomplete, Checkbox, FileInput, Select, Stack, TagsInput } from '@ma
 import { keepPreviousData, useQuery, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { ImportedList, ImportPreview } from '../../api/types.ts';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { packedAsBase64 } from '../../parts/save-file.ts';
-import { useToast } from '../../parts/toast.tsx';
-import { ImportPreviewView } from './directories/import-preview.tsx';
-import { NotAsked } from './directories/test-result.tsx';
+import { api } from '../../../api/client.ts';
+import type { ImportedList, ImportPreview } from '../../../api/types.ts';
+import { ErrorNotice } from '../../../parts/notice.tsx';
+import { ReasonDialog } from '../../../parts/reason-dialog.tsx';
+import { packedAsBase64 } from '../../../parts/save-file.ts';
+import { useToast } from '../../../parts/toast.tsx';
+import { ImportPreviewView } from './import-preview.tsx';
+import { NotAsked } from './test-result.tsx';
 
 type Request = Parameters<typeof api.directory.preview.mutate>[0];
 type Options = Required<Omit<Request, 'base64'>>;
