@@ -163,6 +163,11 @@ export function needingYou(rows: readonly EndingRow[], nowMs: number): EndingRow
   });
 }
 
+/** The lists last a week, so they always end soon. That is no news until their renewal is overdue. */
+export function isRoutine({ what, endsAtMs }: Pick<EndingRow, 'what' | 'endsAtMs'>, nowMs: number): boolean {
+  return what === 'own-list' && endsAtMs >= nowMs + (WARN_DAYS[what] ?? 0) * 86_400_000;
+}
+
 /** For the alarm: the one that ends first, and how many there are. */
 export function endingSoon(
   rows: readonly EndingRow[],

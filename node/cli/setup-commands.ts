@@ -21,6 +21,9 @@ const setupShow: Command = {
     const state = await admin.query<SetupState>('setup.state');
     const notes = [
       ...(state.tryOut ? ['This is a try-out: no mail leaves this machine.'] : []),
+      ...(Object.keys(state.answers).length > 0
+        ? []
+        : ['No answers yet. Give them with: sealgate setup answer FILE']),
       ...(state.inside === null ? [] : [`Your mail server sends outgoing mail to ${state.inside}.`]),
       ...(state.lines?.split('\n').map((line) => `  ${line}`) ?? []),
     ];

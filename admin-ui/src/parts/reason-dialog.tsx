@@ -60,7 +60,7 @@ export function ReasonDialog(props: ReasonDialogProps) {
           {props.children}
           <Textarea
             label={t('reason.label')}
-            description={t('reason.help')}
+            description={`${t('reason.help')}${needed ? ` ${t('reason.short')}` : ''}`}
             value={reason}
             onChange={(event) => setReason(event.currentTarget.value.replace(/[\r\n]+/g, ' '))}
             required={needed}

@@ -6,7 +6,7 @@ import { exportStream } from '#domain/keys/key-export.ts';
 import { keyStream } from '#domain/keys/key-record.ts';
 import { partnerKeyStream } from '#domain/keys/partner-key.ts';
 import type { CertificateAuthority } from '#node/ca/certificate-authority.ts';
-import { endingsOf } from '#node/ca/endings.ts';
+import { endingsOf, isRoutine } from '#node/ca/endings.ts';
 import { readIssuing } from '#node/ca/own-authority.ts';
 import type { CertificateJudge } from '#node/protect/answers/answer.ts';
 import { AdminRefusal } from '#node/web/api/admin-request.ts';
@@ -87,12 +87,13 @@ export function certificatesPort(parts: CertificatesParts): CertificatesPort {
     exportMany: (request) => exportMany(parts, request, clockOf(parts)),
     exportPrivate: (request, by) => exportPrivateKey(parts, request, by),
     conflicts: (request) => listConflicts(parts, request, { ...rowParts(), patienceMs: LIST_PATIENCE_MS }),
-    async endings({ days, whose, search, ...request }) {
+    async endings({ days, whose, routine, search, ...request }) {
       const nowMs = clockOf(parts);
       const untilMs = nowMs + days * DAY_MS;
       const rows = endingsOf(parts, nowMs, untilMs).filter(
         ({ what, name, endsAtMs }) =>
           endsAtMs <= untilMs &&
+          (routine || !isRoutine({ what, endsAtMs }, nowMs)) &&
           !(parts.past && what === 'server-file') && // The file is today's.
           (whose === 'all' || what.startsWith('partner-') === (whose === 'partners')) &&
           matches(search, name),

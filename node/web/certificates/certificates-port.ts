@@ -186,9 +186,9 @@ export interface CertificatesPort {
   /** With the private key, in the one format that its kind has. It is recorded, and may need a second person's consent. */
   exportPrivate(request: { id: string; password: string }, by: Actor): Promise<ExportedFile>;
   conflicts(request: PageRequest): Promise<Page<Conflict>>;
-  /** What ends within so many days, or ended lately; the first to end first. */
+  /** What ends within so many days, or ended lately; the first to end first. `routine`: also what renews itself. */
   endings(
-    request: PageRequest & { days: number; whose: 'all' | 'ours' | 'partners' },
+    request: PageRequest & { days: number; whose: 'all' | 'ours' | 'partners'; routine: boolean },
   ): Promise<Page<EndingRow>>;
   /** Whether owners are told by mail what ends and cannot be renewed here. */
   ownerNotices(): Promise<{ readonly wanted: boolean }>;

@@ -105,6 +105,7 @@ export const certificatesProcedures = router({
         ...pageInput('name', 'endsAtMs'),
         days: z.number().int().min(0).max(10_000).default(90),
         whose: z.enum(['all', 'ours', 'partners']).default('all'),
+        routine: z.boolean().default(true),
       }),
     )
     .query(({ ctx, input }) => ctx.ports.certificates.endings(input)),

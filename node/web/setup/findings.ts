@@ -64,7 +64,7 @@ const FINDINGS = {
   'no-partner': ['calm', 'Enter the address of a partner to test whether mail gets out. No mail is sent.'],
   loop: [
     'bad',
-    '{{name}} leads back to this gateway, so mail would go round in circles. Enter another server or port.',
+    '{{name}} leads back to this gateway, so mail would go round in circles. Enter another server or port. Your own mail server cannot be the relay: it sends outgoing mail here.',
   ],
   'example-name': ['warn', 'The gateway keeps the name {{name}}. Other mail servers may refuse it.'],
   'example-authority': [

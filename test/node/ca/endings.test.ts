@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { endingSoon, endingsOf } from '#node/ca/endings.ts';
+import { endingSoon, endingsOf, isRoutine } from '#node/ca/endings.ts';
 import { layoutOf } from '#node/config/layout.ts';
 import { settingsSchema } from '#node/config/settings.ts';
 import { certificatePath } from '#node/tls/certificate-folder.ts';
@@ -29,6 +29,12 @@ function endings(...happenings: Happening[]) {
 }
 
 describe('what ends soon', () => {
+  it('takes a revocation list for routine until its renewal is overdue', () => {
+    assert.equal(isRoutine({ what: 'own-list', endsAtMs: NOW + 5 * DAY }, NOW), true);
+    assert.equal(isRoutine({ what: 'own-list', endsAtMs: NOW + DAY }, NOW), false);
+    assert.equal(isRoutine({ what: 'server-file', endsAtMs: NOW + 20 * DAY }, NOW), false);
+  });
+
   it('leaves out a certificate that another one follows', () => {
     const rows = endings(
       certificateArrives('aa', until(5)),

@@ -74,6 +74,9 @@ function Policy({ policy }: { policy: ConsentPolicy }) {
           <Button variant="default" onClick={() => setWanted(null)}>
             {t('cancel')}
           </Button>
+          <Text size="sm" role="status">
+            {t('consentPolicy.unsaved')}
+          </Text>
         </Group>
       )}
       <ReasonDialog

@@ -45,11 +45,14 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
     await client.invalidateQueries({ queryKey: ['certificates'] });
   };
   const shown = decision ?? 'trusted';
+  const ofPartner = shown === 'revoke' && certificate.kind === 'partner' ? 'OfPartner' : '';
   return (
     <ReasonDialog
       opened={decision !== null}
       title={t(`decision.${shown}.title`)}
-      explanation={t(`decision.${shown}.text`, { name: certificate.addresses[0] ?? certificate.name })}
+      explanation={t(`decision.${shown}.text${ofPartner}`, {
+        name: certificate.addresses[0] ?? certificate.name,
+      })}
       action={t(`decision.${shown}.action`)}
       dangerous={shown === 'revoke'}
       onClose={onClose}
@@ -70,7 +73,7 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
       )}
       {shown === 'revoke' && (
         <Select
-          label={t('revocation.label')}
+          label={t(`revocation.label${ofPartner}`)}
           allowDeselect={false}
           value={why}
           onChange={(value) => setWhy((value ?? 'unspecified') as RevocationReason)}

@@ -7,6 +7,7 @@ import { shownNowMs } from '../../api/past.ts';
 import type { EndingRow } from '../../api/types.ts';
 import { Mark, type Tone } from '../../parts/mark.tsx';
 import { dayOf } from '../../parts/time.tsx';
+import { useMay } from '../../session/use-session.ts';
 
 const DAY_MS = 86_400_000;
 const SOON_DAYS = 30;
@@ -14,6 +15,22 @@ const SOON_DAYS = 30;
 function toneOf(endsAtMs: number): Tone {
   if (endsAtMs < shownNowMs()) return 'bad';
   return endsAtMs < shownNowMs() + SOON_DAYS * DAY_MS ? 'warn' : 'none';
+}
+
+/** The way to the successor of what the gateway cannot renew. */
+function Remedy({ row: { what } }: { row: EndingRow }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  if (what !== 'server-file' || !may('serverCertificates.list')) return null;
+  return (
+    <Anchor
+      size="sm"
+      underline="always"
+      renderRoot={(props) => <Link to="/system/certificates" {...props} />}
+    >
+      {t('ending.replace')}
+    </Anchor>
+  );
 }
 
 export function EndingLine({ row }: { row: EndingRow }) {
@@ -46,6 +63,7 @@ export function EndingLine({ row }: { row: EndingRow }) {
         {t(`ending.what.${row.what}.name`)}
       </Text>
       <Text size="sm">{t(`ending.what.${row.what}.next`)}</Text>
+      <Remedy row={row} />
     </div>
   );
 }

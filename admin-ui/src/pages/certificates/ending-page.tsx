@@ -1,6 +1,6 @@
 /** What ends when: what goes on by itself, and what somebody has to do before. */
 
-import { Group, SegmentedControl } from '@mantine/core';
+import { Button, Group, SegmentedControl } from '@mantine/core';
 import { IconCalendarCheck } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -9,7 +9,9 @@ import type { EndingRow } from '../../api/types.ts';
 import { PageHead } from '../../parts/page-head.tsx';
 import { SearchedList } from '../../parts/searched-list.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
+import { useMay } from '../../session/use-session.ts';
 import { EndingLine } from './ending-line.tsx';
+import { ImportDialog } from './import-dialog.tsx';
 import { KeyPages } from './key-pages.tsx';
 import { OwnerNotices } from './owner-notices.tsx';
 
@@ -18,11 +20,22 @@ const WHOSE = ['all', 'ours', 'partners'] as const;
 
 export function EndingPage() {
   const { t } = useTranslation();
+  const may = useMay();
+  const [importing, setImporting] = useState(false);
   const [days, setDays] = useState('90');
   const [whose, setWhose] = useState<(typeof WHOSE)[number]>('all');
   return (
     <>
-      <PageHead title={t('ending.title')} lead={t('ending.lead')} />
+      <PageHead
+        title={t('ending.title')}
+        lead={t('ending.lead')}
+        actions={
+          may('certificates.import') && (
+            <Button onClick={() => setImporting(true)}>{t('ending.import')}</Button>
+          )
+        }
+      />
+      <ImportDialog opened={importing} onClose={() => setImporting(false)} />
       <KeyPages />
       <Group gap="sm">
         <SegmentedControl

@@ -1,4 +1,4 @@
-/** What ends within a month, and what happens then. */
+/** What ends within a month and is not renewed by the gateway itself, and what happens then. */
 import { Anchor, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
@@ -15,11 +15,11 @@ export function EndingsCard() {
   const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['certificates', 'endings', 'first'],
-    queryFn: () => api.certificates.endings.query({ days: DAYS, pageRows: SHOWN }),
+    queryFn: () => api.certificates.endings.query({ days: DAYS, pageRows: SHOWN, routine: false }),
   });
   const all = (
     <Anchor size="sm" renderRoot={(props) => <Link to="/certificates/ending" {...props} />}>
-      {t('overview.allEndings', { total: query.data?.total ?? 0 })}
+      {t('overview.allEndings')}
     </Anchor>
   );
   return (

@@ -188,7 +188,7 @@ function EncryptFields({ action, onChange }: { action: EncryptAction; onChange(a
         }))}
       />
       <NativeSelect
-        aria-label={t('action.field.to')}
+        aria-label={t('action.field.encryptTo')}
         value={action.to ?? ''}
         onChange={(event) => {
           const { to: _, ...others } = action;
