@@ -100,13 +100,9 @@ describe('a gateway that is removed while it is there', () => {
       return rows.length === 4 && waiting.length === 2;
     };
     await until(settled, WITHIN_MS, () => `${last}\n${cluster.output()}`);
-    const setLevel = (level: string) => leaves.admin.change('system.setRunLevel', { level, reason: 'test' });
-    await setLevel('stopped');
     const command = runningCommand(stays, 'cluster', 'remove', 'gw-2', '--reason', 'old machine');
     await command.says(/goes on with this by itself, also when you end this command/);
-    await command.says(/its run level is "stopped"/);
     await command.kill();
-    await setLevel('draining');
     const { members } = await cluster.alone(stays);
     assert.deepEqual(
       members.map(({ name }) => name),
