@@ -27,6 +27,7 @@ function previewLines({
   remains,
   follows,
   otherAddresses,
+  waiting,
 }: ErasurePreview): string[] {
   const listed = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [title, ...lines.map((line) => `- ${line}`)];
@@ -44,6 +45,7 @@ function previewLines({
     ),
     ...listed('What remains:', remains.map(remainsLine)),
     ...listed('Other addresses of this person, each to be erased by itself:', otherAddresses),
+    ...listed('No answer about waiting mail from:', waiting.silent),
     `Nothing was erased. It cannot be undone: add --confirm ${address} --reason TEXT`,
   ];
 }
