@@ -29,7 +29,7 @@ const SETTLE_MS = 1000; // `receive` looks at its policy several times within it
 /** Queued mails have so long for a first attempt: what a next server takes at once needs no other gateway. */
 const FIRST_ATTEMPT_MS = 5000;
 const AT_ONCE = 500; // Mails of one request: the holder moves each file and syncs some times.
-/** `protect` and `send` then touch no mail, so none becomes ready to be handed over. */
+/** A mail that `protect` or `send` has begun then stays where it is, and cannot be handed over. */
 const STOPPED = 'its run level is "stopped": set it to "draining", under System or by sealgate system level';
 
 const handingSchema = z.object({ v: z.literal(1), holder: z.string(), ids: z.array(z.string()) });
@@ -122,7 +122,8 @@ export class Drain {
       queued: queued.size,
       held: held.size,
       handedOver: this.#handedOver,
-      waitsFor: line.size + queued.size > 0 && this.#runLevel() === 'stopped' ? STOPPED : this.#waitsFor,
+      waitsFor:
+        this.#waitsFor || (line.size + queued.size > 0 && this.#runLevel() === 'stopped' ? STOPPED : ''),
     };
   }
 
