@@ -1,4 +1,5 @@
 /** `sealgate policy schedule`, `unschedule` and `undo`: rules that come into force later, and those of before. */
+import { type CoverageGap, gapWords } from '#domain/policy/coverage.ts';
 import type { RuleBookState } from '#node/web/policy/policy-port.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, type CommandContext, needed, timeText, UsageError } from './command.ts';
@@ -42,9 +43,12 @@ export const policyUndo: Command = {
   switches: ['dry-run'],
   async run(context) {
     if (context.options['dry-run']) {
-      const source = await context.admin.query<string | null>('policy.before', whose(context));
-      if (source === null) throw new CommandFailed('No other rules were in force before these.');
-      context.print({ source }, [source]);
+      const before = await context.admin.query<{ source: string; gaps: CoverageGap[] } | null>(
+        'policy.before',
+        whose(context),
+      );
+      if (before === null) throw new CommandFailed('No other rules were in force before these.');
+      context.print(before, [...before.gaps.map((gap) => `# ${gapWords(gap)}`), before.source]);
       return true;
     }
     await context.admin.change('policy.undo', await requestOf(context));

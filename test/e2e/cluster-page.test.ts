@@ -201,6 +201,16 @@ describe('the page of a cluster', () => {
     web.state.cluster = pairWithWitness;
   });
 
+  it('empties a gateway that stays a member', async () => {
+    web.state.cluster = pairWithWitness;
+    await page.goto(`${web.url}/cluster`);
+    await page.getByRole('button', { name: 'Empty gw-2' }).click();
+    await page.getByLabel('Reason').fill('new disk');
+    await page.getByRole('dialog').getByRole('button', { name: 'Empty' }).click();
+    await page.getByRole('button', { name: 'Empty gw-2' }).waitFor({ state: 'detached' });
+    assert.equal(web.state.cluster.departure?.aim, 'empty');
+  });
+
   it('goes on without the lost ones, when it is said who is off', async () => {
     for (const scheme of ['dark', 'light'] as const) {
       web.state.cluster = degraded['no-majority'];

@@ -164,10 +164,10 @@ export const policyProcedures = router({
       ctx.ports.policy.schedule(request, actorOf(ctx, why)),
     ),
 
-  /** What `undo` would put into force, as YAML; null: nothing. */
+  /** What `undo` would put into force; null: nothing. */
   before: read.input(z.strictObject({ organisation })).query(async ({ ctx, input }) => {
     const book = await ctx.ports.policy.before(input);
-    return book && ruleSourceOf(book);
+    return book && { book, ...readable(book, await ctx.ports.directory.names()) };
   }),
 
   undo: change

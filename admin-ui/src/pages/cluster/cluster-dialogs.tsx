@@ -1,6 +1,7 @@
 /** The dialog of the page Cluster that is open, if one is. */
 import type { ClusterStatus } from '../../api/types.ts';
 import { CallOffDialog, EndReplacementDialog } from './call-off-dialogs.tsx';
+import { DrainDialog } from './drain-dialog.tsx';
 import { FormDialog } from './form-dialog.tsx';
 import { RecoverDialog } from './recover-dialog.tsx';
 import { RemoveDialog } from './remove-dialog.tsx';
@@ -10,7 +11,7 @@ import { TokenDialog } from './token-dialog.tsx';
 
 export type ClusterDialog =
   | { readonly kind: 'form' | 'token' | 'recover' | 'call-off' | 'follow' | 'end-replacement' }
-  | { readonly kind: 'remove' | 'replace'; readonly node: string };
+  | { readonly kind: 'drain' | 'remove' | 'replace'; readonly node: string };
 
 interface ClusterDialogsProps {
   readonly dialog: ClusterDialog | null;
@@ -35,6 +36,8 @@ export function ClusterDialogs({ dialog, status, onOpen }: ClusterDialogsProps) 
       return replacement && <ReplacementDialog replacement={replacement} status={status} onClose={close} />;
     case 'end-replacement':
       return replacement && <EndReplacementDialog name={replacement.name} onClose={close} />;
+    case 'drain':
+      return meant && <DrainDialog member={meant} onClose={close} />;
     case 'remove': {
       const shared = { members, isExternal: external !== '', onClose: close };
       return meant && <RemoveDialog key={meant.node} member={meant} {...shared} />;

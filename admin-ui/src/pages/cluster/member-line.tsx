@@ -8,12 +8,13 @@ import { Mark, type Tone } from '../../parts/mark.tsx';
 interface MemberLineProps {
   readonly member: ClusterMember;
   readonly members: readonly ClusterMember[];
-  /** null: not to be removed, or replaced, here. */
+  /** null: not to be emptied, removed or replaced here. */
+  readonly onDrain: (() => void) | null;
   readonly onRemove: (() => void) | null;
   readonly onReplace: (() => void) | null;
 }
 
-export function MemberLine({ member, members, onRemove, onReplace }: MemberLineProps) {
+export function MemberLine({ member, members, onDrain, onRemove, onReplace }: MemberLineProps) {
   const { t, i18n } = useTranslation();
   const facts = [member.site, member.peerAddress, member.version, member.node].filter((fact) => fact !== '');
   const states = [
@@ -46,6 +47,16 @@ export function MemberLine({ member, members, onRemove, onReplace }: MemberLineP
               onClick={onReplace}
             >
               {t('cluster.replace.action')}
+            </Button>
+          )}
+          {onDrain !== null && (
+            <Button
+              variant="default"
+              size="compact-xs"
+              aria-label={t('cluster.drain.named', { name: member.name })}
+              onClick={onDrain}
+            >
+              {t('cluster.drain.action')}
             </Button>
           )}
           {onRemove !== null && (

@@ -61,11 +61,15 @@ export function Members({ status, onOpen }: MembersProps) {
             const { node, isSelf } = member;
             const mayGo = members.length > 1;
             const mayBeReplaced = mayGo && !isSelf && writable && replacement === null;
+            const isGateway = (one: typeof member): boolean => one.role !== 'witness';
+            const mayDrain =
+              isGateway(member) && members.filter(isGateway).length > 1 && writable && departure === null;
             return (
               <MemberLine
                 key={node}
                 member={member}
                 members={members}
+                onDrain={mayDrain ? opens('cluster.drain', { kind: 'drain', node }) : null}
                 onRemove={mayGo ? opens('cluster.remove', { kind: 'remove', node }) : null}
                 onReplace={mayBeReplaced ? opens('cluster.replace', { kind: 'replace', node }) : null}
               />

@@ -9,6 +9,7 @@ import { ReasonDialog } from '../../parts/reason-dialog.tsx';
 import { useToast } from '../../parts/toast.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useMay } from '../../session/use-session.ts';
+import { BookNotes } from './book-notes.tsx';
 import { DraftDifference } from './draft-difference.tsx';
 import { useWhoseRules } from './editor/whose-rules.ts';
 
@@ -45,7 +46,14 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
         onConfirm={undo}
       >
         <Waiting query={before}>
-          {(source) => <DraftDifference before={published?.source ?? ''} after={source ?? ''} />}
+          {(told) =>
+            told && (
+              <>
+                <BookNotes told={told} />
+                <DraftDifference before={published?.source ?? ''} after={told.source} />
+              </>
+            )
+          }
         </Waiting>
       </ReasonDialog>
     </>
