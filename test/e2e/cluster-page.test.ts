@@ -205,7 +205,7 @@ describe('the page of a cluster', () => {
     web.state.cluster = pairWithWitness;
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Empty gw-2' }).click();
-    await page.getByLabel('Reason').fill('new disk');
+    await page.getByLabel('Why?').fill('new disk');
     await page.getByRole('dialog').getByRole('button', { name: 'Empty' }).click();
     await page.getByRole('button', { name: 'Empty gw-2' }).waitFor({ state: 'detached' });
     assert.equal(web.state.cluster.departure?.aim, 'empty');

@@ -45,6 +45,12 @@ export function ErrorNotice({ error }: { error: unknown }) {
   if (error === null || error === undefined) return null;
   if (isApiError(error) && error.data?.refusal === 'only-now')
     return <Notice tone="calm">{errorText(error, t)}</Notice>;
+  if (isApiError(error) && error.data?.refusal === 'needs-consent')
+    return (
+      <Notice tone="warn" title={t('approvals.stillWaiting')}>
+        {t('approvals.thenAgain')}
+      </Notice>
+    );
   return (
     <Notice tone="bad" title={t('error.title')}>
       {errorText(error, t)}
