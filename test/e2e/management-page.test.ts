@@ -99,12 +99,12 @@ describe('the management page', () => {
       for (const { name, path, shows } of PAGES) {
         await page.setViewportSize(DESK);
         await page.goto(`${web.url}${path}`);
-        await page.getByText(shows).first().waitFor();
+        await page.getByText(shows).filter({ visible: true }).first().waitFor();
         await accessible(`${name} ${scheme}`);
         await shot(`${name}-${scheme}`);
         await page.setViewportSize(PHONE);
         await page.goto(`${web.url}${path}`);
-        await page.getByText(shows).first().waitFor();
+        await page.getByText(shows).filter({ visible: true }).first().waitFor();
         await fitsWidth(`${name} ${scheme}`);
         await shot(`${name}-${scheme}-phone`);
       }

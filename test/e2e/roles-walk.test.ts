@@ -17,6 +17,12 @@ const IS_DRAWN = `new Promise((done) => requestAnimationFrame(() => setTimeout((
   __TSR_ROUTER__.state.status === 'idle' && __TSR_ROUTER__.state.resolvedLocation?.pathname === location.pathname &&
   document.querySelector('main h1') !== null && document.querySelector('main .mantine-Skeleton-root') === null))))`;
 
+/** The role may read these, and reaches them by a link; its menu does not have them. */
+const BY_LINK: Readonly<Record<string, string>> = {
+  'policy-operator': '/certificates/time-stamps',
+  auditor: '/system/setup',
+};
+
 describe('the pages in each role', () => {
   let stage: PageStage;
   let page: Page;
@@ -101,7 +107,7 @@ describe('the pages in each role', () => {
       const others = everyPage.filter((path) => !offered.includes(path));
       if (role === 'auditor') assert.deepEqual(others, ['/system/setup']);
       else assert.ok(others.length > 10);
-      for (const path of others) {
+      for (const path of others.filter((one) => one !== BY_LINK[role])) {
         await open(path);
         if (new URL(page.url()).pathname !== path) continue; // A place of the menu that leads on.
         await page

@@ -47,6 +47,11 @@ const PLACES = [
   { to: '/mailbox', name: 'mailbox', icon: IconInbox, needs: 'mailbox.list' },
 ] as const;
 
+/** Pages below these can be drawn without a call that is refused, so nothing else would tell that they are closed. */
+const CLOSED_AS_A_WHOLE: readonly string[] = ['/log', '/operators'];
+const isAt = (place: string, path: string): boolean =>
+  path === place || (CLOSED_AS_A_WHOLE.includes(place) && path.startsWith(`${place}/`));
+
 export function Shell({ children }: { children: ReactNode }) {
   const { t } = useTranslation();
   const [opened, { toggle, close }] = useDisclosure(false);
@@ -59,7 +64,7 @@ export function Shell({ children }: { children: ReactNode }) {
   const [home] = places;
   const path = useLocation({ select: ({ pathname }) => pathname });
   // In the past a page is also closed when it has nothing of the log: that is said there.
-  const closed = AT === null && PLACES.find((place) => place.to === path && !isOffered(place));
+  const closed = AT === null && PLACES.find((place) => isAt(place.to, path) && !isOffered(place));
   const shown = closed ? <NotYours title={t(`${closed.name}.nav`)} /> : children;
   return (
     <AppShell

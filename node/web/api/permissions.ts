@@ -44,7 +44,8 @@ const AREAS = {
   certificates: {
     role: 'ca-operator',
     has: 'certificates domainKeys imports keySearch timeStamps checkpointStamps',
-    reads: 'authorities.list issuers.list issuance.profiles',
+    reads: `authorities.list authorities.undecided authorities.requests issuers.list issuance.profiles issuance.reissue
+      residentKeys.read`,
   },
   authorities: {
     role: 'ca-operator',

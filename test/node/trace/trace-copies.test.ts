@@ -142,7 +142,7 @@ describe('the copy of a trace journal', () => {
     const old = join(root, 'b', 'gone');
     const young = join(root, 'b', 'here');
     for (const [folder, days] of [
-      [old, 91],
+      [old, 401],
       [young, 0],
     ] as const) {
       const file = join(folder, 'send.jsonl');
