@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { until } from '../gateway/until.ts';
 
 const BASE = '.build/debian.tar';
-const PACKAGES = 'systemd,systemd-sysv,dbus,adduser,init-system-helpers,debconf,libstdc++6,curl';
+const PACKAGES = 'systemd,systemd-sysv,dbus,adduser,init-system-helpers,debconf,libstdc++6,curl,iproute2';
 const START_MS = 120_000;
 /** Not that of the tests: what it names lies on this machine. */
 const env = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' };

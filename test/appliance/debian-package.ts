@@ -52,6 +52,32 @@ describe('the Debian package', { timeout: 1_800_000 }, () => {
     assert.ok(Number(exposure) <= 2, exposure);
   });
 
+  it('changes its own settings, from inside its sandbox', async () => {
+    run('sealgate config set send.mtaSts false --reason "test"');
+    assert.match(run('cat /etc/sealgate/sealgate.yaml'), /mtaSts: false/);
+    await ready();
+  });
+
+  it('changes its name once the service for the network is enabled, and undoes what nobody keeps', async () => {
+    const name = (): string => run('cat /etc/hostname').trim();
+    const becomes = (wanted: string): Promise<void> =>
+      until(
+        () => name() === wanted,
+        READY_MS,
+        () => run('sealgate network; journalctl -u sealgate-network -n 30'),
+      );
+    const before = name();
+    const trial = 'sealgate network try --hostname tried --reason "test"';
+    assert.throws(() => run(trial));
+    run('systemctl enable --now sealgate-network');
+    const listens = (): boolean => run('ls /run/sealgate-network || true').includes('network.sock');
+    await until(listens, READY_MS, () => run('journalctl -u sealgate-network -n 30'));
+    run(trial);
+    await becomes('tried');
+    run('systemctl restart sealgate-network');
+    await becomes(before);
+  });
+
   it('loses no mail in an upgrade', async () => {
     writeFileSync(join(machine.folder, 'etc/sealgate/sealgate.yaml'), SETTINGS);
     run('systemctl restart sealgate');

@@ -11,6 +11,7 @@ describe('comments, titles of tests and pages', () => {
     assert.deepEqual(open, []);
   });
 
+  /** Made up, each to be found: none of them is a reference of this file. */
   const wrong: Readonly<Record<string, string>> = {
     'a file': 'see `node/receive/gone.ts`',
     'a page': 'as plans.md says',

@@ -110,7 +110,9 @@ describe('without a running gateway', () => {
       assert.match(end.err, /No gateway answers in .*sealgate-cli-/);
     }
   });
-  it("says so when the gateway is another user's", { skip: process.getuid?.() !== 0 }, () => {
+  it("says so when the gateway is another user's", {
+    skip: process.getuid?.() !== 0 && 'needs root, to become another user',
+  }, () => {
     process.seteuid?.('nobody');
     try {
       assert.match(noGateway(layoutOf(folder)).message, /This user may not open .*sudo sealgate/);

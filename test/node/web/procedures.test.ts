@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { request as httpRequest } from 'node:http';
 import { after, before, describe, it } from 'node:test';
-import type { Role } from '#domain/operators/role.ts';
+import { ROLES } from '#domain/operators/role.ts';
 import { adminRouter } from '#node/web/admin-router.ts';
 import { mayCall } from '#node/web/api/may-call.ts';
 import { PROCEDURE_ACCESS } from '#node/web/api/roles.ts';
@@ -16,15 +16,6 @@ const procedures = adminRouter._def.procedures as unknown as Record<string, Know
 const names = Object.keys(adminRouter._def.record).flatMap((topic) =>
   Object.keys((adminRouter._def.record as Record<string, object>)[topic]!).map((name) => `${topic}.${name}`),
 );
-const ROLES: Role[] = [
-  'administrator',
-  'network-operator',
-  'user-operator',
-  'ca-operator',
-  'policy-operator',
-  'system-operator',
-  'auditor',
-];
 
 describe('roles', () => {
   it('has every procedure in the table, and nothing else', () => {

@@ -39,35 +39,19 @@ export function MemberLine({ member, members, onDrain, onRemove, onReplace }: Me
       <Stack gap={4} align="flex-end" style={{ flexShrink: 0 }}>
         <Presence member={member} />
         <Flex direction={{ base: 'column', sm: 'row' }} align="flex-end" gap={4}>
-          {onReplace !== null && (
-            <Button
-              variant="default"
-              size="compact-xs"
-              aria-label={t('cluster.replace.named', { name: member.name })}
-              onClick={onReplace}
-            >
-              {t('cluster.replace.action')}
-            </Button>
-          )}
-          {onDrain !== null && (
-            <Button
-              variant="default"
-              size="compact-xs"
-              aria-label={t('cluster.drain.named', { name: member.name })}
-              onClick={onDrain}
-            >
-              {t('cluster.drain.action')}
-            </Button>
-          )}
-          {onRemove !== null && (
-            <Button
-              variant="default"
-              size="compact-xs"
-              aria-label={t('cluster.remove.named', { name: member.name })}
-              onClick={onRemove}
-            >
-              {t('cluster.remove.action')}
-            </Button>
+          {Object.entries({ replace: onReplace, drain: onDrain, remove: onRemove }).map(
+            ([act, onClick]) =>
+              onClick && (
+                <Button
+                  key={act}
+                  variant="default"
+                  size="compact-xs"
+                  aria-label={t(`cluster.${act}.named`, { name: member.name })}
+                  onClick={onClick}
+                >
+                  {t(`cluster.${act}.action`)}
+                </Button>
+              ),
           )}
         </Flex>
       </Stack>

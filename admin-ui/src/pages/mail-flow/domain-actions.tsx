@@ -1,11 +1,12 @@
 /** What an operator can do with all mail that waits for a domain, on all gateways. */
-import { Button, Group, TextInput } from '@mantine/core';
+import { Button, Group } from '@mantine/core';
 import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
 import { useToast } from '../../parts/toast.tsx';
+import { WordsForSender } from '../../parts/words-for-sender.tsx';
 import { useMay } from '../../session/use-session.ts';
 
 const ACTS = ['retry', 'stop', 'resume', 'giveBack', 'remove'] as const;
@@ -45,15 +46,7 @@ export function DomainActions({ domain, hasStopped }: { domain: string; hasStopp
         onClose={() => setAct(null)}
         onConfirm={perform}
       >
-        {shown === 'giveBack' && (
-          <TextInput
-            label={t('queue.words')}
-            description={t('queue.wordsHelp')}
-            value={text}
-            onChange={(event) => setText(event.currentTarget.value)}
-            maxLength={300}
-          />
-        )}
+        {shown === 'giveBack' && <WordsForSender value={text} onType={setText} />}
       </ReasonDialog>
     </Group>
   );

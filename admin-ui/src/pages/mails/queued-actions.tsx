@@ -1,5 +1,5 @@
 /** What an operator can do with a copy that waits in the queue: have it tried at once, stop it, return it, delete it. */
-import { Button, Group, TextInput } from '@mantine/core';
+import { Button, Group } from '@mantine/core';
 import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -7,6 +7,7 @@ import { api } from '../../api/client.ts';
 import type { CopyTrace } from '../../api/types.ts';
 import { ReasonDialog } from '../../parts/reason-dialog.tsx';
 import { useToast } from '../../parts/toast.tsx';
+import { WordsForSender } from '../../parts/words-for-sender.tsx';
 import { useMay } from '../../session/use-session.ts';
 import { RetryButton } from './retry-button.tsx';
 
@@ -56,15 +57,7 @@ export function QueuedActions({ copy: { queueId, attempts } }: { copy: CopyTrace
         onClose={() => setWay(null)}
         onConfirm={perform}
       >
-        {shown === 'giveBack' && (
-          <TextInput
-            label={t('queue.words')}
-            description={t('queue.wordsHelp')}
-            value={text}
-            onChange={(event) => setText(event.currentTarget.value)}
-            maxLength={300}
-          />
-        )}
+        {shown === 'giveBack' && <WordsForSender value={text} onType={setText} />}
       </ReasonDialog>
     </Group>
   );

@@ -1,0 +1,18 @@
+/** What an operator tells the sender of a queued mail that is given back. */
+import { TextInput } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+
+const TEXT_CHARS_MAX = 300; // The gateway takes no more.
+
+export function WordsForSender({ value, onType }: { value: string; onType(text: string): void }) {
+  const { t } = useTranslation();
+  return (
+    <TextInput
+      label={t('queue.words')}
+      description={t('queue.wordsHelp')}
+      value={value}
+      onChange={(event) => onType(event.currentTarget.value)}
+      maxLength={TEXT_CHARS_MAX}
+    />
+  );
+}
