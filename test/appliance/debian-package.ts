@@ -39,7 +39,8 @@ describe('the Debian package', { timeout: 1_800_000 }, () => {
   it('starts with its installation, as a try-out that only the machine itself reaches', async () => {
     run('dpkg -i /root/sealgate.deb');
     await ready();
-    assert.match(run('journalctl -u sealgate'), /First sign-in: name admin/);
+    const journal = (): string => run('journalctl -u sealgate');
+    await until(() => /First sign-in: name admin/.test(journal()), READY_MS, journal); // Comes after the page answers.
     assert.match(run('cat /proc/net/tcp'), /0100007F:1F90 /);
     assert.doesNotMatch(run('cat /proc/net/tcp /proc/net/tcp6'), /: 0{8,32}:/); // On all addresses.
     assert.equal(run('stat -c "%U %a" /var/lib/sealgate').trim(), 'sealgate 700');
