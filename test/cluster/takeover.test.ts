@@ -22,6 +22,7 @@ const DOMAIN = 'ours.example';
 const LARGE = 'large.example';
 /** Whole in memory they would be more than twice as much as what the process needs without them. */
 const LARGE_MB_MAX = 420;
+const WAITS = `waits@${DOMAIN}`;
 const LATER = '451 4.2.0 not now';
 
 let cluster: ScratchCluster;
@@ -66,7 +67,7 @@ async function inCluster(): Promise<void> {
   }
   // The domain has come to `receive`, and each knows that the other lives.
   await until(
-    () => Promise.all([send(dies), send(dies, LARGE)]).then(Boolean, () => false),
+    () => Promise.all([send(dies), send(dies, `b@${LARGE}`)]).then(Boolean, () => false),
     WITHIN_MS,
     () => cluster.output(),
   );
@@ -76,11 +77,11 @@ async function inCluster(): Promise<void> {
 const spoolIds = new Map<string, string>();
 
 /** Gives its name when it was answered with 250. */
-async function send(gateway: Gateway, domain = DOMAIN): Promise<string> {
+async function send(gateway: Gateway, to = `b@${DOMAIN}`): Promise<string> {
   serial += 1;
   const name = `load-${serial}`;
   const mail = `From: a@partner.example\r\nSubject: ${name}.\r\nMessage-ID: <${name}@partner.example>\r\n\r\n${name}\r\n`;
-  const answer = await submit(gateway.outsidePort, { from: 'a@partner.example', to: [`b@${domain}`], mail });
+  const answer = await submit(gateway.outsidePort, { from: 'a@partner.example', to: [to], mail });
   spoolIds.set(name, answer.slice(answer.lastIndexOf(' ') + 1));
   return name;
 }
@@ -142,6 +143,9 @@ describe('a gateway that dies for good', () => {
       WITHIN_MS,
       () => cluster.output(),
     );
+    // All others may be delivered by the time it dies; without this one, nothing would have to be taken over.
+    ofDies.script = { on: (line) => (line.includes(WAITS) ? LATER : undefined) };
+    const waiting = await send(dies, WAITS);
     const running = load(dies);
     await until(
       () =>
@@ -152,7 +156,7 @@ describe('a gateway that dies for good', () => {
     );
     await killAll(dies);
     const copied = copiesOf(stays);
-    const accepted = await running.stop();
+    const accepted = [waiting, ...(await running.stop())];
     const missing = (): string[] => accepted.filter((name) => !delivered(ofStays, ofDies).has(name));
     await until(
       () => missing().length === 0,
@@ -177,6 +181,7 @@ describe('a gateway that dies for good', () => {
 
   it('comes back under a new epoch, and delivers nothing that was taken from it', async () => {
     const before = delivered(ofDies);
+    ofDies.script = {};
     await dies.start();
     await until(
       () => ownSpool(dies).epoch >= 3 && ownSpool(dies).returning === null,
@@ -189,7 +194,12 @@ describe('a gateway that dies for good', () => {
       WITHIN_MS,
       () => cluster.output(),
     );
-    assert.equal(delivered(ofDies).size, before.size + 1);
+    // A mail that was on its disk but not yet answered may leave now; nobody else had it.
+    const since = [...delivered(ofDies)].filter(([one, count]) => count > (before.get(one) ?? 0));
+    assert.deepEqual(
+      since.filter(([one]) => delivered(ofStays).has(one)),
+      [],
+    );
   });
 });
 
@@ -204,6 +214,7 @@ describe('a gateway that is paused', () => {
       WITHIN_MS,
       () => 'nothing was tried',
     );
+    const { epoch } = ownSpool(dies);
     const pids = pidsOf(dies);
     for (const pid of pids) process.kill(pid, 'SIGSTOP');
     await until(
@@ -214,7 +225,7 @@ describe('a gateway that is paused', () => {
     ofDies.script = {};
     for (const pid of pids) process.kill(pid, 'SIGCONT');
     await until(
-      () => ownSpool(dies).epoch >= 5 && ownSpool(dies).returning === null,
+      () => ownSpool(dies).epoch >= epoch + 2 && ownSpool(dies).returning === null,
       WITHIN_MS,
       () => cluster.output(),
     );
