@@ -69,6 +69,7 @@ export class RowBook {
   #tallies: Record<string, number>;
   #waiting: Waiting[] = [];
   #running: Promise<void> | null = null;
+  #isClosed = false;
 
   private constructor(
     ports: RowBookPorts,
@@ -159,10 +160,13 @@ export class RowBook {
 
   async close(): Promise<void> {
     while (this.#running) await this.#running;
+    this.#isClosed = true;
     await this.#level.close();
   }
 
   #write(key: string, next: Waiting['next']): Promise<Merged<unknown>> {
+    // A request that was under way when the server stopped: it fails, and nothing is broken.
+    if (this.#isClosed) return Promise.reject(new Error('the store is closed'));
     return new Promise((resolve) => {
       this.#waiting.push({ key, next, resolve });
       this.#running ??= this.#writeAll();

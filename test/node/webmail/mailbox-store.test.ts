@@ -160,3 +160,10 @@ describe('a damaged disk', () => {
     assert.equal(await textOf('d.1'), 'new');
   });
 });
+
+describe('a store that is closed', () => {
+  it('refuses the write of a request that was still under way, and does not end the process', async () => {
+    await store.close();
+    await assert.rejects(store.keepMailbox(recordOf('b'.repeat(32))), /closed/);
+  });
+});
