@@ -20,6 +20,7 @@ const ZONE = 'signed.example';
 /** A process of Postfix that is busy keeps its old certificate for a while. */
 const POSTFIX_MS = 60_000;
 const HOUR_MS = 3_600_000;
+const NEVER_MS = 1000 * 24 * HOUR_MS;
 
 let ca: TestCa;
 let other: TestCa;
@@ -102,10 +103,10 @@ async function sendTo(address: string, port: number, policy: StsPolicy | null = 
     policies: policy && { policyOf: async () => policy },
     dns: secureDns({ host, port: Number(dnsPort) }),
   });
-  // The clock runs ahead while a server takes its time to change a certificate.
+  // The clock runs ahead while a server takes its time to change a certificate: no report to the sender may come of that.
   send = await runningSend(
     [],
-    { lifetimeMs: 1000 * 24 * HOUR_MS },
+    { lifetimeMs: NEVER_MS, delayNoticeAfterMs: NEVER_MS },
     () => (spec, options) => dial({ ...spec, port }, options),
   );
   await send.queue({ recipients: [address] });
