@@ -4,11 +4,13 @@
  *
  * Screenshots go to SEALGATE_TEST_SCREENSHOTS when it is set.
  */
+
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { CapturedMail } from '../gateway/mail-catcher.ts';
+import { unquoted } from '../gateway/mail-catcher.ts';
 import { addOurDomain } from '../gateway/our-domain.ts';
 import { alice, type PdfStage, pdfStage } from '../gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../gateway/run-gateway.ts';
@@ -61,8 +63,7 @@ describe('webmail in a browser', () => {
       () => gateway.output(),
     );
     const { text } = told()[number - 1] as CapturedMail;
-    const [, path = ''] =
-      /https:\/\/mail\.example\.org(\/letters\/\S+)/.exec(text.replace(/=\r\n/g, '')) ?? [];
+    const [, path = ''] = /https:\/\/mail\.example\.org(\/letters\/\S+)/.exec(unquoted(text)) ?? [];
     return `${server.url}${path}`;
   }
 

@@ -18,6 +18,12 @@ export interface MailCatcher {
   close(): Promise<void>;
 }
 
+/** With quoted-printable undone. Taking out the soft breaks is not enough: what follows one by chance may be encoded. */
+export const unquoted = (text: string): string =>
+  text
+    .replace(/=\r\n/g, '')
+    .replace(/=([0-9A-F]{2})/g, (_all, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+
 export async function mailCatcher(): Promise<MailCatcher> {
   const mails: CapturedMail[] = [];
   const beganMs = new Map<string, number>();

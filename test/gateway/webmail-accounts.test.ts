@@ -8,6 +8,7 @@ import type { Page } from '#node/web/api/admin-request.ts';
 import type { WebmailServerRow } from '#node/web/webmail/webmail-port.ts';
 import type { WebmailAccountRow } from '#node/webmail-accounts/manage-accounts.ts';
 import { type Cli, cli, good, json } from '../node/cli/cli-run.ts';
+import { unquoted } from './mail-catcher.ts';
 import { until } from './until.ts';
 import { type Visitor, type WebmailStage, webmailStage } from './webmail-stage.ts';
 
@@ -16,7 +17,6 @@ const ida = 'ida@client.example';
 const noah = 'noah@client.example';
 const CHOSEN = 'green piano over seven hills';
 const WAIT_MS = 60_000;
-const plain = (text: string): string => text.replace(/=\r\n/g, '').replace(/=3D/g, '=');
 
 describe('accounts of webmail', () => {
   let stage: WebmailStage;
@@ -129,7 +129,7 @@ describe('accounts of webmail', () => {
     assert.equal((await back.signIn(mia, password)).headers.get('location'), './inbox');
     await choose(back);
     assert.ok(!(await left(back)));
-    await arrival(mia, ({ text }) => plain(text).includes('authenticator app'));
+    await arrival(mia, ({ text }) => unquoted(text).includes('authenticator app'));
   });
 
   it('are set anew, closed and opened again by an operator', async () => {
@@ -155,7 +155,7 @@ describe('accounts of webmail', () => {
     const [eva, blind] = ['eva@client.example', 'blind@client.example'];
     const to = [eva, 'Eva@Client.example'];
     const id = await stage.send({ to, bcc: [blind], subject: 'To several', body: 'c' });
-    const notice = plain((await stage.noticeAbout(id)).text);
+    const notice = unquoted((await stage.noticeAbout(id)).text);
     const passwordOf = (address: string) =>
       new RegExp(`${address}\\s+In a protected[^]*?Password: (\\d+)`, 'i').exec(notice)?.[1] ??
       assert.fail(notice);
@@ -180,7 +180,8 @@ describe('accounts of webmail', () => {
     await stage.gateway.admin.change('pdf.setPolicy', { policy, reason: 'test' });
     await stage.send({ to: [noah], subject: 'The secret plan', body: 'Nobody knows.' });
     const invitation = await stage.gateway.arrival(noah);
-    const [, path = ''] = /https:\/\/mail\.example\.org(\/welcome\/\S+)/.exec(plain(invitation.text)) ?? [];
+    const [, path = ''] =
+      /https:\/\/mail\.example\.org(\/welcome\/\S+)/.exec(unquoted(invitation.text)) ?? [];
     assert.ok(path !== '' && !invitation.text.includes('secret plan'), invitation.text);
     const visitor = stage.visitor();
     const page = await (await visitor.get(path)).text();
@@ -204,7 +205,7 @@ describe('accounts of webmail', () => {
     };
     await until(isAsked, WAIT_MS, stage.gateway.output);
     const token = await visitor.token('/second');
-    const codeIn = (text: string) => /\b(\d{4} \d{4})\b/.exec(plain(text))?.[1];
+    const codeIn = (text: string) => /\b(\d{4} \d{4})\b/.exec(unquoted(text))?.[1];
     const { text } = await stage.gateway.arrival(noah, (mail) => codeIn(mail.text) !== undefined);
     assert.equal((await visitor.post('/second', { token, code: '0000 000' })).status, 403);
     const right = await visitor.post('/second', { token, code: codeIn(text) ?? '' });

@@ -5,7 +5,7 @@ import { ledgerClient } from '#node/ledger/client.ts';
 import { feedModels } from '#node/ledger/models-feed.ts';
 import { recallLetter } from '#node/webmail-accounts/recall-letter.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import type { CapturedMail } from './mail-catcher.ts';
+import { type CapturedMail, unquoted } from './mail-catcher.ts';
 import { submit } from './submit.ts';
 import { until } from './until.ts';
 import { alice, type Visitor, type WebmailStage, webmailStage } from './webmail-stage.ts';
@@ -14,7 +14,7 @@ const mia = 'mia@client.example';
 const CHOSEN = 'green piano over seven hills';
 const WAIT_MS = 60_000;
 
-const textOf = ({ text }: CapturedMail): string => text.replace(/=\r\n/g, '');
+const textOf = ({ text }: CapturedMail): string => unquoted(text);
 const linkIn = (mail: CapturedMail): string =>
   /https:\/\/mail\.example\.org(\/letters\/\S+)/.exec(textOf(mail))?.[1] ?? assert.fail(mail.text);
 

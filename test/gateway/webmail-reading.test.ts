@@ -1,8 +1,10 @@
 /** Partners without keys read their mail in webmail, from the rule to the page: with all that offices send, and files that are too large for a mail. */
+
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import type { MailTrace } from '#node/web/mails/trace-model.ts';
+import { unquoted } from './mail-catcher.ts';
 import { pdfOf, pdfPartner, textOf } from './pdf-partner.ts';
 import { submit } from './submit.ts';
 import { until } from './until.ts';
@@ -78,8 +80,7 @@ describe('a mail with HTML, pictures and files', () => {
   it('is announced, opens with the password that its sender was told, and asks for another one first', async () => {
     const told = await stage.gateway.arrival(mia);
     assert.ok(!/contract|clause/i.test(told.text), told.text);
-    [, path = ''] =
-      /https:\/\/mail\.example\.org\/(letters\/\S+)/.exec(told.text.replace(/=\r\n/g, '')) ?? [];
+    [, path = ''] = /https:\/\/mail\.example\.org\/(letters\/\S+)/.exec(unquoted(told.text)) ?? [];
     visitor = stage.visitor();
     assert.equal((await visitor.signIn(mia, 'not the password')).status, 403);
     const signedIn = await visitor.signIn(mia, password);
@@ -137,7 +138,7 @@ describe('a mail with large files', () => {
     const id = '<large@example.org>';
     const { text } = await send(id, 40_000);
     assert.ok(text.length < 10_000, `${text.length}`);
-    const plain = text.replace(/=\r\n/g, '');
+    const plain = unquoted(text);
     assert.match(plain, /plans\.pdf.* \(2[.,]3 MB\)/);
     assert.ok(plain.includes('Here are the plans.') && plain.includes('<b>plans</b>'), plain);
     const [, path = ''] = /https:\/\/mail\.example\.org(\/letters\/\S+)/.exec(plain) ?? assert.fail(plain);

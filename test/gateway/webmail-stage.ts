@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type WebmailPolicy, webmailPolicySchema } from '#domain/webmail/webmail-policy.ts';
 import { freePort } from '../free-port.ts';
-import type { CapturedMail } from './mail-catcher.ts';
+import { type CapturedMail, unquoted } from './mail-catcher.ts';
 import { addOurDomain } from './our-domain.ts';
 import { alice, type PdfStage, pdfStage } from './pdf-stage.ts';
 import { type Gateway, runGateway } from './run-gateway.ts';
@@ -70,7 +70,7 @@ async function stageOn(gateway: Gateway, url: string): Promise<WebmailStage> {
 
 /** In the notice to a sender. */
 export const passwordIn = ({ text }: Pick<CapturedMail, 'text'>): string =>
-  /Password: (\d+)/.exec(text.replace(/=\r\n/g, ''))?.[1] ?? assert.fail(text);
+  /Password: (\d+)/.exec(unquoted(text))?.[1] ?? assert.fail(text);
 
 export function visitorAt(url: string): Visitor {
   const cookies = new Map<string, string>();

@@ -2,6 +2,7 @@
  * Two webmail servers on machines of their own and one gateway: a letter is in both, whichever was away, and one can burn down. What
  * a partner writes arrives once, whenever the gateway dies.
  */
+
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,6 +16,7 @@ import { killAll } from '../cluster/kill-gateway.ts';
 import { childrenOf } from '../fault/process-tree.ts';
 import { freePort } from '../free-port.ts';
 import { PROGRAM } from '../program.ts';
+import { unquoted } from './mail-catcher.ts';
 import { addOurDomain } from './our-domain.ts';
 import { alice, type PdfStage, pdfStage } from './pdf-stage.ts';
 import { type Gateway, runGateway } from './run-gateway.ts';
@@ -121,7 +123,7 @@ describe('two webmail servers of a gateway', () => {
     const one = await add('one');
     const two = await add('two');
     const id = await stage.send({ to: [mia], subject: 'The contract' });
-    const notice = (await stage.noticeAbout(id)).text.replace(/=\r\n/g, '');
+    const notice = unquoted((await stage.noticeAbout(id)).text);
     const password = /Password: (\d+)/.exec(notice)?.[1] ?? assert.fail(notice);
     const visitor = visitorAt(one.url);
     await soon(async () => (await visitor.signIn(mia, password)).status === 303);

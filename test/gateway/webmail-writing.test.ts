@@ -6,7 +6,7 @@ import { attachmentsOf } from '#domain/mime/attachment.ts';
 import { octetsOf } from '#domain/mime/octets.ts';
 import { decodedBody } from '#domain/mime/transfer.ts';
 import { parseMime } from '#domain/mime/tree.ts';
-import type { CapturedMail } from './mail-catcher.ts';
+import { type CapturedMail, unquoted } from './mail-catcher.ts';
 import { opensslPartner } from './openssl.ts';
 import { until } from './until.ts';
 import { alice, type Visitor, type WebmailStage, webmailStage } from './webmail-stage.ts';
@@ -45,7 +45,7 @@ describe('writing in webmail', () => {
       headers,
     });
     const told = await stage.gateway.arrival(mia);
-    [, letter = ''] = /\/letters\/(\S+)/.exec(told.text.replace(/=\r\n/g, '')) ?? [];
+    [, letter = ''] = /\/letters\/(\S+)/.exec(unquoted(told.text)) ?? [];
     visitor = stage.visitor();
     await visitor.signIn(mia, await stage.passwordFor(id));
     const token = await visitor.token('/password');
