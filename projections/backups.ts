@@ -10,6 +10,7 @@ import {
   type BackupEvent,
   type BackupRun,
   backupDecider,
+  hasPassed,
 } from '#domain/backup/backup-run.ts';
 import { decodeEvent } from '#domain/decider.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
@@ -64,9 +65,7 @@ export class BackupsProjection implements Projection<Saved> {
 
   /** The newest one that a restore has worked with. */
   lastTested(gateway: string): NamedRun | null {
-    return (
-      this.of(gateway).find(({ end }) => end?.outcome === 'tested' || end?.outcome === 'restored') ?? null
-    );
+    return this.of(gateway).find(hasPassed) ?? null;
   }
 
   save(): Saved {

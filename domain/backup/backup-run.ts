@@ -51,6 +51,10 @@ export interface BackupRun extends Beginning {
   readonly endedAt: Instant | null;
 }
 
+/** A restore has worked with it. */
+export const hasPassed = (run: BackupRun | null): boolean =>
+  run?.end?.outcome === 'tested' || run?.end?.outcome === 'restored';
+
 type BackupRefusal = 'already-exists' | 'unknown';
 
 export const backupDecider: Decider<BackupCommand, BackupEvent, BackupRun | null, BackupRefusal> = {

@@ -9,7 +9,7 @@ const AGAIN_MS = HOUR_MS; // After a failure: a store that was away for a moment
 const LATE_MS = 2 * HOUR_MS; // Time for a large backup, and for one more attempt.
 const AFTER_ERASURE_MS = 10 * 60_000; // Several erasures in a row lead to one backup.
 /** Whatever their age: a gateway that was off for months must not remove all that it has with its first new backup. */
-const KEPT_MIN = 3;
+export const KEPT_MIN = 3;
 
 /** When they began; null: there is none. */
 export interface LastBackups {
@@ -46,11 +46,15 @@ export function isBackupOld({ plan, scheduledAt }: PlannedBackups, testedAt: Ins
   return now - testedAt > plan.everyHours * HOUR_MS + LATE_MS;
 }
 
+/** `isTested`: it has passed its restore test. Others fill up the kept ones only where there are too few of these. */
 export function expiredBackups<Stored extends { readonly madeAtMs: Instant }>(
   stored: readonly Stored[],
   keepDays: number,
   now: Instant,
+  isTested: (backup: Stored) => boolean,
 ): Stored[] {
-  const older = stored.toSorted((a, b) => b.madeAtMs - a.madeAtMs).slice(KEPT_MIN);
-  return older.filter(({ madeAtMs }) => now - madeAtMs > keepDays * DAY_MS);
+  const ranked = stored.toSorted(
+    (a, b) => Number(isTested(b)) - Number(isTested(a)) || b.madeAtMs - a.madeAtMs,
+  );
+  return ranked.slice(KEPT_MIN).filter(({ madeAtMs }) => now - madeAtMs > keepDays * DAY_MS);
 }

@@ -1,11 +1,10 @@
 /** One backup from its first octet to its end: stored, fetched back and tested; only then are old ones removed. */
 import type { BackupPlan } from '#domain/backup/backup-plan.ts';
 import type { BackupEnd } from '#domain/backup/backup-run.ts';
-import { expiredBackups } from '#domain/backup/backup-times.ts';
 import { type BackupJob, startJob } from '#node/backup/start-job.ts';
-import type { BackupStore } from '#node/backup/stores/backup-store.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
 import type { BackupProgress } from './backup-port.ts';
+import { removeExpired } from './remove-expired.ts';
 import { storeOfTarget } from './store-of-target.ts';
 
 const PROBLEM_CHARS_MAX = 500; // It stands in an event.
@@ -40,7 +39,7 @@ export async function makeBackup(parts: PortParts, begun: BegunBackup): Promise<
     await store.put(name, counted('storing', job.written()));
     sizeBytes = doneBytes;
     const proof = await job.test(counted('testing', store.get(name)));
-    await removeExpired(parts, store, begun);
+    await removeExpired(parts, store, { ...begun, keepDays: plan.keepDays });
     return { outcome: 'tested', sizeBytes, ...proof };
   } catch (error) {
     if (signal.aborted) return { outcome: 'interrupted' };
@@ -50,18 +49,5 @@ export async function makeBackup(parts: PortParts, begun: BegunBackup): Promise<
       : { outcome: 'test-failed', sizeBytes, problem };
   } finally {
     await job?.end();
-  }
-}
-
-/** Only this gateway's. A store may forbid it on purpose, and the new backup is good all the same. */
-async function removeExpired({ log }: PortParts, store: BackupStore, begun: BegunBackup): Promise<void> {
-  try {
-    const own = (await store.list()).filter(({ node }) => node === begun.node);
-    for (const { name } of expiredBackups(own, begun.plan.keepDays, begun.madeAtMs)) {
-      await store.remove(name);
-      log.info({ backup: name }, 'old backup removed');
-    }
-  } catch (error) {
-    log.warn({ problem: (error as Error).message }, 'old backups could not be removed');
   }
 }

@@ -57,7 +57,21 @@ describe('the last backup', () => {
 describe('stored backups', () => {
   it('are removed by their age, but never the last three', () => {
     const stored = [1, 2, 3, 4, 5].map((day) => ({ madeAtMs: at(day, 2) }));
-    assert.deepEqual(expiredBackups(stored, 3, at(5, 2)), [stored[0]]);
-    assert.deepEqual(expiredBackups(stored, 3, at(31, 2)), [stored[1], stored[0]]);
+    assert.deepEqual(
+      expiredBackups(stored, 3, at(5, 2), () => true),
+      [stored[0]],
+    );
+    assert.deepEqual(
+      expiredBackups(stored, 3, at(31, 2), () => true),
+      [stored[1], stored[0]],
+    );
+  });
+
+  it('count among the last three without a passed test only where there are too few others', () => {
+    const stored = [1, 2, 3, 4, 5].map((day) => ({ day, madeAtMs: at(day, 2) }));
+    const removed = (...tested: number[]) =>
+      expiredBackups(stored, 3, at(31, 2), ({ day }) => tested.includes(day)).map(({ day }) => day);
+    assert.deepEqual(removed(1, 2, 5), [4, 3]);
+    assert.deepEqual(removed(1, 5), [3, 2]);
   });
 });

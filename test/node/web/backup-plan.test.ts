@@ -3,14 +3,20 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import { BACKUP_PLAN_STREAM } from '#domain/backup/backup-plan.ts';
+import { type BackupEnd, backupDecider, backupStream } from '#domain/backup/backup-run.ts';
 import { newAgeKey } from '#node/backup/format/age-file.ts';
+import { backupName } from '#node/backup/format/backup-name.ts';
+import { folderStore } from '#node/backup/stores/folder-store.ts';
+import { perform } from '#node/web/api/port-parts.ts';
 import { approvalsPort } from '#node/web/approvals/approvals-adapter.ts';
 import { backupPort } from '#node/web/backup/backup-adapter.ts';
 import { backupAlarms } from '#node/web/backup/backup-alarms.ts';
 import type { BackupPlanChange, BackupPort } from '#node/web/backup/backup-port.ts';
 import { backupRunner } from '#node/web/backup/backup-runner.ts';
+import { removeExpired } from '#node/web/backup/remove-expired.ts';
 import { NO_S3_SERVER, s3Server } from '../backup/s3-server.ts';
 import { type RealParts, realParts } from './real-parts.ts';
 
@@ -103,5 +109,26 @@ describe('the plan for backups', () => {
     assert.deepEqual(await codesIn(100), []);
     await set({ everyHours: 24 });
     assert.deepEqual([await codesIn(0), await codesIn(3)], [[], ['backup-old']]);
+  });
+});
+
+describe('old backups', () => {
+  it('stay if they are the last good ones, however many have failed their test since', async () => {
+    const [node, dayMs, store] = ['gateway-9-5f3a09c2', 86_400_000, folderStore(folder)];
+    const nameOn = (day: number): string => backupName(node, day * dayMs);
+    const good: BackupEnd = { outcome: 'tested', sizeBytes: 1, position: '1', mails: 0, key: 'used' };
+    const bad: BackupEnd = { outcome: 'test-failed', sizeBytes: 1, problem: 'damaged' };
+    const begin = { type: 'BeginBackup', gateway: 'gateway-9', keys: [], place: folder, at: 0 } as const;
+    for (const [day, end] of [good, good, good, bad, bad, bad].entries()) {
+      for (const command of [begin, { type: 'EndBackup', end, at: 0 } as const])
+        await perform(stage.parts, backupDecider, backupStream(nameOn(day)), command, stage.by('sam'));
+      await store.put(nameOn(day), Readable.from([Buffer.from('x')]));
+    }
+    await store.put(nameOn(99), Readable.from([Buffer.from('x')]));
+    await removeExpired(stage.parts, store, { node, name: nameOn(99), madeAtMs: 99 * dayMs, keepDays: 30 });
+    assert.deepEqual(
+      (await store.list()).map(({ name }) => name),
+      [99, 2, 1].map(nameOn),
+    );
   });
 });
