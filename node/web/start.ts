@@ -18,6 +18,7 @@ import { serveAnswers } from '#node/publish/answers/serve-answers.ts';
 import { type Publications, publicationAt } from '#node/publish/lists/serve-publications.ts';
 import { openJournal } from '#node/trace/journal.ts';
 import { validateClient } from '#node/validate/client.ts';
+import { answerAlarmMail } from '#node/web/alarms/alarm-mails.ts';
 import { alarmWatch } from '#node/web/alarms/alarm-watch.ts';
 import { keepWatch } from '#node/web/alarms/keep-watch.ts';
 import { otherGateways } from '#node/web/api/other-gateways.ts';
@@ -78,7 +79,8 @@ export const start: StartProcess = async (context) => {
   const looks = heldLooksClient(layout);
   const waiting = ownWaiting({ ...parts, journal, looks });
   const queue = allWaiting(waiting, gateways, others.waiting);
-  const watch = alarmWatch({ ...parts, fetch, nowMs, leads: () => cluster.leads('alarms') });
+  const mailing = { ...parts, gateways, others, nowMs };
+  const watch = alarmWatch({ ...mailing, fetch, leads: () => cluster.leads('alarms') });
   const backups = backupRunner({ ...parts, nowMs });
   const reading = { ...parts, fetch, nowMs, readings: readings(), alarmWatch: watch, backups };
   const outbox = sessionOutbox(reading, shelfIn(layout));
@@ -87,7 +89,7 @@ export const start: StartProcess = async (context) => {
   const traces = await serveTraces(
     layout,
     held,
-    (asked) => ports.system.answer(asked) ?? answerWaiting(waiting, asked),
+    (asked) => ports.system.answer(asked) ?? answerAlarmMail(mailing, asked) ?? answerWaiting(waiting, asked),
     log,
   );
   const authorities = publishedAuthorities(models, nowMs);

@@ -1,4 +1,5 @@
-/** What is set for the flow of mail on one gateway counts on the other: DKIM keys, connection rules, devices. */
+/** What is set for the flow of mail on one gateway counts on the other: DKIM keys, connection rules, devices, alarm mails. */
+import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -74,5 +75,21 @@ describe('a cluster of two', () => {
       return answer?.code === 550;
     };
     await until(isHeld, WITHIN_MS, () => 'the device is not known on the other gateway');
+  });
+
+  it('mails the alarms of a stopped one from the other, and says so when both are stopped', async () => {
+    const target = `it@${OURS}`;
+    await second.admin.change('alarms.setChannel', { name: 'team', kind: 'mail', target, reason });
+    const test = async () =>
+      (await second.admin.change<{ problem: string | null }>('alarms.test', { name: 'team' })).problem;
+    await second.admin.change('system.setRunLevel', { level: 'stopped', reason });
+    await until(
+      async () => (await test()) === null,
+      WITHIN_MS,
+      () => cluster.output(),
+    );
+    await first.arrival(target, ({ text }) => text.includes('Test: test on gw-2'));
+    await first.admin.change('system.setRunLevel', { level: 'stopped', reason });
+    assert.equal(await test(), 'this gateway is stopped, and no other gateway can send the mail');
   });
 });

@@ -8,18 +8,17 @@ import { createHash, createHmac } from 'node:crypto';
 import type { AlarmChannel } from '#domain/operators/alarm-channels.ts';
 import { syslogAddress } from '#node/config/syslog-address.ts';
 import type { FetchPort } from '#node/fetch/port.ts';
-import { sendEndingMail } from '#node/protect/answers/ending-mail.ts';
 import { openSyslog } from '#node/syslog/syslog-link.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
+import { type MailParts, sendAlarmMail } from './alarm-mails.ts';
 import { type AlarmMessage, headline, linesOf } from './alarm-messages.ts';
 
 const WEBHOOK_LIMITS = { timeoutMs: 10_000, bytesMax: 1024 * 1024 }; // The answer is not looked at.
 const BASE64_SECRET = 'whsec_';
 const SYSLOG_SEVERITIES = { red: 2, amber: 4, calm: 5 } as const; // Critical, warning, notice.
 
-export interface CourierParts extends Pick<PortParts, 'settings' | 'layout' | 'models' | 'keys'> {
+export interface CourierParts extends MailParts, Pick<PortParts, 'keys'> {
   readonly fetch: Pick<FetchPort, 'post'>;
-  readonly nowMs: () => number;
 }
 
 export interface Webhook {
@@ -39,6 +38,12 @@ export async function openWebhook({ keys }: Pick<PortParts, 'keys'>, token: stri
   return JSON.parse(Buffer.from(octets).toString('utf8')) as Webhook;
 }
 
+/** What is known without trying: why nothing may be carried to it. A mail goes in clear, by the way of mail for our own people. */
+export function obstacleOf({ models }: CourierParts, { kind, target }: AlarmChannel): string | null {
+  if (kind !== 'mail' || models.people.domainOf(target) !== null) return null;
+  return `the mail domain of ${target} was removed: add it again, or give the channel another address`;
+}
+
 export function alarmCouriers(parts: CourierParts): AlarmCouriers {
   const opened = new Map<string, Webhook>();
   async function webhookOf(token: string): Promise<Webhook> {
@@ -55,10 +60,7 @@ export function alarmCouriers(parts: CourierParts): AlarmCouriers {
     async carry({ kind, target, sealed }, messages) {
       if (kind === 'webhook') return post(parts, await webhookOf(sealed ?? ''), messages);
       if (kind === 'syslog') return toSyslog(parts, target, messages);
-      // It goes in clear, by the way of mail for our own people.
-      if (parts.models.people.domainOf(target) === null)
-        throw new Error(`${target} is in none of your mail domains`);
-      return sendEndingMail(parts, { to: target, subject: headline(messages), lines: linesOf(messages) });
+      return sendAlarmMail(parts, { to: target, subject: headline(messages), lines: linesOf(messages) });
     },
   };
 }

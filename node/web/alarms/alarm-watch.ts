@@ -20,8 +20,8 @@ import {
   observe,
   recordsSchema,
 } from './alarm-book.ts';
-import { alarmCouriers, type CourierParts } from './alarm-couriers.ts';
-import { alarmMessage, testMessage } from './alarm-messages.ts';
+import { alarmCouriers, type CourierParts, obstacleOf } from './alarm-couriers.ts';
+import { type AlarmMessage, alarmMessage, testMessage } from './alarm-messages.ts';
 
 const AT_ONCE = 12; // With the longest texts within what `fetch` sends; the rest goes at the next look.
 const AGAIN_MS_MAX = 15 * 60_000; // The wait is as long as the channel has failed, so it doubles up to this.
@@ -51,31 +51,28 @@ export function alarmWatch(parts: WatchParts): AlarmWatch {
   const file = historyFile(parts);
   const book = alarmBook(file.read());
   const couriers = alarmCouriers(parts);
-  // By the channel as the log has it: one that is changed begins anew.
-  const healths = new WeakMap<AlarmChannel, ChannelHealth>();
-  const health = (channel: AlarmChannel): ChannelHealth =>
-    healths.get(channel) ?? { sentAtMs: null, failure: null };
+  const { health, note } = channelHealths(parts);
 
-  async function attempt(channel: AlarmChannel, carrying: Promise<void>): Promise<string | null> {
-    const problem = await carrying.then(() => null, problemOf);
-    const { sentAtMs, failure } = health(channel);
-    const lastMs = nowMs();
-    if (problem === null) healths.set(channel, { sentAtMs: lastMs, failure: null });
-    else
-      healths.set(channel, { sentAtMs, failure: { sinceMs: failure?.sinceMs ?? lastMs, lastMs, problem } });
-    if (problem !== null) log.warn({ channel: channel.name, problem }, 'alarms not sent');
+  async function attempt(channel: AlarmChannel, messages: readonly AlarmMessage[]): Promise<string | null> {
+    const obstacle = obstacleOf(parts, channel);
+    if (obstacle !== null) return obstacle;
+    const problem = await couriers.carry(channel, messages).then(() => null, problemOf);
+    note(channel, problem);
     return problem;
   }
 
   async function tell(channel: AlarmChannel, due: readonly AlarmNotice[]): Promise<void> {
     markOwed(due, channel.name);
     const { failure } = health(channel);
-    const waitMs = failure === null ? 0 : Math.min(failure.lastMs - failure.sinceMs, AGAIN_MS_MAX);
+    // A mail burdens no other server, and is to leave as soon as a gateway runs again.
+    const waitMs =
+      failure === null || channel.kind === 'mail'
+        ? 0
+        : Math.min(failure.lastMs - failure.sinceMs, AGAIN_MS_MAX);
     if (due.length === 0 || (failure !== null && nowMs() < failure.lastMs + waitMs)) return;
     const notices = due.slice(0, AT_ONCE);
     const messages = notices.map(({ event, record }) => alarmMessage(event, record, settings));
-    if ((await attempt(channel, couriers.carry(channel, messages))) === null)
-      markTold(notices, channel.name, nowMs());
+    if ((await attempt(channel, messages)) === null) markTold(notices, channel.name, nowMs());
   }
 
   return {
@@ -100,10 +97,39 @@ export function alarmWatch(parts: WatchParts): AlarmWatch {
       file.write(book.records);
       await couriers.prepare(channels);
     },
-    test: (channel) =>
-      attempt(channel, couriers.carry(channel, [testMessage(channel.name, settings, nowMs())])),
+    test: (channel) => attempt(channel, [testMessage(channel.name, settings, nowMs())]),
     health,
     history: () => book.records,
+  };
+}
+
+/** By the channel as the log has it: one that is changed begins anew. */
+function channelHealths(parts: WatchParts) {
+  const { log, nowMs } = parts;
+  const tried = new WeakMap<AlarmChannel, ChannelHealth>();
+  const blockedSince = new WeakMap<AlarmChannel, number>();
+  const lastOf = (channel: AlarmChannel): ChannelHealth =>
+    tried.get(channel) ?? { sentAtMs: null, failure: null };
+  return {
+    /** An obstacle counts from the moment it is there, not from the first alarm that it keeps away. */
+    health(channel: AlarmChannel): ChannelHealth {
+      const problem = obstacleOf(parts, channel);
+      if (problem === null) {
+        blockedSince.delete(channel);
+        return lastOf(channel);
+      }
+      const sinceMs = blockedSince.get(channel) ?? nowMs();
+      blockedSince.set(channel, sinceMs);
+      return { ...lastOf(channel), failure: { sinceMs, lastMs: sinceMs, problem } };
+    },
+    /** How an attempt has ended. */
+    note(channel: AlarmChannel, problem: string | null): void {
+      const { sentAtMs, failure } = lastOf(channel);
+      const lastMs = nowMs();
+      if (problem === null) return void tried.set(channel, { sentAtMs: lastMs, failure: null });
+      tried.set(channel, { sentAtMs, failure: { sinceMs: failure?.sinceMs ?? lastMs, lastMs, problem } });
+      if (problem !== failure?.problem) log.warn({ channel: channel.name, problem }, 'alarms not sent');
+    },
   };
 }
 

@@ -52,6 +52,8 @@ function watchOf(name: string = randomUUID(), more: Partial<WatchParts> = {}): A
     layout: { ...parts.layout, web: join(parts.layout.root, name) },
     fetch: { post: (request) => guardedPost(request, allowedRanges(['127.0.0.1/32'])) },
     leads: async () => true,
+    gateways: { ask: async () => [] },
+    others: { waiting: async () => null },
     ...more,
   });
 }
