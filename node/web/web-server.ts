@@ -233,7 +233,7 @@ function serveTokenApi(
 ): void {
   serveMachines(app, {
     ...{ procedures: ADMIN_PROCEDURES, ports, log },
-    answers: async () => (await import('./described-answers.ts')).DESCRIBED_ANSWERS,
+    describe: async () => (await import('./describe-api.ts')).describeApi(),
     isSignedIn: async (request) => (await entrance.callerOf(request)) !== null,
     contextOf: (caller, { ip, headers }) => ({
       ...(caller.organisation === null ? { ports, trace } : within(caller.organisation)),

@@ -16,6 +16,7 @@ import {
 } from '#domain/machines/api-request.ts';
 import { execute } from '#node/ledger/execute.ts';
 import { type PortParts, unavailable } from '#node/web/api/port-parts.ts';
+import { KEPT_ANSWERS } from './kept-answers.ts';
 import { Problem, problemOf } from './problem.ts';
 import type { KeyedRequest, TokensPort } from './tokens-port.ts';
 
@@ -76,7 +77,7 @@ export function doOnce(parts: Parts): TokensPort['once'] {
     });
     const answer = sealed(request, json);
     memory.keep(stream, answer);
-    const mayStay = (json === 'null' || request.hasNoSecret) && answer.length <= SEALED_CHARS_MAX;
+    const mayStay = (json === 'null' || KEPT_ANSWERS.has(procedure)) && answer.length <= SEALED_CHARS_MAX;
     await end('done', mayStay ? answer : null);
     return { json, isReplay: false };
   };

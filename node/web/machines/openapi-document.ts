@@ -1,4 +1,5 @@
-/** The API for machines as an OpenAPI 3.1 document, made from the schemas that check the procedures' input. */
+/** The API for machines as an OpenAPI 3.1 document, made from the schemas that check the procedures' input and those of their answers. */
+import assert from 'node:assert/strict';
 import { z } from 'zod';
 import { VERSION } from '#node/process/version.ts';
 import { PROCEDURE_ACCESS } from '#node/web/api/roles.ts';
@@ -8,29 +9,35 @@ import { isOpenToTokens, scopeWordsFor } from './token-scope.ts';
 
 export const API_ROOT = '/api/v1';
 export const IDEMPOTENCY_KEY = /^[!-~]{1,255}$/;
-
-/** By the name of the procedure. */
-export type DescribedAnswers = Readonly<Record<string, z.ZodType>>;
+export const COMPONENTS = '#/components/schemas/';
 
 const CONTROLS = '\\x00-\\x1f\\x7f-\\x9f';
 
-type Schema = Record<string, unknown>;
+export type Schema = Record<string, unknown>;
+
+export interface AnswerSchemas {
+  /** By the name of the procedure. */
+  readonly answers: Readonly<Record<string, Schema>>;
+  /** The named types that they refer to. */
+  readonly components: Readonly<Record<string, Schema>>;
+}
 
 const ABOUT =
   'The procedures of the admin page, for machines. Times are milliseconds since 1970; positions in the log are decimal strings. ' +
-  'The gateway checks more than a schema can say, and trims text first. Answers may gain fields. ' +
+  'The gateway checks more than a schema can say, and trims text first. Answers may gain fields, and their enums values. ' +
   'Patterns are those of ECMAScript with the flag u.';
 
-export function openApiDocument(procedures: readonly ListedProcedure[], answers: DescribedAnswers): object {
-  const schemas: Record<string, Schema> = {};
-  const named = (name: string, schema: z.ZodType): Schema => {
-    Object.assign(schemas, components(name, schema));
-    return { $ref: `#/components/schemas/${name}` };
+export function openApiDocument(procedures: readonly ListedProcedure[], told: AnswerSchemas): object {
+  const schemas: Record<string, Schema> = { ...told.components };
+  const named = (name: string, schema: z.ZodType | Schema): Schema => {
+    assert(!Object.hasOwn(schemas, name), `two schemas are called ${name}`);
+    Object.assign(schemas, schema instanceof z.ZodType ? components(name, schema) : { [name]: schema });
+    return { $ref: `${COMPONENTS}${name}` };
   };
   const open = procedures.filter(isOpenToTokens);
   const paths = open.map((one) => [
     `/${one.name.replaceAll('.', '/')}`,
-    { post: operation(one, answers[one.name], named) },
+    { post: operation(one, told.answers[one.name], named) },
   ]);
   const problem = { 'application/problem+json': { schema: named('Problem', problemSchema) } };
   return {
@@ -67,16 +74,16 @@ export function openApiDocument(procedures: readonly ListedProcedure[], answers:
 
 function operation(
   procedure: ListedProcedure,
-  answer: z.ZodType | undefined,
-  named: (name: string, schema: z.ZodType) => Schema,
+  answer: Schema | undefined,
+  named: (name: string, schema: z.ZodType | Schema) => Schema,
 ): object {
   const { name, changes, input } = procedure;
+  assert(answer, `the answer of ${name} is not described`);
   const [topic, ...steps] = name.split('.');
   const operationId = name.replace(/\.(.)/g, (_dot, letter: string) => letter.toUpperCase());
   const access = PROCEDURE_ACCESS[name] ?? [];
   const roles = typeof access === 'string' ? 'all' : ['administrator', ...access].join(', ');
   const json = (schema: Schema) => ({ 'application/json': { schema } });
-  const isEmpty = answer instanceof z.ZodNull;
   const problem = { $ref: '#/components/responses/Problem' };
   return {
     operationId,
@@ -91,12 +98,10 @@ function operation(
       },
     }),
     responses: {
-      200: answer
-        ? {
-            description: 'Done.',
-            content: json(isEmpty ? { type: 'null' } : named(`${operationId}Answer`, answer)),
-          }
-        : { description: 'Done. The form of this answer is not described.', content: json({}) },
+      200: {
+        description: 'Done.',
+        content: json(answer.type === 'null' ? answer : named(`${operationId}Answer`, answer)),
+      },
       '4XX': problem,
       '5XX': problem,
     },
@@ -117,7 +122,7 @@ function components(name: string, schema: z.ZodType): Record<string, Schema> {
     // Few languages beside JavaScript know the class by its name; it only stands within brackets.
     if (key === 'pattern' && typeof value === 'string') return value.replaceAll('\\p{Cc}', CONTROLS);
     if (key !== '$ref' || typeof value !== 'string') return value;
-    return `#/components/schemas/${value === '#' ? name : partName(value.replace('#/$defs/', ''))}`;
+    return `${COMPONENTS}${value === '#' ? name : partName(value.replace('#/$defs/', ''))}`;
   }) as Schema & { $defs?: Record<string, Schema> };
   const parts = Object.entries($defs).map(([part, inner]) => [partName(part), inner]);
   return { [name]: whole, ...Object.fromEntries(parts) };

@@ -9,7 +9,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Log } from '#node/process/log.ts';
 import type { AdminContext, AdminPorts, Caller } from '#node/web/api/context.ts';
 import { BODY_BYTES_MAX } from '#node/web/api/request-guard.ts';
-import { API_ROOT, type DescribedAnswers, IDEMPOTENCY_KEY, openApiDocument } from './openapi-document.ts';
+import { API_ROOT, IDEMPOTENCY_KEY } from './openapi-document.ts';
 import { Problem, problemOf } from './problem.ts';
 import type { ListedProcedure } from './procedure-list.ts';
 import { type TokenCaller, tokenCaller } from './token-caller.ts';
@@ -17,7 +17,8 @@ import { isOpenToTokens } from './token-scope.ts';
 
 export interface MachineParts {
   readonly procedures: readonly ListedProcedure[];
-  answers(): Promise<DescribedAnswers>;
+  /** The OpenAPI document. */
+  describe(): Promise<object>;
   readonly ports: AdminPorts;
   readonly log: Log;
   contextOf(caller: Caller, request: FastifyRequest): AdminContext | Promise<AdminContext>;
@@ -62,7 +63,7 @@ export function serveMachines(app: FastifyInstance, parts: MachineParts): void {
     api.get(`${API_ROOT}/openapi.json`, async (request, reply) => {
       if (request.headers.authorization !== undefined || !(await parts.isSignedIn(request)))
         await holderOf(request);
-      document ??= JSON.stringify(openApiDocument(parts.procedures, await parts.answers()));
+      document ??= JSON.stringify(await parts.describe());
       return reply.type('application/json').send(document);
     });
     api.all(`${API_ROOT}/*`, { bodyLimit: BODY_BYTES_MAX, onRequest: admit }, async (request, reply) => {
@@ -95,11 +96,7 @@ async function answer(
   // A slip in the input does not use up the key.
   const checked = await procedure.input?.safeParseAsync(input);
   if (checked?.error) throw new TRPCError({ code: 'BAD_REQUEST', cause: checked.error });
-  const hasNoSecret = Object.hasOwn(await parts.answers(), procedure.name);
-  return parts.ports.tokens.once(
-    { token, key, actor: caller.actor, procedure: procedure.name, input, hasNoSecret },
-    run,
-  );
+  return parts.ports.tokens.once({ token, key, actor: caller.actor, procedure: procedure.name, input }, run);
 }
 
 function sendProblem(error: Error, request: FastifyRequest, reply: FastifyReply, log: Log): FastifyReply {

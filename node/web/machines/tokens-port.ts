@@ -21,8 +21,6 @@ export interface KeyedRequest {
   readonly actor: string;
   readonly procedure: string;
   readonly input: unknown;
-  /** Its answer is known to hold no password and no private key. */
-  readonly hasNoSecret: boolean;
 }
 
 export interface TokensPort {

@@ -15,6 +15,7 @@ import { adminRouter } from '#node/web/admin-router.ts';
 import type { AdminContext, AdminPorts } from '#node/web/api/context.ts';
 import { DISCLOSING } from '#node/web/api/disclosures.ts';
 import { PROCEDURE_ACCESS } from '#node/web/api/roles.ts';
+import { KEPT_ANSWERS } from '#node/web/machines/kept-answers.ts';
 import { type RunningLedger, runningLedger } from '../ledger/running-ledger.ts';
 import { GIVES_NOTHING_AWAY, RECORDS_ITSELF } from './what-leaves.ts';
 
@@ -28,6 +29,10 @@ describe('the list of what leaves', () => {
       'Does its answer hold a secret or an export? Add it to node/web/api/disclosures.ts, or else to test/node/web/what-leaves.ts',
     );
     assert.deepEqual(judged.toSorted(), all.toSorted());
+  });
+
+  it('has no answer that the log keeps for a repeated request', () => {
+    for (const name of KEPT_ANSWERS) assert.ok(GIVES_NOTHING_AWAY.includes(name), name);
   });
 
   it('names kinds of events that exist', () => {

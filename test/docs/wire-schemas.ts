@@ -1,0 +1,175 @@
+/**
+ * JSON Schemas (2020-12) of what `JSON.stringify` makes of values of TypeScript types.
+ *
+ * A type with a name becomes a component. Fields and choices are sorted, since the compiler's order depends on what it saw first.
+ * Errors: throws, with the place, for a type that JSON loses or refuses (bigint, Map, Buffer, functions) and for `any`.
+ */
+import ts from 'typescript';
+import { COMPONENTS, type Schema } from '#node/web/machines/openapi-document.ts';
+
+const { TypeFlags: Is } = ts;
+const ABSENT = Is.Undefined | Is.Void;
+
+export interface WireSchemas {
+  /** Of a whole answer. `place` names it in errors. */
+  schemaOf(type: ts.Type, place: string): Schema;
+  /** What the schemas so far refer to, by name. */
+  components(): Record<string, Schema>;
+}
+
+interface Walk {
+  readonly checker: ts.TypeChecker;
+  readonly names: ReadonlyMap<ts.Type, ts.Symbol>;
+  readonly named: Map<string, { readonly symbol: ts.Symbol; schema: Schema }>;
+  /** Types without a name on the way from the last component to here. */
+  readonly inside: readonly ts.Type[];
+}
+
+/** Only the types that `files` declare lend their names. */
+export function wireSchemas(checker: ts.TypeChecker, files: readonly ts.SourceFile[]): WireSchemas {
+  const walk: Walk = { checker, names: declaredNames(checker, files), named: new Map(), inside: [] };
+  return {
+    schemaOf: (type, place) => valueSchema(walk, type, place),
+    components: () =>
+      Object.fromEntries([...walk.named.keys()].sort().map((name) => [name, walk.named.get(name)!.schema])),
+  };
+}
+
+/** The compiler forgets the name of `type RuleBook = z.infer<…>`, so the declarations are asked. */
+function declaredNames(checker: ts.TypeChecker, files: readonly ts.SourceFile[]): Map<ts.Type, ts.Symbol> {
+  const names = new Map<ts.Type, ts.Symbol>();
+  for (const file of files.toSorted((a, b) => (a.fileName < b.fileName ? -1 : 1)))
+    for (const said of file.statements) {
+      if (!(ts.isInterfaceDeclaration(said) || ts.isTypeAliasDeclaration(said)) || said.typeParameters)
+        continue;
+      const symbol = checker.getSymbolAtLocation(said.name)!;
+      const type = checker.getDeclaredTypeOfSymbol(symbol);
+      if (!(type.flags & (Is.Object | Is.UnionOrIntersection)) || type.flags & Is.Boolean) continue;
+      if (checker.isArrayLikeType(type)) continue; // All lists of one thing are one type.
+      if (!names.has(type) || (type.aliasSymbol ?? type.symbol) === symbol) names.set(type, symbol);
+    }
+  return names;
+}
+
+const partsOf = (type: ts.Type): readonly ts.Type[] => (type.isUnion() ? type.types : [type]);
+const has = (type: ts.Type, flags: ts.TypeFlags): boolean => partsOf(type).some((part) => part.flags & flags);
+
+/** In a list and as a whole answer `undefined` becomes null. A field passes `Is.Null`: it is left out instead. */
+function valueSchema(walk: Walk, type: ts.Type, place: string, asNull = Is.Null | ABSENT): Schema {
+  if (type.flags & Is.Any) throw new Error(`${place} is any: give it a type`);
+  if (type.flags & Is.Unknown) return {};
+  const present = walk.checker.getNonNullableType(type);
+  const isThere = partsOf(type).some((part) => !(part.flags & (Is.Null | Is.Never | ABSENT)));
+  return choice([
+    ...(isThere ? [namedSchema(walk, present, place)] : []),
+    ...(has(type, asNull) ? [{ type: 'null' }] : []),
+  ]);
+}
+
+function namedSchema(walk: Walk, type: ts.Type, place: string): Schema {
+  const symbol = walk.names.get(type);
+  if (symbol === undefined) {
+    if (walk.inside.includes(type)) throw new Error(`${place} contains itself: give its type a name`);
+    return formSchema({ ...walk, inside: [...walk.inside, type] }, type, place);
+  }
+  const known = walk.named.get(symbol.name);
+  if (known === undefined) {
+    const entry = { symbol, schema: {} };
+    walk.named.set(symbol.name, entry);
+    entry.schema = described(walk, symbol, formSchema({ ...walk, inside: [] }, type, place));
+  } else if (known.symbol !== symbol) {
+    const files = [known.symbol, symbol].map((one) => one.declarations?.[0]?.getSourceFile().fileName);
+    throw new Error(`Answers have two types called ${symbol.name}: rename one (${files.join(', ')})`);
+  }
+  return { $ref: `${COMPONENTS}${symbol.name}` };
+}
+
+function formSchema(walk: Walk, type: ts.Type, place: string): Schema {
+  const { checker } = walk;
+  if (type.flags & Is.Boolean) return { type: 'boolean' };
+  if (type.isUnion()) {
+    const parts = type.types.filter((part) => !(part.flags & ABSENT));
+    return choice(parts.map((part) => valueSchema(walk, part, place)));
+  }
+  if (type.isStringLiteral() || type.isNumberLiteral())
+    return { type: typeof type.value, enum: [type.value] };
+  if (type.flags & Is.BooleanLiteral)
+    return { type: 'boolean', enum: [checker.typeToString(type) === 'true'] };
+  if (type.flags & Is.StringLike) return { type: 'string' };
+  if (type.flags & Is.NumberLike) return { type: 'number' };
+  const branded = type.isIntersection() && type.types.find((part) => !(part.flags & Is.Object));
+  if (branded) return formSchema(walk, branded, place);
+  if (checker.isArrayType(type) || checker.isTupleType(type))
+    return listSchema(walk, type as ts.TypeReference, `${place}[]`);
+  const isCode = (one: ts.Type): boolean => one.getCallSignatures().length > 0;
+  const hasMethods = type.getProperties().some((field) => isCode(checker.getTypeOfSymbol(field)));
+  if (!(type.flags & (Is.Object | Is.Intersection | Is.NonPrimitive)) || isCode(type) || hasMethods)
+    throw new Error(`${place} is ${checker.typeToString(type)}, which JSON does not carry`);
+  return objectSchema(walk, type, place);
+}
+
+function listSchema(walk: Walk, type: ts.TypeReference, place: string): Schema {
+  const items = walk.checker.getTypeArguments(type).map((item) => valueSchema(walk, item, place));
+  if (!walk.checker.isTupleType(type)) return { type: 'array', items: items[0] };
+  const { minLength, fixedLength } = (type as ts.TupleTypeReference).target;
+  return {
+    type: 'array',
+    ...(fixedLength > 0 && { prefixItems: items.slice(0, fixedLength) }),
+    ...(minLength > 0 && { minItems: minLength }),
+    ...(items.length > fixedLength ? { items: choice(items.slice(fixedLength)) } : { maxItems: fixedLength }),
+  };
+}
+
+function objectSchema(walk: Walk, type: ts.Type, place: string): Schema {
+  const { checker } = walk;
+  const fields = type
+    .getProperties()
+    .map((symbol) => ({ symbol, name: symbol.name, value: checker.getTypeOfSymbol(symbol) }))
+    .filter(({ symbol }) => !String(symbol.escapedName).startsWith('__@')) // Named by a symbol.
+    .filter(({ value }) => partsOf(value).some((part) => !(part.flags & (ABSENT | Is.Never))))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+  const properties = fields.map(({ symbol, name, value }) => [
+    name,
+    described(walk, symbol, valueSchema(walk, value, `${place}.${name}`, Is.Null)),
+  ]);
+  const required = fields
+    .filter(
+      ({ symbol, value }) => !(symbol.flags & ts.SymbolFlags.Optional) && !has(value, ABSENT | Is.Unknown),
+    )
+    .map(({ name }) => name);
+  const others = checker
+    .getIndexInfosOfType(type)
+    .map((index) => valueSchema(walk, index.type, `${place}.*`, Is.Null));
+  return {
+    type: 'object',
+    ...(properties.length > 0 && { properties: Object.fromEntries(properties) }),
+    ...(required.length > 0 && { required }),
+    ...(others.length > 0 && { additionalProperties: choice(others) }),
+  };
+}
+
+function described({ checker }: Walk, symbol: ts.Symbol, schema: Schema): Schema {
+  const description = ts.displayPartsToString(symbol.getDocumentationComment(checker)).replace(/\s+/g, ' ');
+  return description === '' ? schema : { description, ...schema };
+}
+
+/** One of these, said as shortly as it can be: literals of a kind are one `enum`, plain kinds one `type`. */
+function choice(schemas: readonly Schema[]): Schema {
+  if (schemas.length === 1) return schemas[0]!;
+  const flat = schemas.flatMap((schema) => (schema.anyOf as Schema[] | undefined) ?? [schema]);
+  const literals = Map.groupBy(
+    flat.filter((schema) => schema.enum),
+    ({ type }) => type,
+  );
+  const joined = [...literals].map(([type, ofKind]) => {
+    const values = [...new Set(ofKind.flatMap((schema) => schema.enum))].sort();
+    return type === 'boolean' && values.length === 2 ? { type } : { type, enum: values };
+  });
+  const texts = [...joined, ...flat.filter((schema) => !schema.enum)].map((schema) => JSON.stringify(schema));
+  const anyOf = [...new Set(texts)].sort().map((text) => JSON.parse(text) as Schema);
+  if (anyOf.length === 0) return { not: {} };
+  if (anyOf.length === 1) return anyOf[0]!;
+  if (anyOf.some((schema) => Object.keys(schema).join() !== 'type')) return { anyOf };
+  const kinds = new Set(anyOf.flatMap(({ type }) => type));
+  return { type: [...kinds].sort((a, b) => Number(a === 'null') - Number(b === 'null')) };
+}
