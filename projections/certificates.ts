@@ -18,9 +18,13 @@ interface SavedCertificates {
   readonly all: SavedTable;
   readonly indexes: readonly SavedIndex[];
   readonly authorities: ReadonlySet<number>;
-  readonly rivals: ReadonlySet<number>;
+  readonly contested: ReadonlySet<string>;
   readonly erased: ReadonlySet<number>;
 }
+
+/** `address`: in lower case. */
+const names = ({ facts }: KnownCertificate, address: string): boolean =>
+  facts.addresses.some((one) => one.toLowerCase() === address);
 
 export class CertificatesProjection implements Projection<SavedCertificates> {
   readonly #all: CertificateTable;
@@ -29,7 +33,8 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   readonly #byAddress = new RowIndex();
   readonly #indexes = [this.#byFingerprint, this.#byKey, this.#byAddress];
   #authorities = new Set<number>();
-  #rivals = new Set<number>();
+  /** Addresses in lower case. All certificates of any other address have the same key. */
+  #contested = new Set<string>();
   /** Rows that no list and no search shows. */
   #erased = new Set<number>();
   /** Grows with every event about a CA certificate: what was derived from paths may not hold any more. */
@@ -74,7 +79,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
       const { facts, origin } = this.#all.at(row);
       return facts.sha256 === sha256 && (origin === 'own-ca' || !this.#erased.has(row));
     };
-    return this.#byFingerprint.of(sha256).find(isIt) ?? null;
+    return this.#byFingerprint.findLast(sha256, isIt);
   }
 
   /** From now on. */
@@ -84,18 +89,13 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     this.#byKey.add(publicKeySha256, row);
     if (usages.includes('ca')) this.#authorities.add(row);
     for (const address of new Set(addresses.map((one) => one.toLowerCase()))) {
-      for (const { row: other, known } of this.#ofAddress(address)) {
-        if (known.facts.publicKeySha256 === publicKeySha256) continue;
-        this.#rivals.add(other).add(row);
-      }
+      const isOfIt = (other: number): boolean =>
+        !this.#erased.has(other) && names(this.#all.at(other), address);
+      const last = this.#byAddress.findLast(address, isOfIt);
+      if (last === null) this.#contested.delete(address);
+      else if (this.#all.at(last).facts.publicKeySha256 !== publicKeySha256) this.#contested.add(address);
       this.#byAddress.add(address, row);
     }
-  }
-
-  /** In lower case. */
-  #ofAddress(address: string): { row: number; known: KnownCertificate }[] {
-    const rows = this.#shown(this.#byAddress.of(address)).map((row) => ({ row, known: this.#all.at(row) }));
-    return rows.filter(({ known }) => known.facts.addresses.some((one) => one.toLowerCase() === address));
   }
 
   save(): SavedCertificates {
@@ -103,17 +103,17 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
       all: this.#all.save(),
       indexes: this.#indexes.map((index) => index.save()),
       authorities: this.#authorities,
-      rivals: this.#rivals,
+      contested: this.#contested,
       erased: this.#erased,
     };
   }
 
-  restore({ all, indexes, authorities, rivals, erased }: SavedCertificates): void {
+  restore({ all, indexes, authorities, contested, erased }: SavedCertificates): void {
     this.#all.restore(all);
     for (const [at, index] of this.#indexes.entries()) index.restore(indexes[at]!);
     this.#authorities = new Set(authorities);
     this.#madeAuthorities = null;
-    this.#rivals = new Set(rivals);
+    this.#contested = new Set(contested);
     this.#erased = new Set(erased);
   }
 
@@ -129,7 +129,8 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
 
   /** Those, too. */
   naming(address: string): KnownCertificate[] {
-    return this.#ofAddress(address.toLowerCase()).map(({ known }) => known);
+    const lower = address.toLowerCase();
+    return this.#known(this.#byAddress.of(lower)).filter((known) => names(known, lower));
   }
 
   /** All of one public key (hex SHA-256 of its SubjectPublicKeyInfo); none that `isOnlyInDirectory`. */
@@ -144,9 +145,9 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     return this.#madeAuthorities;
   }
 
-  /** Those with an address for which another public key is known, too. */
-  rivals(): KnownCertificate[] {
-    return this.#known([...this.#rivals]).filter((known) => !isOnlyInDirectory(known));
+  /** In lower case: those for which several public keys have become known. */
+  contestedAddresses(): ReadonlySet<string> {
+    return this.#contested;
   }
 
   *all(): Iterable<KnownCertificate> {

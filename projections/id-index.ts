@@ -2,19 +2,24 @@
  * Ids of things by what people look for: an address, a public key. Most have one only, which costs no list of its own: with
  * 100,000 partners that is what counts.
  */
-export class IdIndex {
-  readonly #ids = new Map<string, string | readonly string[]>();
+const COPIED_MAX = 16; // A list that grows in place keeps room for as many more.
 
-  /** Behind those that are there. */
+export class IdIndex {
+  readonly #ids = new Map<string, string | string[]>();
+
+  /** Behind those that are there; `id` is none of them. */
   add(key: string, id: string): void {
-    const present = this.of(key);
-    if (!present.includes(id)) this.#ids.set(key, present.length === 0 ? id : [...present, id]);
+    const present = this.#ids.get(key);
+    if (Array.isArray(present) && present.length >= COPIED_MAX) present.push(id);
+    else this.#ids.set(key, present === undefined ? id : this.of(key).concat(id));
   }
 
   remove(key: string, id: string): void {
-    const rest = this.of(key).filter((other) => other !== id);
-    if (rest.length === 0) this.#ids.delete(key);
-    else this.#ids.set(key, rest.length === 1 ? rest[0]! : rest);
+    const present = this.of(key);
+    const at = present.indexOf(id);
+    if (at < 0) return;
+    if (present.length === 1) this.#ids.delete(key);
+    else this.#ids.set(key, present.length === 2 ? present[1 - at]! : present.toSpliced(at, 1));
   }
 
   /** In the order they were added. */

@@ -65,9 +65,9 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
     else this.#untrusted.delete(fingerprint);
     if (before?.facts === facts) return;
     const kept = new Set(facts.addresses.map((address) => address.toLowerCase()));
-    for (const address of before?.facts.addresses ?? [])
-      if (!kept.has(address.toLowerCase())) this.#byAddress.remove(address.toLowerCase(), fingerprint);
-    for (const address of kept) this.#byAddress.add(address, fingerprint);
+    const had = new Set(before?.facts.addresses.map((address) => address.toLowerCase()));
+    for (const address of had) if (!kept.has(address)) this.#byAddress.remove(address, fingerprint);
+    for (const address of kept) if (!had.has(address)) this.#byAddress.add(address, fingerprint);
   }
 
   save(): SavedPartnerKeys {

@@ -39,7 +39,7 @@ import { TimeStampsProjection } from './time-stamps.ts';
 import { WebmailProjection } from './webmail.ts';
 
 /** Of what `save` gives: raised with every change of a projection's rows or of a state of domain/ that they hold. */
-export const READ_MODELS_FORMAT = 31;
+export const READ_MODELS_FORMAT = 32;
 
 interface SavedModels {
   readonly position: bigint;

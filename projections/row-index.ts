@@ -1,60 +1,76 @@
 /**
  * Rows of a table by a text in them. It holds hashes only, 16 octets a row, so that whoever asks compares the rows that it gives.
- * Whoever makes texts of the same hash on purpose slows down the search for these, by a microsecond each.
+ * Adding a row costs the same however many have its text.
  */
-const SLOTS_MIN = 1024; // A power of two, as all that follow.
+const ENTRIES_MIN = 512; // A power of two, as all that follow.
+/** Where each number of an entry stands. `before`: the entry that came into its bucket before it. */
+const AT = { hash: 0, row: 1, before: 2 } as const;
+const NUMBERS = 3;
+const NONE = -1;
 
 export interface SavedIndex {
-  readonly hashes: Int32Array;
-  readonly rows: Int32Array;
+  readonly entries: Int32Array;
+  readonly newest: Int32Array;
   readonly size: number;
 }
 
 export class RowIndex {
-  #hashes = new Int32Array(SLOTS_MIN);
-  /** One more than the row; 0: free. */
-  #rows = new Int32Array(SLOTS_MIN);
+  #entries = new Int32Array(ENTRIES_MIN * NUMBERS);
+  /** Of each bucket, where its newest entry begins. */
+  #newest = new Int32Array(ENTRIES_MIN).fill(NONE);
   #size = 0;
 
   add(key: string, row: number): void {
-    this.#size += 1;
-    if (this.#size * 2 > this.#rows.length) this.#grow();
-    this.#put(hashOf(key), row + 1);
+    if (this.#size === this.#newest.length) this.#grow();
+    const entry = this.#size++ * NUMBERS;
+    this.#entries[entry + AT.hash] = hashOf(key);
+    this.#entries[entry + AT.row] = row;
+    this.#link(entry);
   }
 
-  /** Those that may have this key, the first row first. */
+  /** Those that may have this key, in the order they were added. */
   of(key: string): number[] {
-    const hash = hashOf(key);
     const found: number[] = [];
-    const last = this.#rows.length - 1;
-    for (let slot = hash & last; this.#rows[slot] !== 0; slot = (slot + 1) & last)
-      if (this.#hashes[slot] === hash) found.push(this.#rows[slot]! - 1);
-    return found.length > 1 ? found.sort((a, b) => a - b) : found;
+    this.findLast(key, (row) => {
+      found.push(row);
+      return false;
+    });
+    return found.reverse();
+  }
+
+  /** Looks at those that may have this key, the newest first, until one is it. */
+  findLast(key: string, isIt: (row: number) => boolean): number | null {
+    const hash = hashOf(key);
+    const entries = this.#entries;
+    let entry = this.#newest[hash & (this.#newest.length - 1)]!;
+    for (; entry !== NONE; entry = entries[entry + AT.before]!)
+      if (entries[entry + AT.hash] === hash && isIt(entries[entry + AT.row]!))
+        return entries[entry + AT.row]!;
+    return null;
   }
 
   save(): SavedIndex {
-    return { hashes: this.#hashes, rows: this.#rows, size: this.#size };
+    return { entries: this.#entries, newest: this.#newest, size: this.#size };
   }
 
-  restore({ hashes, rows, size }: SavedIndex): void {
-    this.#hashes = new Int32Array(hashes);
-    this.#rows = new Int32Array(rows);
+  restore({ entries, newest, size }: SavedIndex): void {
+    this.#entries = new Int32Array(entries);
+    this.#newest = new Int32Array(newest);
     this.#size = size;
   }
 
-  #put(hash: number, row: number): void {
-    const last = this.#rows.length - 1;
-    let slot = hash & last;
-    while (this.#rows[slot] !== 0) slot = (slot + 1) & last;
-    this.#hashes[slot] = hash;
-    this.#rows[slot] = row;
+  #link(entry: number): void {
+    const bucket = this.#entries[entry + AT.hash]! & (this.#newest.length - 1);
+    this.#entries[entry + AT.before] = this.#newest[bucket]!;
+    this.#newest[bucket] = entry;
   }
 
   #grow(): void {
-    const [hashes, rows] = [this.#hashes, this.#rows];
-    this.#hashes = new Int32Array(rows.length * 2);
-    this.#rows = new Int32Array(rows.length * 2);
-    for (const [slot, row] of rows.entries()) if (row !== 0) this.#put(hashes[slot]!, row);
+    const more = new Int32Array(this.#entries.length * 2);
+    more.set(this.#entries);
+    this.#entries = more;
+    this.#newest = new Int32Array(this.#newest.length * 2).fill(NONE);
+    for (let number = 0; number < this.#size; number++) this.#link(number * NUMBERS);
   }
 }
 

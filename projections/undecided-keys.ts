@@ -3,6 +3,7 @@
  * and certificates of partners who have another one in use, which is never replaced without a word.
  */
 import type { KnownCertificate } from './certificates.ts';
+import { perAddress } from './per-address.ts';
 import type { ReadModels } from './read-models.ts';
 
 export interface UndecidedKey {
@@ -15,16 +16,26 @@ export interface UndecidedKey {
 
 export function undecidedKeys({ partnerKeys, certificates }: ReadModels, atMs: number): UndecidedKey[] {
   const found: UndecidedKey[] = [];
+  const trustedOf = perAddress((address) =>
+    partnerKeys.ofAddress(address).find(({ status }) => status === 'trusted'),
+  );
   for (const { fingerprint, facts } of partnerKeys.untrusted()) {
     if (facts.expiresAt !== null && facts.expiresAt <= atMs) continue;
     const address = facts.addresses[0] ?? '';
-    const used = partnerKeys.ofAddress(address).find(({ status }) => status === 'trusted');
+    const used = trustedOf(address);
     found.push({ id: `openpgp/${fingerprint}`, address, inUse: used ? `openpgp/${used.fingerprint}` : null });
   }
-  for (const one of certificates.rivals()) {
-    if (one.trust !== 'by-path' || !encryptsNow(one, atMs)) continue;
+  const usableOf = perAddress((address) =>
+    certificates.ofAddress(address).filter((one) => one.trust !== 'distrusted' && encryptsNow(one, atMs)),
+  );
+  const foremostOf = perAddress((address) => foremost(usableOf(address)));
+  const rivals = [...certificates.contestedAddresses()]
+    .flatMap(usableOf)
+    .filter(({ trust }) => trust === 'by-path');
+  const each = [...new Map(rivals.map((one) => [one.facts.sha256, one])).values()];
+  for (const one of each.sort((a, b) => Number(a.firstPosition - b.firstPosition))) {
     for (const address of one.facts.addresses) {
-      const used = certificates.ofAddress(address).find((other) => standsBefore(other, one, atMs));
+      const used = foremostOf(address).find((other) => standsBefore(other, one));
       if (!used) continue;
       found.push({ id: `smime/${one.facts.sha256}`, address, inUse: `smime/${used.facts.sha256}` });
       break;
@@ -34,13 +45,20 @@ export function undecidedKeys({ partnerKeys, certificates }: ReadModels, atMs: n
 }
 
 /** Another key that is in use since before this one came. A later word of an operator has decided about both. */
-function standsBefore(other: KnownCertificate, one: KnownCertificate, atMs: number): boolean {
-  return (
-    other.facts.publicKeySha256 !== one.facts.publicKeySha256 &&
-    other.trust !== 'distrusted' &&
-    other.trustSince < one.trustSince &&
-    encryptsNow(other, atMs)
-  );
+const standsBefore = (other: KnownCertificate, one: KnownCertificate): boolean =>
+  !isSameKey(other, one) && other.trustSince < one.trustSince;
+
+const isSameKey = (a: KnownCertificate, b: KnownCertificate): boolean =>
+  a.facts.publicKeySha256 === b.facts.publicKeySha256;
+
+/** Those that can be the first to stand before any: not one behind an older one of its key, or behind older ones of two keys. */
+function foremost(all: readonly KnownCertificate[]): KnownCertificate[] {
+  const kept: KnownCertificate[] = [];
+  for (const one of all) {
+    const older = kept.filter(({ trustSince }) => trustSince <= one.trustSince);
+    if (!older.some((other) => isSameKey(other, one) || !isSameKey(other, older[0]!))) kept.push(one);
+  }
+  return kept;
 }
 
 function encryptsNow({ status, facts }: KnownCertificate, atMs: number): boolean {

@@ -9,6 +9,7 @@ import { readIfThere } from '#node/files/read-if-there.ts';
 import type { ProcessContext } from '#node/process/running-process.ts';
 import { certificatePath } from '#node/tls/certificate-folder.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
+import { perAddress } from '#projections/per-address.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** Something in use that ends. */
@@ -71,15 +72,17 @@ function* ofPartners(
   nowMs: number,
   untilMs: number,
 ): Iterable<EndingRow> {
+  const lastEndOf = perAddress((address) =>
+    certificates
+      .ofAddress(address)
+      .reduce((last, one) => (encrypts(one) ? Math.max(last, one.facts.notAfter) : last), 0),
+  );
   for (const known of certificates.all()) {
     const { facts, origin } = known;
     if (facts.notAfter > untilMs) continue;
     if (facts.keyId !== null || origin === 'own-ca' || origin === 'directory' || !encrypts(known)) continue;
     if (facts.notAfter < nowMs - ENDED_MS) continue;
-    const last = facts.addresses.find((address) => {
-      const others = certificates.ofAddress(address);
-      return !others.some((other) => encrypts(other) && other.facts.notAfter > facts.notAfter);
-    });
+    const last = facts.addresses.find((address) => lastEndOf(address) <= facts.notAfter);
     if (last !== undefined) yield rowOf(known, 'partner-certificate', last);
   }
   for (const { facts, status, fingerprint } of partnerKeys.all()) {

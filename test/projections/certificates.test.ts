@@ -95,11 +95,11 @@ describe('the certificates', () => {
     assert.deepEqual(rows.addressesOfKey('one key'), ['bob@partner.example', 'eve@partner.example']);
   });
 
-  it('are rivals where another key is known for an address of theirs', () => {
+  it('make an address contested when another key is known for it', () => {
     const renewed = certificateArrives('a2', { publicKeySha256: 'key of aa' });
-    assert.deepEqual(idsOf(given(certificateArrives('aa'), renewed).rivals()), []);
-    const other = certificateArrives('bb', { addresses: ['BOB@partner.example'] });
+    assert.deepEqual([...given(certificateArrives('aa'), renewed).contestedAddresses()], []);
+    const other = certificateArrives('bb', { addresses: ['BOB@partner.example', 'b@partner.example'] });
     const rows = given(certificateArrives('aa'), renewed, other, certificateArrives('cc', { addresses: [] }));
-    assert.deepEqual(idsOf(rows.rivals()).sort(), ['a2', 'aa', 'bb']);
+    assert.deepEqual([...rows.contestedAddresses()], ['bob@partner.example']);
   });
 });

@@ -487,7 +487,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 31, shape: '823e824ef3533665be593e01ee54157a11a3d6872e01181309b2765849fc7fad' },
+      { format: 32, shape: '3a482a06702d0914e222fcf70f57586be6b92e67efc943545d4c06f4ee999e64' },
     );
   });
 });
