@@ -56,7 +56,8 @@ export function lineStateTeller({ lineState: path }: Pick<Layout, 'lineState'>):
 /** Nothing waits where nothing is told. */
 export function readLineState({ lineState: path }: Pick<Layout, 'lineState'>): LineState {
   try {
-    return stateSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+    const { facts, waits } = stateSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+    return { facts, waits };
   } catch {
     return { facts: 0, waits: [] };
   }

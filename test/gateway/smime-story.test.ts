@@ -5,10 +5,12 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { ImportReport } from '#node/web/certificates/certificates-port.ts';
+import { describedClient, NOT_OF_EVERY_GATEWAY } from '../node/web/machines/described-client.ts';
 import { type OpensslPartner, opensslPartner } from './openssl.ts';
 import { ownAuthorities } from './own-authorities.ts';
 import { type Gateway, runGateway } from './run-gateway.ts';
 import { submit } from './submit.ts';
+import { until } from './until.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
@@ -138,5 +140,33 @@ describe('a mail to a partner with a certificate', () => {
     assert.match(arrived.text, /the answer is 42/);
     assert.match(arrived.text, /^X-Sealgate-Status: [\s\S]*status=decrypted-verified[\s\S]*mac=/m);
     assert.match(arrived.text, /X-Sealgate-Report: [\s\S]*Valid signature of the sender/);
+  });
+});
+
+describe('a program that asks about all this', () => {
+  it('gets answers as the OpenAPI document describes them', async () => {
+    const made = { name: 'reader', scope: ['read'], days: 1, reason: 'test' };
+    const { token } = await gateway.admin.change<{ token: string }>('tokens.make', made);
+    const { call, readAll } = await describedClient(gateway.webUrl, token);
+    const mails = async () => (await call<{ rows: { spoolId: string }[] }>('mails.list')).rows;
+    await until(
+      async () => (await mails()).length > 0,
+      60_000,
+      () => 'no mail is listed',
+    );
+    await readAll(NOT_OF_EVERY_GATEWAY);
+    for (const { spoolId } of await mails()) await call('mails.get', { spoolId });
+    for (const { id } of (await call<{ rows: { id: string }[] }>('certificates.list')).rows) {
+      await call('certificates.get', { id });
+      await call('audit.history', { of: 'certificate', id });
+    }
+    for (const procedure of [
+      'directory.about',
+      'directory.person',
+      'certificates.recoverable',
+      'erasure.preview',
+      'queue.explainRoute',
+    ])
+      await call(procedure, { address: alice });
   });
 });

@@ -47,6 +47,8 @@ export interface MailboxMark {
 
 export interface RecipientTrace {
   readonly recipient: string;
+  /** When it was decided for this recipient. Absent: at the time of the whole decision. */
+  readonly atMs?: number | undefined;
   readonly rule: string | null;
   /** That decided: for which organisation, and the log position of its publication. Absent: of an older version, or none. */
   readonly ruleBook?: { readonly organisation: string; readonly position: string } | undefined;

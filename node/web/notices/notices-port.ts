@@ -24,7 +24,7 @@ export interface NoticesPort {
   /** As people would read it, saved or not; `problems`: why it would not be saved. */
   preview(
     request: NoticePreviewRequest,
-  ): Promise<NoticeText & { readonly problems: readonly NoticeProblem[] }>;
+  ): Promise<NoticeText & { readonly fromName?: string; readonly problems: readonly NoticeProblem[] }>;
   setTemplate(
     request: { readonly domain: string; readonly template: NoticeTemplate },
     by: Actor,

@@ -89,7 +89,10 @@ function readable(book: RuleBook, names: DirectoryNames): ReadableBook {
   return made;
 }
 
-type KindOnPage = Pick<ConditionRow<unknown, { readonly name: string }>, 'field' | 'begin' | 'texts'>;
+type KindOnPage = Pick<
+  ConditionRow<unknown, { readonly name: string; readonly [other: string]: unknown }>,
+  'field' | 'begin' | 'texts'
+>;
 
 /** What the page needs to show and edit conditions. `fromEntries` forgets the names of the kinds. */
 const KINDS_ON_PAGE = Object.fromEntries(

@@ -11,6 +11,7 @@ import type { AuditRow } from '#node/web/audit/audit-port.ts';
 import { type OpensslPartner, opensslPartner } from '../../gateway/openssl.ts';
 import { type Gateway, runGateway } from '../../gateway/run-gateway.ts';
 import { type Cli, cli, good, json } from '../cli/cli-run.ts';
+import { describedClient, NOT_OF_EVERY_GATEWAY } from '../web/machines/described-client.ts';
 
 const EXAMPLE = 'docs/examples/apply.yaml';
 const NO_CHANGE = /No change/;
@@ -199,6 +200,11 @@ describe('the API of this gateway', () => {
     await assert.rejects(client(token, 'al@example.org', 'Al'), /This token is revoked\. Make a token/);
     assert.match(await good(run('tokens')), /staff-\w+ +cli +people .* revoked/);
     assert.ok(!gateway.output().includes(token));
+  });
+
+  it('tells all that the file has set as its document describes it', async () => {
+    const { token } = await make('reader', '--scope', 'read');
+    await (await describedClient(gateway.webUrl, token)).readAll(NOT_OF_EVERY_GATEWAY);
   });
 
   it('keeps a token within its organisation, and knows its scopes', async () => {
