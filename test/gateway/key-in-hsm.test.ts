@@ -1,12 +1,13 @@
-/** An administrator moves the cluster key into the security module, and mail flows before, meanwhile and after a restart. */
+/** An administrator moves the cluster key into the security module, and mail flows before, meanwhile and after a restore. */
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { ledgerClient } from '#node/ledger/client.ts';
 import type { KeyHomeRow } from '#node/web/key-home/key-home-port.ts';
 import type { GatewayStatus } from '#node/web/status/status-port.ts';
-import { cli } from '../cluster/run-cluster.ts';
+import type { NamedRun } from '#projections/backups.ts';
+import { cli, succeeds } from '../cluster/run-cluster.ts';
 import { type SoftHsm, softHsm } from '../node/hsm/softhsm.ts';
 import { type Gateway, runGateway } from './run-gateway.ts';
 import { submit } from './submit.ts';
@@ -53,8 +54,33 @@ function takeTokensAway(): () => void {
   };
 }
 
+/** Leaves the gateway stopped, with a data folder that is made of its backup alone. */
+async function loseAndRestore(): Promise<void> {
+  const sealgate = async (...words: string[]) => (await succeeds(cli(gateway.settingsFile, ...words))).out;
+  const [key, place] = [join(gateway.folder, 'backup.key'), join(gateway.folder, 'backups')];
+  mkdirSync(place);
+  const [publicKey = ''] = /age1\w+/.exec(await sealgate('backup', 'new-key', '--out', key)) ?? [];
+  await sealgate(
+    'backup',
+    'set',
+    '--keys',
+    publicKey,
+    '--to',
+    place,
+    '--every-hours',
+    '0',
+    '--reason',
+    'plan',
+  );
+  const { end } = JSON.parse(await sealgate('backup', 'now', '--reason', 'drill', '--json')) as NamedRun;
+  assert.equal(end?.outcome === 'tested' && end.key, 'in-hsm');
+  await gateway.stop();
+  rmSync(gateway.layout.root, { recursive: true });
+  assert.match(await sealgate('restore', place, '--key', key), /bring it yourself: .*\(hsm\.pin\.file\)/);
+}
+
 describe('a gateway with a security module', () => {
-  it('moves its cluster key in by one command; a start without the module loses no mail', async () => {
+  it('moves its cluster key in by one command; restored from a backup, a start without the module loses no mail', async () => {
     await until(async () => (await home()).missing.length === 0, MOVED_MS, gateway.output);
     const ledger = ledgerClient(gateway.layout.ledgerSocket);
     const [name = ''] = await ledger.vault.names('cluster-key/');
@@ -70,7 +96,7 @@ describe('a gateway with a security module', () => {
       MOVED_MS,
       () => 'the database still has the old key',
     );
-    await gateway.stop();
+    await loseAndRestore();
     const giveBack = takeTokensAway();
     await gateway.start();
     const [alice, bob] = ['alice@example.org', 'bob@partner.example'];
