@@ -21,6 +21,8 @@ export type BackupTarget =
       readonly accessKeyId: string;
       /** A token that only `keys` opens. */
       readonly secret: string;
+      /** PEM; whom its certificate must be from. Absent: the built-in authorities. */
+      readonly trust?: string;
     };
 
 export interface BackupPlan {

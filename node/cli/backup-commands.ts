@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { newAgeKey } from '#node/backup/format/age-file.ts';
 import type { StoredBackup } from '#node/backup/stores/backup-store.ts';
-import { readPasswordFile } from '#node/config/read-text-file.ts';
+import { readAuthorityFile, readPasswordFile } from '#node/config/read-text-file.ts';
 import type { BackupPlanChange, BackupPlanRow, BackupState } from '#node/web/backup/backup-port.ts';
 import type { NamedRun } from '#projections/backups.ts';
 import { CommandFailed } from './admin-client.ts';
@@ -97,22 +97,25 @@ function targetIn(context: CommandContext, known?: BackupPlanRow['target']): Bac
   const before = known?.kind === 's3' ? known : undefined;
   const to = text('to') ?? (known?.kind === 'folder' ? known.path : before?.url) ?? needed(context, 'to');
   if (!isStoreAddress(to)) return { kind: 'folder', path: resolve(to) };
-  const secretFile = text('secret-file');
+  const [secretFile, trustFile] = [text('secret-file'), text('trust')];
+  const isSameServer = before !== undefined && URL.parse(to)?.origin === new URL(before.url).origin;
+  const keptTrust = isSameServer ? before.trust : undefined;
   return {
     kind: 's3',
     url: to,
     region: text('region') ?? before?.region ?? DEFAULT_REGION,
     accessKeyId: text('access-key-id') ?? before?.accessKeyId ?? needed(context, 'access-key-id'),
+    trust: trustFile === undefined ? keptTrust : trustFile && readAuthorityFile(trustFile),
     ...(secretFile !== undefined && { secretKey: readPasswordFile(secretFile) }),
   };
 }
 
 const backupSet: Command = {
   usage:
-    'backup set [--keys age1…,age1…] [--to FOLDER|https://HOST/BUCKET] [--access-key-id ID --secret-file FILE] [--region NAME] [--every-hours 0|1|6|12|24|168] [--at-hour-utc N] [--keep-days N] --reason TEXT',
+    'backup set [--keys age1…,age1…] [--to FOLDER|https://HOST/BUCKET] [--access-key-id ID --secret-file FILE] [--region NAME] [--trust FILE] [--every-hours 0|1|6|12|24|168] [--at-hour-utc N] [--keep-days N] --reason TEXT',
   does: 'sets up backups, or changes what is given; at first daily at 2:00 UTC, kept for 30 days',
   options: [
-    ...['keys', 'to', 'access-key-id', 'secret-file', 'region'],
+    ...['keys', 'to', 'access-key-id', 'secret-file', 'region', 'trust'],
     ...['every-hours', 'at-hour-utc', 'keep-days', 'reason'],
   ],
   async run(context) {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import type { Seats } from '#domain/people/seats.ts';
-import { readPasswordFile, readPemFile } from '#node/config/read-text-file.ts';
+import { readAuthorityFile, readPasswordFile } from '#node/config/read-text-file.ts';
 import type { ImportedListRow, ImportPreview, Some } from '#node/web/directory/directory-port.ts';
 import {
   type Command,
@@ -68,7 +68,7 @@ export function directoryServer(context: CommandContext) {
   return {
     server,
     startTls: options['start-tls'] === true,
-    authority: typeof authority === 'string' ? readPemFile(authority) : null,
+    authority: typeof authority === 'string' ? readAuthorityFile(authority) : null,
     user:
       typeof user === 'string'
         ? { dn: user, password: readPasswordFile(needed(context, 'password-file')) }

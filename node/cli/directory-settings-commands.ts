@@ -1,6 +1,6 @@
 /** `sealgate directories add` and `change`: how a directory of the company is reached, and what is taken from it. */
 import { type DirectorySettings, directoryKey, directorySchema } from '#domain/people/directories.ts';
-import { readPasswordFile, readPemFile } from '#node/config/read-text-file.ts';
+import { readAuthorityFile, readPasswordFile } from '#node/config/read-text-file.ts';
 import type { DirectoryRow } from '#node/web/directory-sync/directories-port.ts';
 import { type Command, type CommandContext, needed, UsageError } from './command.ts';
 import { knownSettings, nameOf } from './named-directory.ts';
@@ -50,7 +50,7 @@ function settingsOf(context: CommandContext, before: DirectorySettings): Directo
     ...before,
     startTls: switchOf(context, 'start-tls') ?? before.startTls,
     authority:
-      authority === undefined ? before.authority : authority === 'none' ? null : readPemFile(authority),
+      authority === undefined ? before.authority : authority === 'none' ? null : readAuthorityFile(authority),
     user: userOf(context, before.user),
     follow: follow === undefined ? before.follow : follow === 'none' ? [] : partsOf(follow),
     base: textOf('base') ?? before.base,

@@ -1,6 +1,6 @@
 /** `sealgate authorities connect …` and `sealgate keys request`: certificates of our people from authorities of others. */
 import { writeFileSync } from 'node:fs';
-import { readPasswordFile, readPemFile } from '#node/config/read-text-file.ts';
+import { readAuthorityFile, readPasswordFile, readPemFile } from '#node/config/read-text-file.ts';
 import type { IssuerOutcome, IssuerRow } from '#node/web/authorities/issuers-port.ts';
 import {
   type Command,
@@ -61,7 +61,7 @@ export const authoritiesConnect: Command = {
       ...(typeof contact === 'string' && { contact }),
       ...(typeof identity === 'string' && { identity: readPemFile(identity) }),
       ...(typeof passwordFile === 'string' && { password: readPasswordFile(passwordFile) }),
-      ...(typeof authority === 'string' && { trust: readPemFile(authority) }),
+      ...(typeof authority === 'string' && { trust: readAuthorityFile(authority) }),
       reason: needed(context, 'reason'),
     });
     context.print({ domain }, ['done; try it with `sealgate keys request ADDRESS --send`']);

@@ -1,6 +1,6 @@
 /** `sealgate key-servers …` and `sealgate certs find`: where keys of partners are looked for, and a search by hand. */
 import type { KeySearch, KeySource } from '#domain/partners/key-search.ts';
-import { readPasswordFile, readPemFile } from '#node/config/read-text-file.ts';
+import { readAuthorityFile, readPasswordFile } from '#node/config/read-text-file.ts';
 import type { ImportReport } from '#node/web/certificates/certificates-port.ts';
 import type { KeySearchState, SourceFindings } from '#node/web/key-search/key-search-port.ts';
 import { CommandFailed } from './admin-client.ts';
@@ -70,7 +70,10 @@ export const keyServersAdd: Command = {
       addresses: listOf(options.for),
       // The partner's own domain says whose key it is.
       vouches: options.believe === true || !hasServer,
-      ...(hasServer && { server: words[1], authority: authority === '' ? null : readPemFile(authority) }),
+      ...(hasServer && {
+        server: words[1],
+        authority: authority === '' ? null : readAuthorityFile(authority),
+      }),
       ...(kind === 'ldap' && {
         startTls: options['start-tls'] === true,
         base: textOf(context, 'base'),

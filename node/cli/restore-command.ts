@@ -10,12 +10,15 @@ import type { BackupStore } from '#node/backup/stores/backup-store.ts';
 import { folderStore } from '#node/backup/stores/folder-store.ts';
 import { s3Store } from '#node/backup/stores/s3-store.ts';
 import { settingsFileOf } from '#node/config/edit-settings.ts';
-import { readPasswordFile } from '#node/config/read-text-file.ts';
+import { readAuthorityFile, readPasswordFile } from '#node/config/read-text-file.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, type CommandContext, counted, needed, timeText, UsageError } from './command.ts';
 
 /** Stores that have no regions take this one. */
 export const DEFAULT_REGION = 'us-east-1';
+
+/** Whoever gives this command is on the machine, and `fetch.allowPrivate` is still in the backup. */
+const ALL_RANGES = ['0.0.0.0/0', '::/0'];
 
 export const isStoreAddress = (text: string): boolean => /^[a-z0-9]+:\/\//i.test(text);
 
@@ -30,9 +33,9 @@ export const proofText = ({ position, mails, key }: BackupProof): string =>
 
 export const restoreCommand: Command = {
   usage:
-    'restore FILE|FOLDER|https://HOST/BUCKET --key FILE [--signer FINGERPRINT] [--name BACKUP] [--access-key-id ID --secret-file FILE] [--region NAME] [--settings FILE] [--without-mail] [--test]',
+    'restore FILE|FOLDER|https://HOST/BUCKET --key FILE [--signer FINGERPRINT] [--name BACKUP] [--access-key-id ID --secret-file FILE] [--region NAME] [--trust FILE] [--settings FILE] [--without-mail] [--test]',
   does: 'fills an empty data folder from a backup, the newest by default, and writes its settings; --test only tries it',
-  options: ['key', 'signer', 'name', 'access-key-id', 'secret-file', 'region', 'settings'],
+  options: ['key', 'signer', 'name', 'access-key-id', 'secret-file', 'region', 'trust', 'settings'],
   switches: ['without-mail', 'test'],
   async run(context) {
     const privateKeys = agePrivateKeysIn(readFileSync(needed(context, 'key'), 'utf8'));
@@ -59,7 +62,9 @@ async function sourceIn(context: CommandContext, signal: AbortSignal): Promise<A
     const region = (context.options.region as string | undefined) ?? DEFAULT_REGION;
     const accessKeyId = needed(context, 'access-key-id');
     const secretKey = readPasswordFile(needed(context, 'secret-file'));
-    return chosenIn(context, s3Store({ url: place, region, accessKeyId, secretKey }, signal));
+    const trust = context.options.trust ? readAuthorityFile(needed(context, 'trust')) : undefined;
+    const access = { url: place, region, accessKeyId, secretKey, trust, allowPrivate: ALL_RANGES };
+    return chosenIn(context, s3Store(access, signal));
   }
   if (statSync(place).isDirectory()) return chosenIn(context, folderStore(place));
   return { [Symbol.asyncIterator]: () => createReadStream(place)[Symbol.asyncIterator]() };

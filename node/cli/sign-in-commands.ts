@@ -1,6 +1,6 @@
 /** Commands about how operators sign in: policy, identity provider, lost factors, sessions, the break-glass account. */
 import type { SignInPolicy } from '#domain/operators/sign-in-settings.ts';
-import { readPasswordFile, readPemFile } from '#node/config/read-text-file.ts';
+import { readAuthorityFile, readPasswordFile } from '#node/config/read-text-file.ts';
 import type { SessionRow } from '#node/web/operators/sessions.ts';
 import type { SignInState } from '#node/web/operators/sign-in-port.ts';
 import {
@@ -101,7 +101,7 @@ const provider: Command = {
       issuer: needed(context, 'issuer'),
       clientId: needed(context, 'client-id'),
       secret: secret && readPasswordFile(secret),
-      trust: trust && readPemFile(trust),
+      trust: trust && readAuthorityFile(trust),
       pages,
       scopes: text(context, 'scopes'),
       rolesClaim: text(context, 'roles-claim'),

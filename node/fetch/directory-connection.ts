@@ -10,6 +10,7 @@ import { Client, type MessageParser, PagedResultsControl, SearchReference, Searc
 import { guardedLookup, refuseInside } from './guarded-lookup.ts';
 import { inWords, withoutAnswer } from './ldap-result.ts';
 import type { DirectoryServer } from './port.ts';
+import { trustOptions } from './trust-options.ts';
 
 const NODE_ADVICE = '; if the root CA is ';
 
@@ -25,7 +26,7 @@ export async function withDirectory<T>(
   refuseInside(name, also);
   const lookup = guardedLookup(also);
   const servername = isIP(name) ? {} : { servername: name };
-  const tls = { host: name, ...servername, ...(trust !== undefined && { ca: trust }) };
+  const tls = { host: name, ...servername, ...trustOptions(trust) };
   let socket: Socket | undefined;
   let failure: Error | undefined;
   const watch = <S extends Socket>(opened: S): S => {

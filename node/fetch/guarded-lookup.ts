@@ -6,17 +6,25 @@ import { mayConnect } from './address-guard.ts';
 /** It was never tried, and trying again does not help. */
 export class Refused extends Error {}
 
+type MayConnect = (address: string) => boolean;
+
+export const refuseInside = (host: string, also: BlockList | null): void =>
+  refuseUnless(host, (address) => mayConnect(address, also));
+
+export const guardedLookup = (also: BlockList | null): LookupFunction =>
+  lookupAmong((address) => mayConnect(address, also));
+
 /** For hosts that are given by number: these are never looked up. */
-export function refuseInside(host: string, also: BlockList | null): void {
+export function refuseUnless(host: string, may: MayConnect): void {
   const address = host.replace(/^\[|\]$/g, '');
-  if (isIP(address) && !mayConnect(address, also)) throw new Refused(`address ${address}`);
+  if (isIP(address) && !may(address)) throw new Refused(`address ${address}`);
 }
 
-export function guardedLookup(also: BlockList | null): LookupFunction {
+export function lookupAmong(may: MayConnect): LookupFunction {
   return (name, options, done) => {
     lookup(name, { ...options, all: true }, (error, addresses) => {
       if (error) return done(error, '');
-      const good = addresses.filter((a) => mayConnect(a.address, also));
+      const good = addresses.filter((a) => may(a.address));
       const first = good[0];
       if (!first)
         return done(new Refused(`${name} resolves to no public address`) as NodeJS.ErrnoException, '');

@@ -10,6 +10,7 @@ import type { BlockList } from 'node:net';
 import { bounded } from './bounded.ts';
 import { guardedLookup, Refused, refuseInside } from './guarded-lookup.ts';
 import type { ExchangeEnd, FetchEnd } from './port.ts';
+import { trustOptions } from './trust-options.ts';
 
 const REDIRECTS_MAX = 3; // A CRL behind a move or two is common; a longer chain is an attempt.
 
@@ -105,7 +106,7 @@ function once(
         agent: false,
         signal,
         headers: { accept: '*/*', ...headers },
-        ...(trust !== undefined && { ca: trust }),
+        ...trustOptions(trust),
         ...(identity && { cert: identity.certificate, key: identity.key }),
       },
       resolve,

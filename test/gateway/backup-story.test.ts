@@ -96,14 +96,26 @@ before(async () => {
   downPort = await freePort();
   const routes = [{ domain: 'down.example', host: '127.0.0.1', port: downPort, tls: 'none' }];
   const settings = { send: { routes, retryAfterMs: [1000] }, receive: { postmaster: 'canary@example.org' } };
-  stage = await threatStage({ ...settings, statusKeyFile: statusKeyFile as never });
+  stage = await threatStage({
+    ...settings,
+    fetch: { allowPrivate: ['127.0.0.1/32'] },
+    statusKeyFile: statusKeyFile as never,
+  });
   ({ gateway } = stage);
   s3 = NO_S3_SERVER ? null : await s3Server();
   files = s3?.folder ?? join(folder, 'backups');
   if (!s3) mkdirSync(files);
   writeFileSync(secretFile, s3?.access.secretKey ?? '');
   place = s3
-    ? [s3.access.url, '--access-key-id', s3.access.accessKeyId, '--secret-file', secretFile]
+    ? [
+        s3.access.url,
+        '--access-key-id',
+        s3.access.accessKeyId,
+        '--secret-file',
+        secretFile,
+        '--trust',
+        s3.tls.root,
+      ]
     : [files];
   await publishRules();
   await send(bob);
@@ -124,6 +136,8 @@ describe('a running gateway', () => {
     const key = execFileSync('age-keygen', ['-y', keyFile], { encoding: 'utf8' }).trim();
     const set = await cli('backup', 'set', '--keys', key, '--to', ...place, '--reason', 'first plan');
     assert.equal(set.code, 0, set.text);
+    const changed = await cli('backup', 'set', '--keep-days', '31', '--reason', 'all else stays');
+    assert.equal(changed.code, 0, changed.text);
     await soon(async () => Boolean((await state()).runs[0]?.end));
     const { runs, nextAtMs } = await state();
     const { sizeBytes: _, position: __, ...end } = { ...runs[0]?.end } as Record<string, unknown>;

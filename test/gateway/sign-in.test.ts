@@ -1,9 +1,11 @@
 /** The sign-in of a real gateway: its commands, a real identity provider reached through `fetch`, the alarm, a restart. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { X509Certificate } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { setDefaultCACertificates } from 'node:tls';
 import { totpCode } from '#node/sign-in/totp.ts';
 import type { OperatorRow } from '#node/web/operators/operators-port.ts';
 import type { SessionRow } from '#node/web/operators/sessions.ts';
@@ -15,6 +17,7 @@ import {
 } from '../node/web/identity-provider.ts';
 import { type WebClient, webClient } from '../node/web/web-client.ts';
 import { PROGRAM } from '../program.ts';
+import { type TlsServerFiles, tlsServerFiles } from '../tls-server-files.ts';
 import { type Gateway, runGateway } from './run-gateway.ts';
 
 const OWN = 'quince ladder tempest violin';
@@ -24,6 +27,7 @@ describe('the sign-in of a gateway', () => {
   let gateway: Gateway;
   let provider: IdentityProvider;
   let page: string;
+  let tls: TlsServerFiles;
   const sealgate = (...words: string[]) =>
     new Promise<{ isDone: boolean; out: string }>((resolve) => {
       execFile(
@@ -37,7 +41,7 @@ describe('the sign-in of a gateway', () => {
     assert.ok(isDone, out);
     return out;
   };
-  const file = (name: string, text: string): string => {
+  const file = (name: string, text: string | Buffer): string => {
     writeFileSync(join(gateway.folder, name), text);
     return join(gateway.folder, name);
   };
@@ -51,6 +55,7 @@ describe('the sign-in of a gateway', () => {
       CLIENT.clientId,
       '--pages',
       page,
+      ...(more.includes('--trust') ? [] : ['--trust', tls.root]),
       ...more,
       ...WHY,
     );
@@ -67,7 +72,9 @@ describe('the sign-in of a gateway', () => {
   before(async () => {
     gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.1/32'] } });
     page = new URL(gateway.webUrl).origin;
-    provider = await identityProvider([page]);
+    tls = tlsServerFiles(gateway.folder);
+    setDefaultCACertificates([readFileSync(tls.root)]); // For the test's own visits; the gateway has to be told.
+    provider = await identityProvider([page], tls);
   });
   after(async () => {
     await provider?.stop();
@@ -106,6 +113,18 @@ describe('the sign-in of a gateway', () => {
     assert.match((await sealgate('operators', ...asOtto, '--operator-code', once)).out, /is wrong/);
     await done('operators', 'remove-factor', 'otto', '--factor', 'app', ...WHY);
     assert.equal(await nameOf(client), undefined);
+  });
+
+  it('believes a provider only by the authority that is named, which may be the issuing one, as DER', async () => {
+    const words = ['--issuer', provider.issuer, '--secret-file', file('secret', CLIENT.secret), '--trust'];
+    assert.match((await setProvider(...words, '')).out, /cannot be used.*name that authority/);
+    const withKey = file('with-key.pem', readFileSync(tls.root, 'utf8') + readFileSync(tls.key, 'utf8'));
+    assert.match((await setProvider(...words, withKey)).out, /without a private key/);
+    const set = await setProvider(
+      ...words,
+      file('ca.cer', new X509Certificate(readFileSync(tls.issuing)).raw),
+    );
+    assert.ok(set.isDone, set.out);
   });
 
   it('lets in by the identity provider whom an administrator has bound, and then not by the password', async () => {

@@ -5,8 +5,12 @@
  * Of the store's answers only the status and the code of an error are told. A redirect is not followed.
  */
 import { createHash } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import { setTimeout as wait } from 'node:timers/promises';
 import { BackupError } from '#node/backup/format/backup-error.ts';
+import { Refused } from '#node/fetch/guarded-lookup.ts';
 import { type BackupStore, backupsAmong } from './backup-store.ts';
+import { type S3Way, sendToStore } from './s3-connection.ts';
 
 const PART_BYTES = 16 * 1024 * 1024; // S3 takes 10,000 parts: 160 GB.
 const REQUEST_MS = 10 * 60_000; // A part at 30 kB/s.
@@ -14,6 +18,8 @@ const ABORT_MS = 10_000; // It may hold up the end of the process.
 const ANSWER_BYTES_MAX = 4 * 1024 * 1024; // A list of 1,000 objects has a tenth of it.
 const PAGES_MAX = 1000;
 const RETRIES = 3; // Of an answer 5xx or 429.
+const RETRY_MS = 100; // Before the first; it doubles.
+const UNKNOWN_AUTHORITY = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY)/;
 /** A bucket and a prefix of characters that need no escape in a path, in a query or in XML. */
 const PATH = /^\/([a-z0-9][a-z0-9._-]{1,62})((?:\/[\w.-]+)*)\/?$/;
 
@@ -25,7 +31,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   RequestTimeTooSkewed: 'Set the clock of this machine.',
 };
 
-export interface S3Access {
+export interface S3Access extends S3Way {
   /** `https://host/bucket/prefix` */
   readonly url: string;
   readonly region: string;
@@ -52,7 +58,7 @@ interface S3Request {
   readonly signal?: AbortSignal;
 }
 
-type Ask = (request: S3Request) => Promise<Response>;
+type Ask = (request: S3Request) => Promise<IncomingMessage>;
 
 export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
   const { prefix } = s3Address(access.url);
@@ -60,10 +66,10 @@ export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
   return {
     put: (name, content) => upload(ask, name, partsOf(content)),
     async *get(name) {
-      // No time limit for the whole; `fetch` gives up after five minutes of silence.
-      const { body } = await ask({ method: 'GET', name, signal: stop });
+      // No time limit for the whole; a connection ends after five minutes of silence.
+      const answer = await ask({ method: 'GET', name, signal: stop });
       try {
-        yield* body ?? [];
+        yield* answer;
       } catch (error) {
         throw unreachable(error);
       }
@@ -86,31 +92,31 @@ export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
   };
 }
 
-function asking({ url, region, accessKeyId, secretKey }: S3Access, stop: AbortSignal): Ask {
-  const { bucketUrl, prefix } = s3Address(url);
-  return async ({ method, name, query = {}, body, signal }) => {
-    const { AwsClient } = await import('aws4fetch');
-    const client = new AwsClient({
-      accessKeyId,
-      secretAccessKey: secretKey,
-      service: 's3',
-      region,
-      retries: RETRIES,
-    });
+function asking(access: S3Access, stop: AbortSignal): Ask {
+  const { region, accessKeyId, secretKey: secretAccessKey } = access;
+  const { bucketUrl, prefix } = s3Address(access.url);
+  return async ({ method, name, query = {}, body, signal: given }) => {
+    const { AwsV4Signer } = await import('aws4fetch');
     const search = Object.entries(query).map(([key, value]) => `${key}=${encodeURIComponent(value)}`);
     const address = new URL(name === undefined ? bucketUrl : `${bucketUrl}/${prefix}${name}`);
     address.search = search.join('&');
-    const headers = {
-      'x-amz-content-sha256': createHash('sha256')
-        .update(body ?? '')
-        .digest('hex'),
-    };
-    const until = signal ?? AbortSignal.any([stop, AbortSignal.timeout(REQUEST_MS)]);
-    const answer = await client
-      .fetch(address.href, { method, headers, body: body ?? null, redirect: 'manual', signal: until })
-      .catch((error: Error) => Promise.reject(unreachable(error)));
-    if (!answer.ok) throw refusal(answer.status, await textOf(answer));
-    return answer;
+    const digest = createHash('sha256')
+      .update(body ?? '')
+      .digest('hex');
+    const signal = given ?? AbortSignal.any([stop, AbortSignal.timeout(REQUEST_MS)]);
+    for (let retry = 0; ; retry++) {
+      const { url, headers } = await new AwsV4Signer({
+        ...{ accessKeyId, secretAccessKey, region, service: 's3' },
+        ...{ method, url: address.href, headers: { 'x-amz-content-sha256': digest } },
+      }).sign();
+      const request = { url, method, headers: Object.fromEntries(headers), body, signal };
+      const answer = await sendToStore(access, request).catch((error) => Promise.reject(unreachable(error)));
+      const { statusCode: status = 0 } = answer;
+      if (status >= 200 && status < 300) return answer;
+      const xml = await textOf(answer);
+      if (retry === RETRIES || (status < 500 && status !== 429)) throw refusal(status, xml);
+      await wait(RETRY_MS * 2 ** retry);
+    }
   };
 }
 
@@ -132,9 +138,7 @@ async function upload(
       const partNumber = String(listed.length + 1);
       const answer = await ask({ method: 'PUT', name, query: { partNumber, uploadId }, body });
       await textOf(answer);
-      listed.push(
-        `<Part><PartNumber>${partNumber}</PartNumber><ETag>${answer.headers.get('etag')}</ETag></Part>`,
-      );
+      listed.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${answer.headers.etag}</ETag></Part>`);
       body = (await parts.next()).value ?? Buffer.alloc(0);
     }
     const all = Buffer.from(`<CompleteMultipartUpload>${listed.join('')}</CompleteMultipartUpload>`);
@@ -166,11 +170,11 @@ async function* partsOf(content: AsyncIterable<Uint8Array>): AsyncGenerator<Buff
   yield part.subarray(0, filled);
 }
 
-async function textOf({ body }: Response): Promise<string> {
+async function textOf(answer: IncomingMessage): Promise<string> {
   const pieces: Uint8Array[] = [];
   let bytes = 0;
   try {
-    for await (const piece of body ?? []) {
+    for await (const piece of answer as AsyncIterable<Buffer>) {
       bytes += piece.length;
       if (bytes > ANSWER_BYTES_MAX) break;
       pieces.push(piece);
@@ -196,8 +200,14 @@ function refusal(status: number, xml: string): BackupError {
 }
 
 function unreachable(error: unknown): BackupError {
-  const { name, cause } = error as Error & { cause?: { code?: string } };
-  return new BackupError(
-    `The S3 store cannot be reached (${cause?.code ?? name}). Check its address, its certificate and the network.`,
-  );
+  if (error instanceof Refused) {
+    return new BackupError(
+      `The S3 store is not asked (${error.message}). A store in your own network has to stand in fetch.allowPrivate. Link-local and metadata addresses are never allowed.`,
+    );
+  }
+  const { name, code = name } = error as NodeJS.ErrnoException;
+  const remedy = UNKNOWN_AUTHORITY.test(code)
+    ? 'If its certificate is from your own authority, name that authority (--trust).'
+    : 'Check its address, its certificate and the network.';
+  return new BackupError(`The S3 store cannot be reached (${code}). ${remedy}`);
 }

@@ -62,8 +62,8 @@ export function backupPort(parts: Parts, status: () => Promise<GatewayStatus>): 
   };
 }
 
-async function listOf({ keys }: Parts, target: BackupTarget): Promise<StoredBackup[]> {
-  return (await storeOfTarget(keys, target, AbortSignal.timeout(LIST_MS))).list();
+async function listOf(parts: Parts, target: BackupTarget): Promise<StoredBackup[]> {
+  return (await storeOfTarget(parts, target, AbortSignal.timeout(LIST_MS))).list();
 }
 
 async function setPlan(parts: Parts, change: BackupPlanChange, by: Actor): Promise<void> {
@@ -104,10 +104,11 @@ async function targetOf(
   }
   const { bucketUrl, prefix } = s3Address(given.url);
   const url = `${bucketUrl}/${prefix}`.slice(0, -1);
-  const { region, accessKeyId, secretKey } = given;
+  const { region, accessKeyId, secretKey, trust } = given;
+  const store = { kind: 's3', url, region, accessKeyId, ...(trust && { trust }) } as const;
   if (secretKey !== undefined) {
     const secret = await parts.keys.sealToken({ purpose: 'server-password', data: Buffer.from(secretKey) });
-    return { kind: 's3', url, region, accessKeyId, secret };
+    return { ...store, secret };
   }
   if (
     known?.kind !== 's3' ||
@@ -115,7 +116,8 @@ async function targetOf(
     new URL(known.url).origin !== new URL(url).origin
   )
     throw new BackupError('Enter the secret key of this access key, too.');
-  return known.url === url && known.region === region ? known : { ...known, url, region };
+  const isSame = known.url === url && known.region === region && known.trust === store.trust;
+  return isSame ? known : { ...store, secret: known.secret };
 }
 
 function folderOf(path: string, data: string): string {
@@ -130,6 +132,6 @@ function folderOf(path: string, data: string): string {
 
 function rowOf({ target, ...plan }: BackupPlan): BackupPlanRow {
   if (target.kind === 'folder') return { ...plan, target };
-  const { kind, url, region, accessKeyId } = target;
-  return { ...plan, target: { kind, url, region, accessKeyId } };
+  const { kind, url, region, accessKeyId, trust } = target;
+  return { ...plan, target: { kind, url, region, accessKeyId, ...(trust && { trust }) } };
 }

@@ -13,6 +13,8 @@ interface S3Target {
   readonly url: string;
   readonly region: string;
   readonly accessKeyId: string;
+  /** PEM; whom its certificate must be from. Absent or empty: the built-in authorities. */
+  readonly trust?: string | undefined;
 }
 
 export interface BackupPlanRow {

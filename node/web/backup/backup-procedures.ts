@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { BACKUP_INTERVALS_HOURS } from '#domain/backup/backup-plan.ts';
 import { actorOf, change, line, read, reason, router } from '#node/web/api/trpc.ts';
+import { trustedAuthorities } from '#node/web/api/trusted-authorities.ts';
 import type { BackupPort } from './backup-port.ts';
 
 declare module '#node/web/api/context.ts' {
@@ -21,6 +22,7 @@ const target = z.discriminatedUnion('kind', [
     region: z.string().regex(/^[\w-]{1,60}$/, 'a region such as eu-central-1'),
     accessKeyId: z.string().regex(/^[!-+\--.0-~]{1,200}$/, 'the ID of an access key'),
     secretKey: z.string().min(1).max(500).optional(),
+    trust: trustedAuthorities.optional(),
   }),
 ]);
 

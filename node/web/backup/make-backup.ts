@@ -33,7 +33,7 @@ export async function makeBackup(parts: PortParts, begun: BegunBackup): Promise<
   }
   let job: BackupJob | null = null;
   try {
-    const store = await storeOfTarget(parts.keys, plan.target, signal);
+    const store = await storeOfTarget(parts, plan.target, signal);
     const { data, file: settingsFile = null } = parts.settings;
     job = await startJob({ data, settingsFile, name, madeAtMs, publicKeys: plan.keys }, signal);
     await store.put(name, counted('storing', job.written()));

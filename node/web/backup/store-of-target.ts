@@ -3,14 +3,17 @@ import type { BackupTarget } from '#domain/backup/backup-plan.ts';
 import type { BackupStore } from '#node/backup/stores/backup-store.ts';
 import { folderStore } from '#node/backup/stores/folder-store.ts';
 import { s3Store } from '#node/backup/stores/s3-store.ts';
-import type { KeysPort } from '#node/keys/port.ts';
+import type { PortParts } from '#node/web/api/port-parts.ts';
 
 export async function storeOfTarget(
-  keys: KeysPort,
+  { keys, settings }: Pick<PortParts, 'keys' | 'settings'>,
   target: BackupTarget,
   stop: AbortSignal,
 ): Promise<BackupStore> {
   if (target.kind === 'folder') return folderStore(target.path);
   const secret = await keys.openToken({ purpose: 'server-password', token: target.secret });
-  return s3Store({ ...target, secretKey: Buffer.from(secret).toString('utf8') }, stop);
+  return s3Store(
+    { ...target, allowPrivate: settings.fetch.allowPrivate, secretKey: Buffer.from(secret).toString('utf8') },
+    stop,
+  );
 }

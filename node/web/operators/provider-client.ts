@@ -13,6 +13,7 @@ import type { SignInParts } from './sign-in-parts.ts';
 const RETURN_PATH = '/sign-in/return';
 const LIMITS = { timeoutMs: 15_000, bytesMax: 1024 * 1024 }; // Somebody waits; a set of keys has some kilobytes.
 const PROBLEM_CHARS_MAX = 400;
+const UNKNOWN_AUTHORITY = /self-signed|issuer certificate|verify the first certificate/; // As OpenSSL says it.
 
 export interface Checks {
   readonly page: string;
@@ -44,6 +45,8 @@ const through =
       trust: trust || undefined,
     });
     if (end.kind === 'refused') throw new Error(`${end.detail}; a private address needs fetch.allowPrivate`);
+    if (end.kind === 'failed' && UNKNOWN_AUTHORITY.test(end.detail))
+      throw new Error(`${end.detail}; if it is from your own authority, name that authority (--trust)`);
     if (end.kind !== 'ok') throw new Error(`${end.kind}: ${end.detail}`);
     const fields = Object.entries(end.headers).flatMap(([name, all]) => all.map((one) => [name, one]));
     return new Response(end.bytes.length > 0 ? Buffer.from(end.bytes) : null, {

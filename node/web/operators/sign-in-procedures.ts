@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { isRole } from '#domain/operators/role.ts';
 import { AdminRefusal } from '#node/web/api/admin-request.ts';
 import { actorOf, change, line, read, reason, router } from '#node/web/api/trpc.ts';
+import { trustedAuthorities } from '#node/web/api/trusted-authorities.ts';
 import { factorName, pageOrigin } from './own-factor-procedures.ts';
 import { isLoopback } from './provider-client.ts';
 import type { SignInPort } from './sign-in-port.ts';
@@ -25,7 +26,7 @@ const provider = z
     issuer,
     clientId: line(300).min(1),
     secret: line(1_000).min(1).optional(),
-    trust: z.string().max(100_000).default(''),
+    trust: trustedAuthorities.default(''),
     pages: z.array(pageOrigin).min(1).max(20),
     scopes: line(300).default('profile'),
     rolesClaim: line(200).default(''),

@@ -1,13 +1,14 @@
-/** A real S3 server that checks signatures: `rclone serve s3` on the loopback, over a scratch folder. */
+/** A real S3 server that checks signatures: `rclone serve s3` on the loopback, with TLS by an own authority, over a scratch folder. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { S3Access } from '#node/backup/stores/s3-store.ts';
 import { answers } from '#node/ipc/answers.ts';
 import { freePort } from '../../free-port.ts';
 import { until } from '../../gateway/until.ts';
+import { type TlsServerFiles, tlsServerFiles } from '../../tls-server-files.ts';
 
 const START_MS = 60_000;
 
@@ -26,6 +27,7 @@ export interface S3Server {
   readonly access: S3Access;
   /** Where the objects below that prefix lie. Only to be read: the server does not see changes there. */
   readonly folder: string;
+  readonly tls: TlsServerFiles;
   stop(): Promise<void>;
 }
 
@@ -45,7 +47,10 @@ export async function s3Server(): Promise<S3Server> {
     `${accessKeyId},${secretKey}`,
   ];
   const own = ['--config', join(home, 'rclone.conf'), '--cache-dir', join(home, 'cache')];
-  const server = spawn(program ?? '', [...words, ...own], { stdio: 'ignore' });
+  const tls = tlsServerFiles(home);
+  const server = spawn(program ?? '', [...words, ...own, '--cert', tls.chain, '--key', tls.key], {
+    stdio: 'ignore',
+  });
   const gone = once(server, 'exit');
   process.once('exit', () => server.kill('SIGKILL')); // A test file may be ended before its last hook.
   await until(
@@ -55,11 +60,14 @@ export async function s3Server(): Promise<S3Server> {
   );
   return {
     access: {
-      url: `http://127.0.0.1:${port}/bucket/mail/gateways`,
+      url: `https://127.0.0.1:${port}/bucket/mail/gateways`,
       region: 'eu-central-1',
       accessKeyId,
       secretKey,
+      trust: readFileSync(tls.root, 'utf8'),
+      allowPrivate: ['127.0.0.1/32'],
     },
+    tls,
     folder: join(root, 'bucket', 'mail', 'gateways'),
     async stop() {
       server.kill('SIGKILL');

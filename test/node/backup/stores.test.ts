@@ -1,7 +1,10 @@
 /** What every store of backups does: a folder, and a real S3 server. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -9,6 +12,7 @@ import { after, before, describe, it } from 'node:test';
 import { backupName } from '#node/backup/format/backup-name.ts';
 import type { BackupStore } from '#node/backup/stores/backup-store.ts';
 import { folderStore } from '#node/backup/stores/folder-store.ts';
+import { mayBeStore } from '#node/backup/stores/s3-connection.ts';
 import { s3Address, s3Store } from '#node/backup/stores/s3-store.ts';
 import { NO_S3_SERVER, type S3Server, s3Server } from './s3-server.ts';
 
@@ -79,6 +83,16 @@ describe('an S3 store', { skip: NO_S3_SERVER }, () => {
     await assert.rejects(store.list(), /403 SignatureDoesNotMatch\)\. Check the secret key/);
   });
 
+  it('is believed by its root or its issuing authority, by no other, and only under its own name', async () => {
+    const list = (change: object) => s3Store({ ...server.access, ...change }, NEVER).list();
+    assert.equal((await list({ trust: readFileSync(server.tls.issuing, 'utf8') })).length, 1);
+    await assert.rejects(list({ trust: undefined }), /name that authority/);
+    await assert.rejects(
+      list({ url: server.access.url.replace('127.0.0.1', 'localhost') }),
+      /ALTNAME_INVALID/,
+    );
+  });
+
   it('says when the bucket is missing', async () => {
     const url = server.access.url.replace('bucket', 'other');
     await assert.rejects(s3Store({ ...server.access, url }, NEVER).list(), /NoSuchBucket/);
@@ -86,6 +100,33 @@ describe('an S3 store', { skip: NO_S3_SERVER }, () => {
 });
 
 describe('the address of an S3 store', () => {
+  it('is public or in an allowed range, and never link-local or that of metadata', () => {
+    const among = (ranges: string[], addresses: string) =>
+      addresses.split(' ').filter((one) => mayBeStore(one, ranges));
+    const usual = '52.216.1.1 10.1.2.3 192.168.1.1 fd12::1';
+    assert.deepEqual(among([], usual), ['52.216.1.1']);
+    assert.deepEqual(among(['10.0.0.0/8', 'fd12::/16'], usual), ['52.216.1.1', '10.1.2.3', 'fd12::1']);
+    const never =
+      '169.254.169.254 ::ffff:a9fe:a9fe fe80::1 fe80::1%eth0 fd00:ec2::254 100.100.100.200 168.63.129.16';
+    assert.deepEqual(among(['0.0.0.0/0', '::/0'], never), []);
+  });
+
+  it('is connected to only where it is allowed, by number or by name, and asked again when it is busy', async (t) => {
+    let asked = 0;
+    const own = createServer((_, response) =>
+      response.writeHead(++asked === 1 ? 503 : 200).end('<ListBucketResult/>'),
+    );
+    await once(own.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => own.close());
+    const list = (host: string, ...allowPrivate: string[]) => {
+      const url = `http://${host}:${(own.address() as AddressInfo).port}/bucket`;
+      return s3Store({ url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate }, NEVER).list();
+    };
+    for (const host of ['127.0.0.1', 'localhost']) await assert.rejects(list(host), /fetch\.allowPrivate/);
+    assert.equal(asked, 0);
+    assert.deepEqual([await list('localhost', '127.0.0.1/32'), asked], [[], 2]);
+  });
+
   it('has a bucket, and neither a password nor a query', () => {
     const wrong = [
       'https://s3.example',

@@ -28,12 +28,19 @@ const plan: BackupPlanChange = {
 };
 let stage: RealParts;
 let backups: BackupPort;
+let portWith: (allowPrivate: string[]) => BackupPort;
 
 before(async () => {
   stage = await realParts();
   const runner = backupRunner(stage.parts);
   await runner.stop(); // Only the plan is looked at here.
-  backups = backupPort({ ...stage.parts, backups: runner }, () => assert.fail('no status is needed'));
+  portWith = (allowPrivate) => {
+    const settings = { ...stage.parts.settings, fetch: { ...stage.parts.settings.fetch, allowPrivate } };
+    return backupPort({ ...stage.parts, settings, backups: runner }, () =>
+      assert.fail('no status is needed'),
+    );
+  };
+  backups = portWith(['127.0.0.1/32']);
   await stage.addOperator('sam', 'system-operator');
   for (const id of ['anna', 'otto']) await stage.addOperator(id, 'ca-operator');
 });
@@ -78,10 +85,15 @@ describe('the plan for backups', () => {
   it('keeps the secret of a store sealed, and for that store alone', { skip: NO_S3_SERVER }, async (t) => {
     const server = await s3Server();
     t.after(() => server.stop());
-    const { secretKey, ...store } = { kind: 's3' as const, ...server.access };
+    const { secretKey, allowPrivate: _, ...store } = { kind: 's3' as const, ...server.access };
+    await assert.rejects(
+      portWith([]).set({ ...plan, target: { ...store, secretKey } }, stage.by('sam')),
+      /fetch\.allowPrivate/,
+    );
     await assert.rejects(set({ target: { ...store, secretKey: 'wrong' } }), /Check the secret key/);
     await set({ target: { ...store, secretKey } });
     await set({ target: store, keepDays: 7 });
+    await assert.rejects(set({ target: { ...store, trust: '' } }), /name that authority/);
     assert.deepEqual(await backups.stored(), []);
     const told = JSON.stringify(await backups.state());
     const recorded = (await events()).map(({ payload }) => Buffer.from(payload).toString()).join();

@@ -1,10 +1,13 @@
 /** A real OpenID provider (`oidc-provider`) on a free port of this machine, with a sign-in page that asks only for a name. */
 import { generateKeyPairSync } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 // @ts-expect-error: the package has no types.
 import OidcProvider from 'oidc-provider';
+import type { TlsServerFiles } from '../../tls-server-files.ts';
 import type { WebClient } from './web-client.ts';
 
 export const CLIENT = { clientId: 'sealgate', secret: 'a secret of the client: 100% & more' };
@@ -25,10 +28,15 @@ export interface IdentityProvider {
 
 const FORM = `<!doctype html><link rel="icon" href="data:,"><form method="post"><input name="who" aria-label="Who"></form>`;
 
-export async function identityProvider(pages: readonly string[]): Promise<IdentityProvider> {
-  const server = createServer();
+export async function identityProvider(
+  pages: readonly string[],
+  tls?: TlsServerFiles,
+): Promise<IdentityProvider> {
+  const server = tls
+    ? createTlsServer({ cert: readFileSync(tls.chain), key: readFileSync(tls.key) })
+    : createServer();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const issuer = `${tls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const people = new Map<string, object>();
   const key = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ format: 'jwk' });
   const redirects = pages.map((page) => `${page}/sign-in/return`);

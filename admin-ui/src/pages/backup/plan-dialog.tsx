@@ -24,7 +24,16 @@ function formOf(plan: BackupPlan | null) {
     region: 'us-east-1',
     accessKeyId: '',
   };
-  return { ...place, ...target, secretKey: '', keys: keys.join('\n'), everyHours, atHourUtc, keepDays };
+  return {
+    ...place,
+    ...target,
+    trust: (target?.kind === 's3' && target.trust) || '',
+    secretKey: '',
+    keys: keys.join('\n'),
+    everyHours,
+    atHourUtc,
+    keepDays,
+  };
 }
 
 type Form = ReturnType<typeof formOf>;
@@ -52,7 +61,7 @@ export function PlanDialog({ plan, onClose, onDone }: DialogProps) {
       target:
         kind === 'folder'
           ? { kind, path }
-          : { kind, url, region, accessKeyId, ...(secretKey && { secretKey }) },
+          : { kind, url, region, accessKeyId, trust: form.trust.trim(), ...(secretKey && { secretKey }) },
       everyHours: everyHours as (typeof INTERVALS_HOURS)[number],
       ...{ atHourUtc, keepDays, reason },
     });
@@ -132,10 +141,10 @@ function KeyFields({ form, change }: FieldsProps) {
 
 function TargetFields({ form, change, hasSecret }: FieldsProps & { hasSecret: boolean }) {
   const { t } = useTranslation();
-  const field = (name: 'path' | 'url' | 'region' | 'accessKeyId' | 'secretKey') => ({
+  const field = (name: 'path' | 'url' | 'region' | 'accessKeyId' | 'secretKey' | 'trust') => ({
     label: t(`backup.field.${name}`),
     value: form[name],
-    onChange: (event: { currentTarget: HTMLInputElement }) =>
+    onChange: (event: { currentTarget: { value: string } }) =>
       change({ [name]: event.currentTarget.value.trimStart() }),
     autoComplete: 'off',
     required: true,
@@ -161,6 +170,7 @@ function TargetFields({ form, change, hasSecret }: FieldsProps & { hasSecret: bo
             autoComplete="new-password"
             required={!hasSecret}
           />
+          <Textarea {...field('trust')} description={t('backup.trustHelp')} rows={2} required={false} />
         </>
       )}
     </>

@@ -1,0 +1,41 @@
+/** The certificate of a test's server on the loopback, from a company's own root and an issuing authority below it: by OpenSSL. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** Paths of PEM files. */
+export interface TlsServerFiles {
+  readonly root: string;
+  readonly issuing: string;
+  /** For 127.0.0.1 alone, with the issuing authority behind it. */
+  readonly chain: string;
+  readonly key: string;
+}
+
+export function tlsServerFiles(folder: string): TlsServerFiles {
+  const at = (name: string): string => join(folder, `tls-${name}`);
+  const certify = (name: string, by: string | null, ...extensions: string[]): void => {
+    const key = [
+      '-newkey',
+      'ec',
+      '-pkeyopt',
+      'ec_paramgen_curve:P-256',
+      '-nodes',
+      '-keyout',
+      at(`${name}.key`),
+    ];
+    const issuer = by === null ? [] : ['-CA', at(`${by}.pem`), '-CAkey', at(`${by}.key`)];
+    const facts = ['-subj', `/CN=${name}`, ...extensions.flatMap((one) => ['-addext', one])];
+    execFileSync('openssl', ['req', '-x509', ...key, ...issuer, ...facts, '-out', at(`${name}.pem`)], {
+      stdio: 'pipe',
+    });
+  };
+  certify('root', null);
+  certify('issuing', 'root');
+  certify('server', 'issuing', 'subjectAltName=IP:127.0.0.1', 'basicConstraints=CA:FALSE');
+  writeFileSync(
+    at('chain.pem'),
+    ['server.pem', 'issuing.pem'].map((name) => readFileSync(at(name), 'utf8')).join(''),
+  );
+  return { root: at('root.pem'), issuing: at('issuing.pem'), chain: at('chain.pem'), key: at('server.key') };
+}
