@@ -46,7 +46,7 @@ export const certsImport: Command = {
 
 const isGood = ({ entries }: ImportReport): boolean => entries.every((e) => e.outcome !== 'refused');
 
-function entryLines({ outcome, what, name, note, about }: ImportEntry): string[] {
+export function entryLines({ outcome, what, name, note, about }: ImportEntry): string[] {
   const line = `${outcome.replace('-', ' ')}  ${what.replace('-', ' ')}  ${name}  ${note}`.trimEnd();
   if (!about) return [line];
   const until = about.notAfterMs === null ? 'no end' : `until ${timeText(about.notAfterMs).slice(0, 10)}`;

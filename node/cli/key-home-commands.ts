@@ -1,8 +1,8 @@
 /** `sealgate hsm move-in`, `hsm move-out`: the cluster key into the security modules of the gateways, and back. */
 import { stderr, stdin } from 'node:process';
-import { createInterface } from 'node:readline/promises';
 import type { KeyHomeRow } from '#node/web/key-home/key-home-port.ts';
 import { type Command, UsageError } from './command.ts';
+import { isConfirmed } from './is-confirmed.ts';
 
 const PLAN = {
   token: [
@@ -45,14 +45,6 @@ export function stateLines({ home, move }: KeyHomeRow): string[] {
   ];
 }
 
-async function isConfirmed(): Promise<boolean> {
-  if (!stdin.isTTY) return true;
-  const lines = createInterface({ input: stdin, output: stderr });
-  const answer = await lines.question('Go on? [y/N] ');
-  lines.close();
-  return /^y(es)?$/i.test(answer.trim());
-}
-
 const moving = (usage: string, does: string, to: 'token' | 'software'): Command => ({
   usage: `${usage} --reason TEXT [--dry-run]`,
   does,
@@ -77,7 +69,7 @@ const moving = (usage: string, does: string, to: 'token' | 'software'): Command 
     const reason = String(options.reason ?? '');
     if (reason === '') throw new UsageError('--reason is needed');
     if (stdin.isTTY) stderr.write(`${PLAN[to].join('\n')}\n`);
-    if (!(await isConfirmed())) return false;
+    if (!(await isConfirmed('Go on?'))) return false;
     await admin.change('keyHome.move', { to, reason });
     const begun = await admin.query<KeyHomeRow>('keyHome.status');
     print(begun, [...stateLines(begun), 'See how far it is with the same command.']);

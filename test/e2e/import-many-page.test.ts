@@ -10,7 +10,7 @@ before(async () => {
 });
 after(() => stage?.dispose());
 
-it('imports a ZIP, shows what was refused first, and saves the report', async () => {
+it('shows the fingerprints in a ZIP before it imports it, shows what was refused first, and saves the report', async () => {
   const { page, web } = stage;
   await page.goto(`${web.url}/certificates`);
   await page.getByRole('button', { name: 'Import' }).click();
@@ -19,7 +19,12 @@ it('imports a ZIP, shows what was refused first, and saves the report', async ()
   await stage.accessible('import many');
   const file = { name: 'all.zip', mimeType: 'application/zip', buffer: Buffer.alloc(5 * 1024 * 1024) };
   await page.locator('input[type=file]').first().setInputFiles(file);
-  await page.getByRole('button', { name: 'Import' }).click();
+  await page.getByRole('button', { name: 'Show what is in it' }).click();
+  await page.getByText('1 new, 0 known already, 1 refused').waitFor();
+  await page.getByText('5d3c 5d3c').waitFor();
+  await stage.accessible('import many, shown');
+  await stage.shot('import many, shown');
+  await page.getByRole('button', { name: 'Import these' }).click();
   await page.getByText('1 imported, 0 known already, 1 refused').waitFor();
   await stage.accessible('import many, done');
   await stage.shot('import many');

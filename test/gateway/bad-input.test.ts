@@ -107,6 +107,32 @@ describe('an operator who imports', () => {
     assert.ok(!stage.gateway.delivered.some((m) => m.recipients.includes(address)));
   });
 
+  it('one that nobody has checked is shown by import-many, and imported only after a yes at the terminal', () => {
+    certificate('stranger', 'subjectAltName=email:stranger@partner.example', 30);
+    const fingerprint = new X509Certificate(read('stranger.pem')).fingerprint256
+      .replaceAll(':', '')
+      .toLowerCase();
+    const typing =
+      'import os, pty, subprocess, sys; keys, tty = pty.openpty(); os.write(keys, sys.argv[1].encode()); subprocess.run(sys.argv[2:], stdin=tty, stderr=1)';
+    const words = [
+      PROGRAM,
+      'certs',
+      'import-many',
+      join(stage.partner.folder, 'stranger.pem'),
+      '--config',
+      stage.gateway.settingsFile,
+    ];
+    const answered = (answer: string, ...more: string[]): string =>
+      spawnSync('python3', ['-c', typing, `${answer}\n`, process.execPath, ...words, ...more], {
+        encoding: 'utf8',
+      }).stdout;
+    assert.match(answered('y', '--look'), new RegExp(`${fingerprint}.*Nothing was imported`, 's'));
+    assert.match(answered('n'), new RegExp(`${fingerprint}.*1 new.*Import these\\? \\[y/N\\] $`, 's'));
+    assert.match(answered('y'), /1 new.*1 imported/s);
+    const script = spawnSync(process.execPath, words, { encoding: 'utf8' });
+    assert.equal(script.stdout, '1 files: 0 imported, 1 known already, 0 refused\n');
+  });
+
   it('text that is nothing at all is told that nothing was found', async () => {
     await assert.rejects(importFile('notes.txt', Buffer.from('Dear operator, here is nothing.')));
   });

@@ -32,6 +32,15 @@ const entrySchema = z.object({
   outcome: z.enum(['new', 'imported', 'already-known', 'refused']),
   note: z.string(),
   id: z.string().nullable(),
+  about: z
+    .object({
+      fingerprint: z.string(),
+      addresses: z.array(z.string()),
+      issuer: z.string(),
+      notBeforeMs: z.number(),
+      notAfterMs: z.number().nullable(),
+    })
+    .exactOptional(),
 });
 const fileSchema = z.object({ at: z.number().int(), entries: z.array(entrySchema) });
 

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { type Actor, AdminRefusal } from '#node/web/api/admin-request.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
-import { importFile } from '#node/web/certificates/certificate-import.ts';
+import { importFile, lookAtFile } from '#node/web/certificates/certificate-import.ts';
 import { brokenOff, type ImportJournal, openJournal } from './import-journal.ts';
 import type { ImportsPort, JobEntry } from './imports-port.ts';
 import { csvOf, passwordTable } from './job-tables.ts';
@@ -74,7 +74,7 @@ export function importsPort(parts: PortParts): ImportsPort {
       job.receivedBytes += bytes.length;
       return { receivedBytes: job.receivedBytes };
     },
-    async start({ id, fileName, password, passwords }, by) {
+    async start({ id, fileName, password, passwords, look }, by) {
       const job = jobOf(id);
       if (job.owner !== by.actor) throw new AdminRefusal('conflict', 'This is the import of somebody else.');
       if (job.state !== 'receiving') return; // Asked twice.
@@ -87,17 +87,17 @@ export function importsPort(parts: PortParts): ImportsPort {
       turn = turn.then(async () => {
         let journal: ImportJournal | null = null;
         try {
-          journal = openJournal(folder, bytes, { fileName, startedAtMs: by.atMs });
-          running.add(journal.file);
+          journal = look ? null : openJournal(folder, bytes, { fileName, startedAtMs: by.atMs });
+          if (journal) running.add(journal.file);
           for await (const file of filesOf(fileName, bytes)) {
-            const before = journal.done(job.files);
-            const entries = before ?? (await importOne(parts, file, passwordsOf(file.name), by));
+            const before = journal?.done(job.files);
+            const entries = before ?? (await takeOne(parts, file, passwordsOf(file.name), by, look));
             if (before) job.filesBefore += 1;
-            else journal.add(job.files, entries);
+            else journal?.add(job.files, entries);
             job.entries.push(...entries);
             job.files += 1;
           }
-          journal.remove();
+          journal?.remove();
         } catch (error) {
           parts.log.error({ error: (error as Error).message }, 'a mass import broke off');
           job.entries.push(
@@ -110,9 +110,9 @@ export function importsPort(parts: PortParts): ImportsPort {
     },
     async state({ id, from }) {
       const job = jobs.get(id);
-      const counts = { imported: 0, 'already-known': 0, refused: 0 };
+      const counts = { new: 0, imported: 0, 'already-known': 0, refused: 0 };
       if (!job) return { state: 'gone', receivedBytes: 0, files: 0, filesBefore: 0, counts, entries: [] };
-      for (const { outcome } of job.entries) if (outcome !== 'new') counts[outcome] += 1;
+      for (const { outcome } of job.entries) counts[outcome] += 1;
       const { state, receivedBytes, files, filesBefore, entries } = job;
       return {
         state,
@@ -152,22 +152,24 @@ const refused = (file: string, note: string): JobEntry => ({
   id: null,
 });
 
-/** With the first password that opens it. */
-async function importOne(
+/** With the first password that opens it. `look`: nothing is recorded. */
+async function takeOne(
   parts: PortParts,
   { name, bytes, problem }: ZipFile,
   passwords: readonly string[],
   by: Actor,
+  look: boolean,
 ): Promise<JobEntry[]> {
   if (bytes === null) return [refused(name, problem)];
   const requestId = `${by.requestId}|${createHash('sha256').update(bytes).digest('hex')}`;
   let why = '';
   for (const password of passwords) {
     try {
-      const { entries } = await importFile(parts, { fileName: name, bytes, password }, { ...by, requestId });
-      return entries.map(({ what, name: whose, outcome, note, id }) => {
-        return { file: name, what, name: whose, outcome, note, id };
-      });
+      const file = { fileName: name, bytes, password };
+      const { entries } = await (look
+        ? lookAtFile(parts, file, by.atMs)
+        : importFile(parts, file, { ...by, requestId }));
+      return entries.map((entry) => ({ file: name, ...entry }));
     } catch (error) {
       if (!(error instanceof AdminRefusal)) throw error;
       if (error.code !== 'wrong-password') return [refused(name, error.message)];

@@ -3,7 +3,7 @@ import type { Actor } from '#node/web/api/admin-request.ts';
 import type { ImportEntry } from '#node/web/certificates/certificates-port.ts';
 
 /** What became of one entry of one file. */
-export interface JobEntry extends Pick<ImportEntry, 'what' | 'name' | 'outcome' | 'note' | 'id'> {
+export interface JobEntry extends Pick<ImportEntry, 'what' | 'name' | 'outcome' | 'note' | 'id' | 'about'> {
   readonly file: string;
 }
 
@@ -16,7 +16,8 @@ export interface ImportJob {
   readonly files: number;
   /** Of these, how many were through before a restart. */
   readonly filesBefore: number;
-  readonly counts: Readonly<Record<'imported' | 'already-known' | 'refused', number>>;
+  /** `new`: of a job that only looks. */
+  readonly counts: Readonly<Record<JobEntry['outcome'], number>>;
   /** Entries from `from` on, some at a time. */
   readonly entries: readonly JobEntry[];
 }
@@ -35,9 +36,9 @@ export interface ImportsPort {
     request: { id: string; offset: number; bytes: Uint8Array },
     by: Actor,
   ): Promise<{ receivedBytes: number }>;
-  /** `passwords`: text of a table with a file name and its password in each line. */
+  /** `passwords`: text of a table with a file name and its password in each line. `look`: nothing is recorded. */
   start(
-    request: { id: string; fileName: string; password: string; passwords: Uint8Array },
+    request: { id: string; fileName: string; password: string; passwords: Uint8Array; look: boolean },
     by: Actor,
   ): Promise<void>;
   state(request: { id: string; from: number }): Promise<ImportJob>;

@@ -26,6 +26,8 @@ export const importsProcedures = router({
         fileName: line(255),
         password: z.string().max(1024).default(''),
         passwordsBase64: z.base64().max(PART_BASE64_MAX).default(''),
+        /** Only tells what the file holds, with the fingerprints. */
+        look: z.boolean().default(false),
         reason: optionalReason,
       }),
     )

@@ -28,16 +28,18 @@ export function passwordTable(octets: Uint8Array): (file: string) => string[] {
 
 /** RFC 4180, with the mark that makes a spreadsheet read it as UTF-8. */
 export function csvOf(entries: readonly JobEntry[]): Buffer {
-  const rows = entries.map(({ file, what, name, outcome, note, id }) => [
+  const rows = entries.map(({ file, what, name, outcome, note, id, about }) => [
     file,
     what,
     name,
     outcome,
     note,
     id ?? '',
+    about?.fingerprint ?? '',
+    about?.addresses.join(' ') ?? '',
   ]);
-  const lines = [['file', 'what', 'name', 'outcome', 'note', 'id'], ...rows].map((row) =>
-    row.map(cell).join(','),
+  const lines = [['file', 'what', 'name', 'outcome', 'note', 'id', 'fingerprint', 'addresses'], ...rows].map(
+    (row) => row.map(cell).join(','),
   );
   return Buffer.from(`\ufeff${lines.join('\r\n')}\r\n`);
 }

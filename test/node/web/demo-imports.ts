@@ -9,22 +9,34 @@ const entry = (change: Partial<JobEntry>): JobEntry => ({
   outcome: 'imported',
   note: '',
   id: null,
+  about: {
+    fingerprint: '5d3c'.repeat(16),
+    addresses: ['petra@partner.example'],
+    issuer: 'CN=Partner CA',
+    notBeforeMs: Date.UTC(2026, 0),
+    notAfterMs: Date.UTC(2036, 0),
+  },
   ...change,
 });
 
 export function demoImports(done: (name: string, by: Actor) => void): ImportsPort {
   let receivedBytes = 0;
   const refused = { file: 'old/otto.p12', name: 'old/otto.p12', outcome: 'refused' } as const;
-  const entries = [entry({}), entry({ ...refused, note: 'The password does not open this file.' })];
+  let isLook = false;
+  const { about: _, ...closed } = entry({ ...refused, note: 'The password does not open this file.' });
   return {
-    async upload({ bytes }) {
-      receivedBytes += bytes.length;
+    async upload({ offset, bytes }) {
+      receivedBytes = offset + bytes.length;
       return { receivedBytes };
     },
-    start: async (_request, by) => done('import many', by),
+    async start({ look }, by) {
+      isLook = look;
+      if (!look) done('import many', by);
+    },
     state: async () => {
-      const counts = { imported: 1, 'already-known': 0, refused: 1 };
-      return { state: 'done', receivedBytes, files: 2, filesBefore: 1, counts, entries };
+      const counts = { new: Number(isLook), imported: Number(!isLook), 'already-known': 0, refused: 1 };
+      const entries = [entry({ outcome: isLook ? 'new' : 'imported' }), closed];
+      return { state: 'done', receivedBytes, files: 2, filesBefore: Number(!isLook), counts, entries };
     },
     unfinished: async () => [{ fileName: 'partners.zip', startedAtMs: Date.now() - 3_600_000, files: 1234 }],
     report: async () => Buffer.from('file'),

@@ -1,6 +1,6 @@
 /** A ZIP as people make it: folders, odd names, passwords, junk of their systems, and a bomb. Over a real log and real keys. */
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -36,7 +36,7 @@ const partner = (address: string): Uint8Array => {
   return make({ name: address, mail: [address], notBefore, notAfter }).certificate.der;
 };
 
-async function run(bytes: Buffer, passwords = '', port = imports): Promise<ImportJob> {
+async function run(bytes: Buffer, passwords = '', port = imports, look = false): Promise<ImportJob> {
   const id = randomUUID();
   const by = stage.by('anna');
   const half = bytes.length >> 1;
@@ -44,7 +44,7 @@ async function run(bytes: Buffer, passwords = '', port = imports): Promise<Impor
   await port.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by); // The answer was lost: sent again.
   const { receivedBytes } = await port.upload({ id, offset: half, bytes: bytes.subarray(half) }, by);
   assert.equal(receivedBytes, bytes.length);
-  await port.start({ id, fileName: 'all.zip', password: '', passwords: Buffer.from(passwords) }, by);
+  await port.start({ id, fileName: 'all.zip', password: '', passwords: Buffer.from(passwords), look }, by);
   const state = (): Promise<ImportJob> => port.state({ id, from: 0 });
   await until(
     async () => (await state()).state === 'done',
@@ -66,7 +66,7 @@ describe('a mass import', () => {
       'readme.txt': Buffer.from('hello'),
     });
     const { files, counts, entries } = await run(bytes);
-    assert.deepEqual([files, counts], [4, { imported: 3, 'already-known': 0, refused: 1 }]);
+    assert.deepEqual([files, counts], [4, { new: 0, imported: 3, 'already-known': 0, refused: 1 }]);
     assert.deepEqual(entries.map(({ file }) => file).sort(), [
       'Büro/Jörg.der',
       'more.zip/carol.cer',
@@ -75,9 +75,22 @@ describe('a mass import', () => {
     ]);
     assert.deepEqual(
       (await run(bytes)).counts,
-      { imported: 0, 'already-known': 3, refused: 1 },
+      { new: 0, imported: 0, 'already-known': 3, refused: 1 },
       'nothing twice',
     );
+  });
+
+  it('shows the fingerprints and records nothing when it only looks', async () => {
+    const der = partner('lea@partner.example');
+    const bytes = await zip({ 'lea.cer': der });
+    const head = await stage.parts.ledger.head();
+    const { counts, entries } = await run(bytes, '', imports, true);
+    assert.deepEqual(
+      [counts.new, entries[0]?.about?.fingerprint],
+      [1, createHash('sha256').update(der).digest('hex')],
+    );
+    assert.deepEqual(await stage.parts.ledger.head(), head);
+    assert.equal((await run(bytes)).counts.imported, 1);
   });
 
   it('goes on where it was when the same file is given after a restart, and refused files get another try', async () => {

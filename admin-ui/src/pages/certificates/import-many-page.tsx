@@ -13,7 +13,7 @@ import {
 import { IconDownload } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
-import { type FormEvent, useState } from 'react';
+import { type FormEvent, type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ImportJob } from '../../api/types.ts';
@@ -21,7 +21,7 @@ import { ErrorNotice, Notice } from '../../parts/notice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { fullTime } from '../../parts/time.tsx';
-import { ImportReportRows } from './import-report-rows.tsx';
+import { ImportReportRows, SHOWN } from './import-report-rows.tsx';
 import { useImportJob } from './use-import-job.ts';
 
 export function ImportManyPage() {
@@ -33,8 +33,14 @@ export function ImportManyPage() {
   const [reason, setReason] = useState('');
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    if (file) job.begin({ file, passwords, password, reason: reason.trim() });
+    if (file) job.begin({ file, passwords, password, reason: '', look: true });
   };
+  // What is imported is what was shown, whatever the form says by now.
+  const confirm = (event: FormEvent): void => {
+    event.preventDefault();
+    if (job.order) job.begin({ ...job.order, reason: reason.trim(), look: false });
+  };
+  const isLook = job.order?.look === true;
   return (
     <>
       <PageHead
@@ -66,15 +72,9 @@ export function ImportManyPage() {
               clearable
               clearButtonProps={{ 'aria-label': t('importMany.clear') }}
             />
-            <TextInput
-              label={t('import.reason')}
-              value={reason}
-              maxLength={500}
-              onChange={(event) => setReason(event.currentTarget.value)}
-            />
             <Group>
               <Button type="submit" loading={job.isRunning} disabled={file === null}>
-                {t('importMany.start')}
+                {t('importMany.look')}
               </Button>
             </Group>
           </Stack>
@@ -82,7 +82,28 @@ export function ImportManyPage() {
       </Surface>
       <ErrorNotice error={job.error} />
       {job.sent !== null && <Sending part={job.sent} />}
-      {job.state && <Report job={job.state} onSave={job.save} />}
+      {job.state && (
+        <Report job={job.state} fileName={isLook ? job.order?.file.name : undefined} onSave={job.save}>
+          {isLook &&
+            job.state.state === 'done' &&
+            job.state.counts.new + job.state.counts['already-known'] > 0 && (
+              <form onSubmit={confirm}>
+                <Stack maw={560} p="md">
+                  <Notice tone="warn">{t('import.compare')}</Notice>
+                  <TextInput
+                    label={t('import.reason')}
+                    value={reason}
+                    maxLength={500}
+                    onChange={(event) => setReason(event.currentTarget.value)}
+                  />
+                  <Group>
+                    <Button type="submit">{t('import.confirm')}</Button>
+                  </Group>
+                </Stack>
+              </form>
+            )}
+        </Report>
+      )}
     </>
   );
 }
@@ -116,12 +137,25 @@ function Sending({ part }: { part: number }) {
   );
 }
 
-function Report({ job, onSave }: { job: ImportJob; onSave(): void }) {
+interface ReportProps {
+  readonly job: ImportJob;
+  /** Of a file that was only looked at. */
+  readonly fileName: string | undefined;
+  readonly children: ReactNode;
+  onSave(): void;
+}
+
+function Report({ job, fileName, children, onSave }: ReportProps) {
   const { t } = useTranslation();
   const isDone = job.state === 'done';
+  const unshown = Object.values(job.counts).reduce((sum, count) => sum + count) - SHOWN;
   return (
     <Surface
-      title={t(isDone ? 'importMany.done' : 'importMany.running', { count: job.files })}
+      title={
+        isDone && fileName
+          ? t('importMany.found', { fileName })
+          : t(isDone ? 'importMany.done' : 'importMany.running', { count: job.files })
+      }
       aside={
         isDone && (
           <Button
@@ -137,7 +171,8 @@ function Report({ job, onSave }: { job: ImportJob; onSave(): void }) {
       flush
     >
       <Text size="sm" px="md" pb="sm" role="status">
-        {t('importMany.counts', {
+        {t(fileName ? 'importMany.countsFound' : 'importMany.counts', {
+          fresh: job.counts.new,
           imported: job.counts.imported,
           known: job.counts['already-known'],
           refused: job.counts.refused,
@@ -145,6 +180,12 @@ function Report({ job, onSave }: { job: ImportJob; onSave(): void }) {
         {job.filesBefore > 0 && ` ${t('importMany.before', { count: job.filesBefore })}`}
       </Text>
       <ImportReportRows entries={job.entries} />
+      {unshown > 0 && (
+        <Text size="sm" px="md" py="sm">
+          {t('importMany.more', { number: unshown })}
+        </Text>
+      )}
+      {children}
     </Surface>
   );
 }

@@ -3,10 +3,11 @@ import { Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ImportJob } from '../../api/types.ts';
 import { Mark, type Tone } from '../../parts/mark.tsx';
+import { About } from './report-list.tsx';
 
 type Entry = ImportJob['entries'][number];
 
-const SHOWN = 100; // A page of them; nobody scrolls through thousands.
+export const SHOWN = 100; // A page of them; nobody scrolls through thousands.
 const TONES: Record<Entry['outcome'], Tone> = {
   new: 'calm',
   imported: 'good',
@@ -33,6 +34,7 @@ export function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
       <Text size="xs" c="dimmed" className="sg-long">
         {entry.file}
       </Text>
+      {entry.about && <About about={entry.about} />}
       {entry.note !== '' && (
         <Text size="sm" className="sg-long">
           {entry.note}

@@ -15,6 +15,8 @@ interface Order {
   readonly passwords: File | null;
   readonly password: string;
   readonly reason: string;
+  /** Nothing is imported: the job only tells what the file holds. */
+  readonly look: boolean;
 }
 
 export function useImportJob() {
@@ -22,7 +24,7 @@ export function useImportJob() {
   const [id, setId] = useState<string | null>(null);
   const [sent, setSent] = useState<number | null>(null);
   const begin = useMutation({
-    mutationFn: async ({ file, passwords, password, reason }: Order) => {
+    mutationFn: async ({ file, passwords, password, reason, look }: Order) => {
       const job = crypto.randomUUID();
       setId(null);
       for (let offset = 0; offset < file.size; ) {
@@ -33,7 +35,7 @@ export function useImportJob() {
         );
       }
       const passwordsBase64 = passwords ? await fileAsBase64(passwords) : '';
-      const order = { id: job, fileName: file.name, password, passwordsBase64, reason };
+      const order = { id: job, fileName: file.name, password, passwordsBase64, reason, look };
       await again(() => api.imports.start.mutate(order));
       setId(job);
     },
@@ -52,6 +54,8 @@ export function useImportJob() {
   });
   return {
     begin: (order: Order): void => begin.mutate(order),
+    /** The last one. */
+    order: begin.variables,
     sent,
     state: query.data,
     error: begin.error ?? query.error,
