@@ -18,6 +18,7 @@ import {
   timeText,
   UsageError,
 } from './command.ts';
+import { followedPages, printRows } from './list-options.ts';
 import { momentOrAge } from './written-time.ts';
 
 const ROWS = 100;
@@ -25,28 +26,23 @@ const ROWS = 100;
 type EventsPage = Awaited<ReturnType<AuditPort['events']>>;
 
 export const auditList: Command = {
-  usage: 'audit [--search TEXT] [--actor TEXT] [--kind EVENT] [--from TIME] [--to TIME]',
+  usage: 'audit [--search TEXT] [--actor TEXT] [--kind EVENT] [--from TIME] [--to TIME] [--all]',
   does: 'the newest events: who changed what, when and why',
   options: ['search', 'actor', 'kind', 'from', 'to'],
-  async run({ admin, print, options }) {
+  switches: ['all'],
+  async run(context) {
+    const { admin, options } = context;
     const timeOf = (name: string): number | null =>
       options[name] === undefined ? null : momentOrAge(name, String(options[name]), Date.now());
     const { search, actor, kind } = options;
     const asked = { search, actor, kind, fromMs: timeOf('from'), toMs: timeOf('to') };
-    const rows: AuditRow[] = [];
-    let before: string | null = null;
-    do {
-      // One answer looks at a part of a long log only.
-      const page: EventsPage = await admin.query('audit.events', {
-        ...asked,
-        before,
-        limit: ROWS - rows.length,
-      });
-      rows.push(...page.rows);
-      before = page.next;
-    } while (before !== null && rows.length < ROWS);
+    // One answer looks at a part of a long log only.
+    const { rows, isCut } = await followedPages(context, ROWS, (before, wanted) =>
+      admin.query<EventsPage>('audit.events', { ...asked, before, limit: Math.min(wanted, ROWS) }),
+    );
     const cells = rows.map((r) => [r.position, timeText(r.atMs), r.kind, aboutText(r), r.actor, r.reason]);
-    print(rows, table(['position', 'at', 'event', 'about', 'who', 'why'], cells));
+    const gaps = isCut ? [`the newest ${rows.length}; --all lists all`] : [];
+    printRows(context, rows, table(['position', 'at', 'event', 'about', 'who', 'why'], cells), gaps);
     return true;
   },
 };

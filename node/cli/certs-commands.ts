@@ -14,8 +14,9 @@ import {
   timeText,
   UsageError,
 } from './command.ts';
+import { longList, pagedRows, shownOf } from './list-options.ts';
 
-const ROWS = 200; // A screen of people; `--search` narrows, `--json` pages are for programs.
+const SORTS = { for: 'address', until: 'notAfterMs' };
 
 function word(context: CommandContext, what: string): string {
   const value = context.words[0];
@@ -24,6 +25,7 @@ function word(context: CommandContext, what: string): string {
 }
 
 const FULL_ID = /^(smime\/[0-9a-f]{64}|openpgp\/[0-9a-f]{40,64})$/;
+const LOOKED_AT = 200; // Of those that a search for the beginning of an id finds.
 const SHORT_ID_CHARS = 24; // Shown in tables: `smime/` or `openpgp/` and 16 or more hex digits.
 
 /** The whole id for its beginning, as tables show it. */
@@ -33,7 +35,7 @@ async function idOf(context: CommandContext): Promise<string> {
   const search = given.slice(given.indexOf('/') + 1);
   const page = await context.admin.query<Page<CertificateRow>>('certificates.list', {
     search,
-    pageRows: ROWS,
+    pageRows: LOOKED_AT,
   });
   const found = page.rows.filter((r) => r.id.startsWith(given) || r.fingerprint.startsWith(given));
   const [one, another] = found;
@@ -49,13 +51,13 @@ function passwordOf(context: CommandContext): string {
 }
 
 function listOf(kind: 'own' | null): Command['run'] {
-  return async ({ admin, print, options, pastMs }) => {
+  return async (context) => {
+    const { print, options, pastMs } = context;
     const search = typeof options.search === 'string' ? options.search : '';
-    const page = await admin.query<Page<CertificateRow>>('certificates.list', {
+    const page = await pagedRows<CertificateRow>(context, SORTS, 'certificates.list', {
       search,
       kind,
       technology: null,
-      pageRows: ROWS,
     });
     const rows = page.rows.map((r) => [
       r.id.slice(0, SHORT_ID_CHARS),
@@ -68,7 +70,7 @@ function listOf(kind: 'own' | null): Command['run'] {
     ]);
     print(page, [
       ...table(['id', 'kind', 'for', 'usage', 'algorithm', 'until', 'state'], rows),
-      `${page.rows.length} of ${page.total}`,
+      shownOf(page),
     ]);
     return true;
   };
@@ -83,19 +85,19 @@ function stateText(row: CertificateRow, nowMs: number): string {
   return row.trust === 'trusted' ? 'not usable' : row.trust;
 }
 
-export const keysList: Command = {
+export const keysList = longList(SORTS, {
   usage: 'keys [--search TEXT]',
   does: 'our own keys',
   options: ['search'],
   run: listOf('own'),
-};
+});
 
-export const certsList: Command = {
+export const certsList = longList(SORTS, {
   usage: 'certs [--search TEXT]',
   does: 'certificates and keys, ours and of partners',
   options: ['search'],
   run: listOf(null),
-};
+});
 
 /** Algorithms for one address of a partner, and why. */
 function abilityLines({ address, form, ...a }: CertificateDetail['abilities'][number]): string[] {

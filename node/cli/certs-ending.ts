@@ -1,11 +1,11 @@
 /** `sealgate certs ending`: what ends within some days, and who has to do something. */
 
 import type { EndingRow } from '#node/ca/endings.ts';
-import type { Page } from '#node/web/api/admin-request.ts';
 import { type Command, table, timeText, UsageError } from './command.ts';
+import { longList, pagedRows, shownOf } from './list-options.ts';
 
 const DAYS = 30;
-const ROWS = 200;
+const SORTS = { of: 'name', ends: 'endsAtMs' };
 
 const BY_ROOT = "renewed by itself, or see 'sealgate authorities' when the root's key is in a safe";
 
@@ -23,25 +23,26 @@ const NEXT: Readonly<Record<EndingRow['what'], string>> = {
   'server-file': 'put a new file in its place, or use sealgate system upload',
 };
 
-export const certsEnding: Command = {
+export const certsEnding = longList(SORTS, {
   usage: 'certs ending [--days NUMBER] [--search TEXT]',
   does: `keys and certificates in use that end within so many days (default: ${DAYS}), and what to do`,
   options: ['days', 'search'],
-  async run({ admin, options, print }) {
+  async run(context) {
+    const { print, options } = context;
     const days = Number(options.days ?? DAYS);
     if (!Number.isInteger(days) || days < 0) throw new UsageError('--days is a number of days');
     const search = String(options.search ?? '');
-    const page = await admin.query<Page<EndingRow>>('certificates.endings', { search, days, pageRows: ROWS });
+    const page = await pagedRows<EndingRow>(context, SORTS, 'certificates.endings', { search, days });
     const cells = page.rows.map((row) => [
       timeText(row.endsAtMs).slice(0, 10),
       row.what.replaceAll('-', ' '),
       row.name,
       NEXT[row.what],
     ]);
-    print(page, [...table(['ends', 'what', 'of', 'then'], cells), `${page.rows.length} of ${page.total}`]);
+    print(page, [...table(['ends', 'what', 'of', 'then'], cells), shownOf(page)]);
     return true;
   },
-};
+});
 
 export const certsOwnerNotices: Command = {
   usage: 'certs owner-notices [yes|no] [--reason TEXT]',

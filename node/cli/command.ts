@@ -58,7 +58,7 @@ export function printable(text: string): string {
 /** Columns as wide as their widest cell. */
 export function table(head: readonly string[], given: readonly (readonly string[])[]): string[] {
   const rows = given.map((cells) => cells.map(printable));
-  const widths = head.map((h, i) => Math.max(h.length, ...rows.map((r) => r[i]?.length ?? 0)));
+  const widths = head.map((h, i) => rows.reduce((most, r) => Math.max(most, r[i]?.length ?? 0), h.length));
   const line = (cells: readonly string[]): string =>
     cells
       .map((c, i) => c.padEnd(widths[i] ?? 0))

@@ -12,36 +12,38 @@ import {
   timeText,
   UsageError,
 } from './command.ts';
+import { longList, printRows } from './list-options.ts';
 import { plainWords } from './plain-words.ts';
+import { waitingRows } from './waiting-rows.ts';
 import { momentOrAge } from './written-time.ts';
 
-const ROWS = 500;
+const SORTS = { time: 'heldAtMs', from: 'sender', to: 'recipients', why: 'reason' };
 
-export const queueHeld: Command = {
+export const queueHeld = longList(SORTS, {
   usage:
     'queue held [--all-gateways] [--why WORD] [--rule TEXT] [--from ADDRESS] [--to ADDRESS] [--older-than 2d]' +
     ' [--search TEXT]',
   does: `mails that wait for a key or for your decision; WORD is one of ${HELD_KINDS.join(', ')}`,
   options: ['why', 'rule', 'from', 'to', 'older-than', 'search'],
   switches: ['all-gateways'],
-  async run({ admin, print, options }) {
+  async run(context) {
+    const { options } = context;
     const given = (name: string): string => String(options[name] ?? '');
     const kind = options.why ?? null;
     if (kind !== null && !HELD_KINDS.some((word) => word === kind))
       throw new UsageError(`--why is one of ${HELD_KINDS.join(', ')}`);
     const age = given('older-than');
-    const found = await admin.query<HeldEverywhere>('queue.heldEverywhere', {
+    const { rows, gaps } = await waitingRows<HeldEverywhere>(context, SORTS, 'queue.heldEverywhere', {
       search: given('search'),
       kind,
       rule: given('rule'),
       sender: given('from'),
       recipient: given('to'),
       beforeMs: age === '' ? null : momentOrAge('older-than', age, Date.now()),
-      limit: ROWS,
       isHereOnly: options['all-gateways'] !== true,
     });
-    const isCluster = found.rows.some(({ gateway }) => gateway !== '') || found.silent.length > 0;
-    const cells = found.rows.map((r) => [
+    const isCluster = rows.some(({ gateway }) => gateway !== '');
+    const cells = rows.map((r) => [
       r.holdId,
       timeText(r.heldAtMs),
       r.sender || '<>',
@@ -50,12 +52,10 @@ export const queueHeld: Command = {
       ...(isCluster ? [r.gateway] : []),
     ]);
     const head = ['id', 'at', 'from', 'to', 'why', ...(isCluster ? ['gateway'] : [])];
-    const more = found.total > found.rows.length ? [`${found.rows.length} of ${found.total}`] : [];
-    const silent = found.silent.map((name) => `!  ${name} does not answer: what it holds is missing here.`);
-    print(found.rows, [...table(head, cells), ...more, ...silent]);
+    printRows(context, rows, table(head, cells), gaps);
     return true;
   },
-};
+});
 
 export const queueLook: Command = {
   usage: 'queue look HOLD-ID',

@@ -10,8 +10,10 @@ import {
   timeText,
   UsageError,
 } from './command.ts';
+import { longList, printRows, shownOf } from './list-options.ts';
+import { silentGap, WAITING_ROWS, waitingRows } from './waiting-rows.ts';
 
-const ROWS = 500;
+const SORTS = { time: 'queuedAtMs', from: 'sender', to: 'recipients', answer: 'lastAnswer' };
 const HEAD = ['id', 'from', 'to', 'attempts', 'next', 'last answer'];
 
 const cellsOf = (r: QueueRow): string[] => [
@@ -23,7 +25,7 @@ const cellsOf = (r: QueueRow): string[] => [
   r.lastAnswer,
 ];
 
-export const queueList: Command = {
+export const queueList = longList(SORTS, {
   usage:
     'queue [--domain DOMAIN] [--from ADDRESS] [--search TEXT] [--stopped] [--by-domain] [--all-gateways]',
   does: 'mails that wait to be delivered; and how many wait for something else, with the reason',
@@ -31,31 +33,43 @@ export const queueList: Command = {
   switches: ['stopped', 'by-domain', 'all-gateways'],
   async run(context) {
     const { admin, print, options } = context;
-    if (['domain', 'from', 'search', 'stopped', 'by-domain', 'all-gateways'].some((name) => options[name]))
-      return listFitting(context);
+    const choices = [
+      'domain',
+      'from',
+      'search',
+      'stopped',
+      'by-domain',
+      'all-gateways',
+      'sort',
+      'descending',
+    ];
+    if (choices.some((name) => options[name])) return listFitting(context);
     const rows = await admin.query<QueueRow[]>('queue.list');
     const { status } = await admin.query<{ status: GatewayStatus }>('status.overview');
     const waits = status.line.waits.map(
       ({ mails, reason }) =>
         `!  ${counted(mails, 'mail waits, and goes on by itself', 'mails wait, and go on by themselves')}: ${reason}`,
     );
-    const more = rows.length > ROWS ? [`the oldest ${ROWS} of ${rows.length}`] : [];
-    print(rows, [...table(HEAD, rows.slice(0, ROWS).map(cellsOf)), ...more, ...waits]);
+    const shown = options.all ? rows : rows.slice(0, WAITING_ROWS);
+    const more = shown.length < rows.length ? [shownOf({ rows: shown, total: rows.length })] : [];
+    print(rows, [...table(HEAD, shown.map(cellsOf)), ...more, ...waits]);
     return true;
   },
-};
+});
 
-async function listFitting({ admin, print, options }: CommandContext): Promise<boolean> {
-  const found = await admin.query<QueuedEverywhere>('queue.queuedEverywhere', {
+async function listFitting(context: CommandContext): Promise<boolean> {
+  const { admin, options } = context;
+  const filters = {
     search: String(options.search ?? ''),
     domain: String(options.domain ?? ''),
     sender: String(options.from ?? ''),
     state: options.stopped ? 'stopped' : null,
-    limit: ROWS,
     isHereOnly: options['all-gateways'] !== true,
-  });
-  const silent = found.silent.map((name) => `!  ${name} does not answer: what it has is missing here.`);
+  };
   if (options['by-domain']) {
+    if (options.sort || options.descending)
+      throw new UsageError('--by-domain lists those with most mails first');
+    const found = await admin.query<QueuedEverywhere>('queue.queuedEverywhere', { ...filters, limit: 1 });
     const cells = found.domains.map((one) => [
       one.domain,
       String(one.mails),
@@ -63,16 +77,21 @@ async function listFitting({ admin, print, options }: CommandContext): Promise<b
       timeText(one.oldestMs),
       one.lastAnswer,
     ]);
-    print(found.domains, [
-      ...table(['domain', 'mails', 'stopped', 'oldest', 'last answer'], cells),
-      ...silent,
+    printRows(context, found.domains, table(['domain', 'mails', 'stopped', 'oldest', 'last answer'], cells), [
+      ...(found.hasMoreDomains ? ['the domains with most mails; --domain finds the others'] : []),
+      ...found.silent.map(silentGap),
     ]);
     return true;
   }
-  const isCluster = found.rows.some(({ gateway }) => gateway !== '');
-  const cells = found.rows.map((row) => [...cellsOf(row), ...(isCluster ? [row.gateway] : [])]);
-  const more = found.total > found.rows.length ? [`the oldest ${found.rows.length} of ${found.total}`] : [];
-  print(found.rows, [...table([...HEAD, ...(isCluster ? ['gateway'] : [])], cells), ...more, ...silent]);
+  const { rows, gaps } = await waitingRows<QueuedEverywhere>(
+    context,
+    SORTS,
+    'queue.queuedEverywhere',
+    filters,
+  );
+  const isCluster = rows.some(({ gateway }) => gateway !== '');
+  const cells = rows.map((row) => [...cellsOf(row), ...(isCluster ? [row.gateway] : [])]);
+  printRows(context, rows, table([...HEAD, ...(isCluster ? ['gateway'] : [])], cells), gaps);
   return true;
 }
 

@@ -3,12 +3,12 @@ import { readFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import type { PdfPolicy } from '#domain/pdf/pdf-policy.ts';
 import { readWrittenText } from '#node/config/written-text.ts';
-import type { Page } from '#node/web/api/admin-request.ts';
 import type { PdfPairDetail, PdfPairRow, PdfStatistics } from '#node/web/pdf/pdf-port.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';
+import { longList, pagedRows, shownOf } from './list-options.ts';
 
-const ROWS = 200; // A screen of pairs; `--search` narrows.
+const SORTS = { sender: 'sender', partner: 'recipient', state: 'state', since: 'sinceMs' };
 
 const reasonOf = ({ options }: CommandContext): string => String(options.reason ?? '');
 
@@ -19,13 +19,14 @@ function pairOf(context: CommandContext): { sender: string; recipient: string } 
   return { sender: String(context.options.sender ?? '*'), recipient };
 }
 
-export const pdfPairs: Command = {
+export const pdfPairs = longList(SORTS, {
   usage: 'pdf [--search TEXT]',
   does: 'pairs of sender and partner, and the state of their PDF passwords',
   options: ['search'],
-  async run({ admin, print, options }) {
+  async run(context) {
+    const { print, options } = context;
     const search = String(options.search ?? '');
-    const page = await admin.query<Page<PdfPairRow>>('pdf.pairs', { search, pageRows: ROWS });
+    const page = await pagedRows<PdfPairRow>(context, SORTS, 'pdf.pairs', { search });
     const cells = page.rows.map((r) => [
       r.sender,
       r.recipient,
@@ -36,11 +37,11 @@ export const pdfPairs: Command = {
     ]);
     print(page, [
       ...table(['sender', 'partner', 'state', 'origin', 'since', 'expires'], cells),
-      `${page.rows.length} of ${page.total}`,
+      shownOf(page),
     ]);
     return true;
   },
-};
+});
 
 export const pdfHistory: Command = {
   usage: 'pdf history PARTNER [--sender ADDRESS]',

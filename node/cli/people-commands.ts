@@ -1,12 +1,12 @@
 /** `sealgate people …`, `sealgate domains …`, `sealgate operators …`: who is ours, and who runs the gateway. */
-import type { Page } from '#node/web/api/admin-request.ts';
 import type { OperatorRow } from '#node/web/operators/operators-port.ts';
 import type { MailDomainRow, PersonRow } from '#node/web/people/people-port.ts';
 import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';
+import { longList, pagedRows, shownOf } from './list-options.ts';
 import { doubtsAbout } from './organisation-commands.ts';
 import { rolesGiven } from './role-commands.ts';
 
-const ROWS = 200; // A screen of people; `--search` narrows.
+const SORTS = { address: 'address', name: 'name', since: 'sinceMs' };
 
 function word({ words }: CommandContext, what: string): string {
   const [value] = words;
@@ -107,26 +107,24 @@ export const domainsRemove: Command = {
   },
 };
 
-export const peopleList: Command = {
+export const peopleList = longList(SORTS, {
   usage: 'people [--search TEXT]',
   does: 'our people, and whether they have keys',
   options: ['search'],
-  async run({ admin, print, options }) {
+  async run(context) {
+    const { print, options } = context;
     const search = String(options.search ?? '');
-    const page = await admin.query<Page<PersonRow>>('people.list', { search, pageRows: ROWS });
+    const page = await pagedRows<PersonRow>(context, SORTS, 'people.list', { search });
     const cells = page.rows.map((r) => [
       r.address,
       r.name,
       [...(r.smime > 0 ? ['S/MIME'] : []), ...(r.openpgp > 0 ? ['OpenPGP'] : [])].join(' ') || '-',
       timeText(r.sinceMs),
     ]);
-    print(page, [
-      ...table(['address', 'name', 'keys', 'since'], cells),
-      `${page.rows.length} of ${page.total}`,
-    ]);
+    print(page, [...table(['address', 'name', 'keys', 'since'], cells), shownOf(page)]);
     return true;
   },
-};
+});
 
 export const peopleEnroll: Command = {
   usage: 'people enroll ADDRESS --name NAME [--reason TEXT]',

@@ -1,24 +1,29 @@
 /** `sealgate trace`: where a mail is, and what was decided about it. */
+import { sortedRows } from '#node/web/api/sorted-rows.ts';
 import type { MailPage, MailStory, SilentGateway, TraceOrigin } from '#node/web/mails/all-traces.ts';
 import type { PlainAnswer } from '#node/web/mails/plain-answer.ts';
 import type { TimelineEntry } from '#node/web/mails/timeline.ts';
 import { MAIL_STATES, type MailRow } from '#node/web/mails/trace-model.ts';
 import { LEFT_WORDS } from '#node/web/mails/trace-terms.ts';
 import { CommandFailed } from './admin-client.ts';
-import { type Command, type CommandContext, printable, table, timeText, UsageError } from './command.ts';
+import { type CommandContext, printable, table, timeText, UsageError } from './command.ts';
 import { replayMail } from './decision-commands.ts';
+import { followedPages, longList, orderIn, printRows } from './list-options.ts';
 import { plainWords } from './plain-words.ts';
 import { momentOrAge } from './written-time.ts';
 
 const TRACE_ROWS = 50;
+const PIECE_ROWS = 1_000; // The gateway gives no more at once.
+const SORTS = { time: 'atMs', from: 'sender', to: 'recipients', state: 'state' };
 
-export const traceList: Command = {
+export const traceList = longList(SORTS, {
   usage:
     'trace [ID [--replay]] [--search TEXT] [--from ADDRESS] [--to ADDRESS] [--since TIME] [--until TIME] [--state WORD] [--rule NAME] [--left WORD] [--server NAME]',
   does: `the last mails of all gateways that fit; or the way of one mail, with the reasons for each decision. \`--replay\` makes the decision again, with the rules of that time, and shows each condition. TEXT: words, also a message id. States: ${MAIL_STATES.join(', ')}. Left: ${LEFT_WORDS.join(', ')}`,
   options: ['search', 'from', 'to', 'since', 'until', 'state', 'rule', 'left', 'server'],
   switches: ['replay'],
-  async run({ admin, print, words, options }) {
+  async run(context) {
+    const { admin, print, words, options } = context;
     const [spoolId] = words;
     if (spoolId) {
       const { mail, silent } = await admin.query<MailStory>('mails.get', { spoolId });
@@ -31,9 +36,9 @@ export const traceList: Command = {
       return true;
     }
     if (options.replay) throw new UsageError('--replay needs the id of a mail');
-    const page = await admin.query<MailPage>('mails.list', { ...filtersIn(options), limit: TRACE_ROWS });
-    const isCluster = page.rows.some(({ gateways }) => gateways.length > 0);
-    const cells = page.rows.map((r) => [
+    const { rows, gaps } = await fittingMails(context);
+    const isCluster = rows.some(({ gateways }) => gateways.length > 0);
+    const cells = rows.map((r) => [
       r.spoolId,
       timeText(r.atMs),
       r.sender ?? '<>',
@@ -43,10 +48,25 @@ export const traceList: Command = {
       ...(isCluster ? [r.gateways.map(originText).join(', ')] : []),
     ]);
     const head = ['id', 'at', 'from', 'to', 'state', 'protection', ...(isCluster ? ['gateway'] : [])];
-    print(page.rows, [...table(head, cells), ...silentLines(page.silent)]);
+    printRows(context, rows, table(head, cells), gaps);
     return true;
   },
-};
+});
+
+/** The gateway goes through its traces by time; what it gives is put into any other order here. */
+async function fittingMails(context: CommandContext): Promise<{ rows: MailPage['rows']; gaps: string[] }> {
+  const order = orderIn(context, SORTS);
+  const isOldestFirst = order === 'atMs';
+  const asked = { ...filtersIn(context.options), ...(isOldestFirst && { order }) };
+  const { pages, rows, isCut } = await followedPages(context, TRACE_ROWS, (before, wanted) =>
+    context.admin.query<MailPage>('mails.list', { ...asked, before, limit: Math.min(wanted, PIECE_ROWS) }),
+  );
+  const cut = isCut ? [`the ${isOldestFirst ? 'oldest' : 'newest'} ${rows.length}; --all lists all`] : [];
+  return {
+    rows: order?.endsWith('atMs') ? rows : sortedRows(rows, order),
+    gaps: [...cut, ...new Set(silentLines(pages.flatMap(({ silent }) => silent)))],
+  };
+}
 
 function filtersIn(options: CommandContext['options']): object {
   const text = (name: string): string | undefined => (options[name] ? String(options[name]) : undefined);

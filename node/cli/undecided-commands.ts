@@ -1,26 +1,26 @@
 /** Commands about certificates that wait for an operator: conflicts, imports that broke off, requests without an answer. */
-import type { Page } from '#node/web/api/admin-request.ts';
 import type { WaitingRequest } from '#node/web/authorities/authorities-port.ts';
 import type { Conflict } from '#node/web/certificates/certificates-port.ts';
 import type { UnfinishedImport } from '#node/web/imports/imports-port.ts';
 import { type Command, needed, table, timeText, UsageError } from './command.ts';
+import { longList, pagedRows, shownOf } from './list-options.ts';
 
-const ROWS = 200; // A screen; `--search` narrows.
+const SORTS = { address: 'address' };
 
-const certsConflicts: Command = {
+const certsConflicts = longList(SORTS, {
   usage: 'certs conflicts [--search TEXT]',
   does: 'certificates and keys that came for an address and wait for `certs trust` or `certs distrust`, beside the one in use',
   options: ['search'],
-  async run({ admin, print, options }) {
-    const page = await admin.query<Page<Conflict>>('certificates.conflicts', {
+  async run(context) {
+    const { print, options } = context;
+    const page = await pagedRows<Conflict>(context, SORTS, 'certificates.conflicts', {
       search: options.search,
-      pageRows: ROWS,
     });
     const cells = page.rows.map(({ address, came, inUse }) => [address, came.id, inUse?.id ?? '-']);
-    print(page, [...table(['address', 'came', 'in use'], cells), `${page.rows.length} of ${page.total}`]);
+    print(page, [...table(['address', 'came', 'in use'], cells), shownOf(page)]);
     return true;
   },
-};
+});
 
 const certsUnfinished: Command = {
   usage: 'certs unfinished',

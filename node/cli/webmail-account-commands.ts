@@ -1,7 +1,7 @@
 /** `sealgate webmail accounts …`: the accounts of partners, in the words of the page. */
-import type { Page } from '#node/web/api/admin-request.ts';
 import type { WebmailAccountEventRow, WebmailAccountRow } from '#node/webmail-accounts/manage-accounts.ts';
 import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';
+import { longList, pagedRows, shownOf } from './list-options.ts';
 
 /** What the gateway calls them → what an operator types and reads. */
 const STATES: Readonly<Record<WebmailAccountRow['state'], string>> = {
@@ -10,37 +10,35 @@ const STATES: Readonly<Record<WebmailAccountRow['state'], string>> = {
   chosen: 'in-use',
   closed: 'closed',
 };
-const ROWS = 200; // A screen of accounts; `--search` narrows.
+const SORTS = { partner: 'address', state: 'state' };
 
 function addressIn({ words: [address] }: CommandContext): string {
   if (!address) throw new UsageError('the address of the partner is needed');
   return address;
 }
 
-export const webmailAccounts: Command = {
+export const webmailAccounts = longList(SORTS, {
   usage: 'webmail accounts [--search TEXT] [--state WORD]',
   does: `accounts of partners, and whether they have signed in. States: ${Object.values(STATES).join(', ')}`,
   options: ['search', 'state'],
-  async run({ admin, print, options }) {
+  async run(context) {
+    const { print, options } = context;
     const [state = null] = Object.entries(STATES).find(([, word]) => word === options.state) ?? [];
     if (options.state !== undefined && state === null)
       throw new UsageError(`--state is one of ${Object.values(STATES).join(', ')}`);
     const search = String(options.search ?? '');
-    const asked = { search, state, pageRows: ROWS };
-    const page = await admin.query<Page<WebmailAccountRow>>('webmail.accounts', asked);
+    const asked = { search, state };
+    const page = await pagedRows<WebmailAccountRow>(context, SORTS, 'webmail.accounts', asked);
     const cells = page.rows.map((r) => [
       r.address,
       STATES[r.state],
       timeText(r.openedAtMs),
       timeText(r.passwordAtMs),
     ]);
-    print(page, [
-      ...table(['partner', 'state', 'opened', 'password since'], cells),
-      `${page.rows.length} of ${page.total}`,
-    ]);
+    print(page, [...table(['partner', 'state', 'opened', 'password since'], cells), shownOf(page)]);
     return true;
   },
-};
+});
 
 export const webmailHistory: Command = {
   usage: 'webmail history PARTNER',

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parse } from 'csv-parse/sync';
 import { sortedRows } from '#node/web/api/sorted-rows.ts';
+import { followedRows } from '../../admin-ui/src/parts/all-pages.ts';
 import { type Column, csvOf, viewed } from '../../admin-ui/src/parts/list-view.ts';
 
 const rows = [
@@ -51,5 +52,17 @@ describe('a list', () => {
       ['printer 9', 'Gouda', ''],
       [`'=HYPERLINK("x"), or\nso`, 'Köln', '1970-01-01T00:00:01.000Z'],
     ]);
+  });
+});
+
+describe('a list that is too long for one file', () => {
+  it('goes on in the next one, and each says what it lacks', async () => {
+    const ask = async (next: string | null) => {
+      const n = Number(next);
+      return { rows: [n], next: n < 4 ? String(n + 1) : null, gaps: n < 2 ? ['gw-2 is silent'] : [] };
+    };
+    const { rest, ...first } = await followedRows(ask, 3);
+    assert.deepEqual(first, { rows: [0, 1, 2], gaps: ['gw-2 is silent'] });
+    assert.deepEqual(await rest?.(), { rows: [3, 4], gaps: [] });
   });
 });

@@ -67,6 +67,8 @@ describe('the traces of a cluster', () => {
       assert.deepEqual(origins(page), all);
       assert.deepEqual(page.silent, []);
     }
+    const oldestFirst = { search: '@partner.example', order: 'atMs' };
+    assert.deepEqual(origins(await cluster.first.admin.query('mails.list', oldestFirst)), all.toReversed());
     const { out } = await succeeds(cli(cluster.first.settingsFile, 'trace', mails.get('gw-2')!));
     assert.match(out, /^on gw-2$/m);
   });

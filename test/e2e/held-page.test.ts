@@ -1,9 +1,10 @@
 /** The page of held mails, in a browser: found, looked at, and acted on together, also by keyboard alone. */
 import assert from 'node:assert/strict';
+import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import type { HeldRow } from '#node/web/queue/queue-port.ts';
 import { until } from '../gateway/until.ts';
-import { HELD_ID, MAIL_ID } from '../node/web/trace-fixture.ts';
+import { HELD_ID, MAIL_ID, WAITING_ID } from '../node/web/trace-fixture.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const WAIT_MS = 20_000;
@@ -87,6 +88,44 @@ describe('the page of held mails', () => {
     await dialog.waitFor({ state: 'detached' });
     const [last] = web.state.commands.slice(-1);
     assert.deepEqual([last?.name, last?.by.reason], ['sendBack', 'not for them']);
+  });
+
+  it('turns the pages of thousands in the chosen order, and saves them all', async () => {
+    const { page, web } = stage;
+    for (let n = 1000; n < 3100; n++) web.state.held.push(held(`m-${n}`, 1, { sender: `p${n}@example.org` }));
+    await page.goto(`${web.url}/mails/held`);
+    await page.getByLabel('Order').selectOption({ label: 'Sender, descending' });
+    await page.getByText('p3099@example.org').waitFor();
+    await page.getByRole('button', { name: 'Next page' }).click();
+    await page.getByText('p2999@example.org').waitFor();
+    await page.getByText('2102 entries · page 2').waitFor();
+    const saved = page.waitForEvent('download');
+    await page.getByRole('button', { name: 'CSV file' }).click();
+    const file = await saved;
+    assert.equal(file.suggestedFilename(), 'Held mails.csv');
+    assert.equal((await text(await file.createReadStream())).match(/@example\.org/g)?.length, 2102);
+    await page.setViewportSize(PHONE);
+    await stage.fitsWidth('held-pages');
+    await stage.shot('held-pages');
+    await page.setViewportSize(DESK);
+    // When the mails of a page have gone, the page before is shown.
+    web.state.held.splice(0, 2052);
+    await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange', { bubbles: true })));
+    await page.getByText('50 entries', { exact: true }).waitFor();
+  });
+
+  it('lists the mails that passed oldest first, or by sender', async () => {
+    const { page, web } = stage;
+    const first = (id: string) => page.locator(`a.sg-row-link:first-child[href$="${id}"]`).waitFor();
+    await page.goto(`${web.url}/mails`);
+    await first(WAITING_ID);
+    await page.getByLabel('Order').selectOption({ label: 'Time, ascending' });
+    await first(MAIL_ID);
+    await page.getByLabel('Order').selectOption({ label: 'Sender, descending' });
+    await page.reload();
+    await page.getByText('3 entries').waitFor();
+    await first(WAITING_ID);
+    await stage.shot('mails-sorted');
   });
 
   it('sets the daily mail', async () => {

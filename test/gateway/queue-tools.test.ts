@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { AuditRow } from '#node/web/audit/audit-port.ts';
-import type { QueuedEverywhere } from '#node/web/queue/queue-port.ts';
+import type { QueuedEverywhere, QueueRow } from '#node/web/queue/queue-port.ts';
 import { freePort } from '../free-port.ts';
 import { cli } from '../node/cli/cli-run.ts';
 import { type Gateway, runGateway } from './run-gateway.ts';
@@ -69,6 +69,15 @@ describe('the tools of the queue', () => {
     assert.match(rows[0]?.lastAnswer ?? '', /ECONNREFUSED/);
     assert.equal((await list({ domain: 'down.example', search: 'a@' })).total, 1);
     assert.match(await done('queue', '--by-domain'), /one\.down\.example\s+2\s+0 .*ECONNREFUSED/);
+  });
+
+  it('list the queue and the traces in the order that is asked for', async () => {
+    const firsts = async (...words: string[]): Promise<string> =>
+      JSON.parse(await done(...words, '--json'))
+        .map(({ recipients }: QueueRow) => recipients[0]?.[0])
+        .join('');
+    assert.equal(await firsts('queue', '--sort', 'to', '--descending', '--all'), 'dba');
+    assert.equal(await firsts('trace', '--sort', 'time', '--all'), 'abd');
   });
 
   it('say which way a mail takes, and by which row', async () => {

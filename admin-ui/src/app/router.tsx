@@ -49,6 +49,7 @@ const mails = createRoute({
   validateSearch: (search: Record<string, unknown>) => ({
     search: text(search.search) || undefined,
     state: text(search.state) || undefined,
+    ...given('order')(search),
     ...mailFilters(search),
   }),
   component: lazy(() => import('../pages/mails/mails-page.tsx'), 'MailsPage'),

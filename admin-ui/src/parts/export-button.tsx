@@ -1,35 +1,49 @@
-/** Saves a list as a file for spreadsheets: all that fits its search, not only the page that is shown. */
-import { Button } from '@mantine/core';
+/**
+ * Saves a list as a file for spreadsheets: all that fits its search, not only the page that is shown.
+ *
+ * A very long list becomes several files. One that does not hold everything says so in its name, which stays with it.
+ */
+import { Box, Button } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
 import { useMutation } from '@tanstack/react-query';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { type Column, csvOf } from './list-view.ts';
+import { type Column, csvOf, type SomeRows } from './list-view.ts';
 import { ErrorNotice, Notice } from './notice.tsx';
 import { saveBlob } from './save-file.ts';
-
-/** The first of more, when `isCut`. */
-export interface SomeRows<Row> {
-  readonly rows: readonly Row[];
-  readonly isCut: boolean;
-}
 
 interface ExportButtonProps<Row> {
   /** Of the list, and of the file. */
   readonly name: string;
   readonly columns: readonly Column<Row>[];
-  rows(): readonly Row[] | Promise<readonly Row[] | SomeRows<Row>>;
+  rows(): readonly Row[] | SomeRows<Row> | Promise<readonly Row[] | SomeRows<Row>>;
+}
+
+/** The last file. It is kept while the next is asked for, which may fail and be tried again. */
+interface Saved<Row> {
+  readonly part: number;
+  readonly count: number;
+  readonly gaps: readonly string[];
+  readonly rest: SomeRows<Row>['rest'];
 }
 
 export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row>) {
   const { t } = useTranslation();
+  const [saved, setSaved] = useState<Saved<Row> | null>(null);
   const save = useMutation({
-    async mutationFn(): Promise<SomeRows<Row>> {
-      const given = await rows();
-      const some = 'isCut' in given ? given : { rows: given, isCut: false };
-      saveBlob(`${name}.csv`, new Blob([csvOf(some.rows, columns)], { type: 'text/csv' }));
-      return some;
+    async mutationFn({ part, get }: { part: number; get: typeof rows }) {
+      const given = await get();
+      const { rows: all, gaps = [], rest }: SomeRows<Row> = 'rows' in given ? given : { rows: given };
+      const words = [
+        name,
+        ...(rest || part > 1 ? [t('list.part', { part })] : []),
+        ...(gaps.length > 0 ? [t('list.incomplete')] : []),
+      ];
+      saveBlob(`${words.join(', ')}.csv`, new Blob([csvOf(all, columns)], { type: 'text/csv' }));
+      setSaved({ count: all.length, gaps, rest, part });
     },
   });
+  const { count, gaps = [], rest, part = 0 } = saved ?? {};
   return (
     <>
       <Button
@@ -38,11 +52,28 @@ export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row
         leftSection={<IconDownload size={16} aria-hidden />}
         title={t('list.exportOf', { name })}
         loading={save.isPending}
-        onClick={() => save.mutate()}
+        onClick={() => save.mutate({ part: 1, get: rows })}
       >
         {t('list.export')}
       </Button>
-      {save.data?.isCut && <Notice tone="warn" title={t('list.cut', { count: save.data.rows.length })} />}
+      {(rest || gaps.length > 0) && (
+        <Box w="100%">
+          <Notice tone="warn" title={t('list.notAll')}>
+            {[...(rest ? [t('list.cut', { part, count })] : []), ...gaps].join(' ')}
+            {rest && (
+              <Button
+                display="block"
+                mt="xs"
+                size="xs"
+                variant="default"
+                onClick={() => save.isPending || save.mutate({ part: part + 1, get: rest })}
+              >
+                {t('list.nextPart', { part: part + 1 })}
+              </Button>
+            )}
+          </Notice>
+        </Box>
+      )}
       <ErrorNotice error={save.error} />
     </>
   );

@@ -15,6 +15,15 @@ export interface Column<Row> {
   readonly order?: string;
 }
 
+/** What goes into one file. */
+export interface SomeRows<Row> {
+  readonly rows: readonly Row[];
+  /** Sentences that say what is missing among them. */
+  readonly gaps?: readonly string[];
+  /** Those behind them; absent: there are none. */
+  readonly rest?: () => Promise<SomeRows<Row>>;
+}
+
 export interface ListView {
   readonly search: string;
   /** The value that a column must have, by its label. */

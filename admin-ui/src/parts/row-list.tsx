@@ -3,11 +3,11 @@
  *
  * It stands inside a `<Surface flush>`. A list that is seen at a glance has no fields above it, only the way to the file.
  */
-import { Box, Group, NativeSelect } from '@mantine/core';
+import { Box, Group, NativeSelect, Text } from '@mantine/core';
 import { IconSearchOff } from '@tabler/icons-react';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { ExportButton, type SomeRows } from './export-button.tsx';
+import { ExportButton } from './export-button.tsx';
 import { type Column, type ListView, textOf, viewed } from './list-view.ts';
 import { OrderChoice } from './order-choice.tsx';
 import { Pager } from './pager.tsx';
@@ -27,11 +27,11 @@ interface RowListProps<Row> {
   line(row: Row): ReactNode;
   /** Shown when there is nothing at all. */
   readonly empty?: ReactNode;
-  /** Where the page searches by itself and `rows` are the first of more: all are shown, and these are saved. */
-  readonly all?: () => Promise<SomeRows<Row>>;
+  /** Where there are more than `rows`: a sentence that says which these are, and where the others can be had. */
+  readonly cut?: string | false;
 }
 
-export function RowList<Row>({ name, rows, columns, line, empty, all }: RowListProps<Row>) {
+export function RowList<Row>({ name, rows, columns, line, empty, cut }: RowListProps<Row>) {
   const { t } = useTranslation();
   const [chosen, setChosen] = useState(ALL);
   const [wanted, setPage] = useState(0);
@@ -47,32 +47,40 @@ export function RowList<Row>({ name, rows, columns, line, empty, all }: RowListP
   };
   return (
     <>
-      {isLong && <ListFields {...{ rows, columns, view, onView }} searches={!all} />}
-      {(all ? fitting : fitting.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS)).map(line)}
+      {isLong && <ListFields {...{ rows, columns, view, onView }} />}
+      {fitting.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS).map(line)}
       {fitting.length === 0 && (
         <Teaching icon={<IconSearchOff />} title={t('nothingFound.title')}>
           {t('list.nothingFits')}
         </Teaching>
       )}
       <Group className="sg-row" py={6} gap="sm" justify="flex-end">
-        {isLong && !all && (
+        {isLong && (
           <Box flex={1}>
             <Pager page={page} total={fitting.length} pageRows={PAGE_ROWS} onPage={setPage} />
           </Box>
         )}
-        <ExportButton name={name} columns={columns} rows={all ?? (() => fitting)} />
+        <ExportButton
+          name={name}
+          columns={columns}
+          rows={() => ({ rows: fitting, gaps: cut ? [cut] : [] })}
+        />
       </Group>
+      {cut && (
+        <Text className="sg-row" size="xs" c="dimmed">
+          {cut}
+        </Text>
+      )}
     </>
   );
 }
 
 interface ListFieldsProps<Row> extends Pick<RowListProps<Row>, 'rows' | 'columns'> {
   readonly view: ListView;
-  readonly searches: boolean;
   onView(change: Partial<ListView>): void;
 }
 
-function ListFields<Row>({ rows, columns, view, searches, onView }: ListFieldsProps<Row>) {
+function ListFields<Row>({ rows, columns, view, onView }: ListFieldsProps<Row>) {
   const { t } = useTranslation();
   const valuesOf = (column: Column<Row>): string[] =>
     [...new Set([...rows.map((row) => textOf(column, row)), view.filters[column.label] ?? ''])]
@@ -84,14 +92,12 @@ function ListFields<Row>({ rows, columns, view, searches, onView }: ListFieldsPr
   };
   return (
     <Group className="sg-row" gap="sm" align="flex-end">
-      {searches && (
-        <SearchField
-          flex="2 1 200px"
-          placeholder=""
-          value={view.search}
-          onType={(search) => onView({ search })}
-        />
-      )}
+      <SearchField
+        flex="2 1 200px"
+        placeholder=""
+        value={view.search}
+        onType={(search) => onView({ search })}
+      />
       {columns
         .filter((column) => column.filter)
         .map((column) => (

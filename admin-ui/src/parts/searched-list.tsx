@@ -46,6 +46,8 @@ export function SearchedList<Row>(props: SearchedListProps<Row>) {
     queryFn: () => props.ask({ ...asked, page, pageRows: PAGE_ROWS }),
     placeholderData: keepPreviousData,
   });
+  // The last row of the last page has gone.
+  if (page > 0 && !query.isPlaceholderData && query.data?.rows.length === 0) setPage(page - 1);
   return (
     <Stack gap="md">
       <Group gap="sm" align="flex-end">

@@ -2,14 +2,17 @@
 import { z } from 'zod';
 
 const SEARCH_CHARS_MAX = 320; // An address.
-const PAGE_ROWS_MAX = 2_000; // The page saves a list in such pieces.
+export const PAGE_ROWS_MAX = 2_000; // The page saves a list in such pieces.
 
 /** `fields`: those of a row that the list can be sorted by; with `-` before it, downwards. */
+export const orderInput = <const Field extends string>(...fields: Field[]) =>
+  z.enum(fields.flatMap((field) => [field, `-${field}`])).optional();
+
 export function pageInput<const Field extends string>(...fields: Field[]) {
   return {
     search: z.string().trim().max(SEARCH_CHARS_MAX).default(''),
     page: z.number().int().min(0).max(1_000_000).default(0),
     pageRows: z.number().int().min(1).max(PAGE_ROWS_MAX).default(25),
-    order: z.enum(fields.flatMap((field) => [field, `-${field}`])).optional(),
+    order: orderInput(...fields),
   };
 }

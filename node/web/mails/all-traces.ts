@@ -4,17 +4,19 @@
  *
  * A mail that was taken over is in the journals of two gateways, so its rows are made of what all know of it: each
  * gateway first names the mails that fit, then all are asked what they know of those. A page ends where the first
- * gateway's page ends; a mail has its place at the earliest moment that is known of it, so that no page shows it again.
+ * gateway's page ends; a mail has its place at the earliest moment at which a gateway finds it, so that one page shows it.
  */
 
 import { type FlowQuestion, type FlowRow, flowRows, HOUR_MS } from './flow-steps.ts';
 import { type PlainAnswer, plainAnswer } from './plain-answer.ts';
 import { type TimelineEntry, timelineOf } from './timeline.ts';
 import { type MailRow, type MailTrace, rowOf } from './trace-model.ts';
+import { directionOf } from './trace-postings.ts';
 import type { TraceAnswerSource, TraceQuestion } from './trace-question.ts';
 import { type MailParts, mergedParts, NO_PARTS } from './trace-records.ts';
-import type { TraceSearch } from './trace-search.ts';
+import { foundByTerms, isInTime, type TraceSearch } from './trace-search.ts';
 import { idOf, momentOf, traceOf } from './trace-story.ts';
+import { termsOf } from './trace-terms.ts';
 
 /** A gateway that a mail was on. */
 export interface TraceOrigin {
@@ -105,37 +107,58 @@ async function flowOf(ask: AskGateways, question: FlowQuestion): Promise<MailFlo
   };
 }
 
+async function searchAll(ask: AskGateways, view: TraceView, request: TraceSearch): Promise<MailPage> {
+  const { compare } = directionOf(request);
+  const { before, limit, state } = request;
+  const found = chosen(await ask({ ask: 'find', ...request }));
+  const moments = [...new Set(found.sources.flatMap(({ answer }) => answer.moments))].sort(compare);
+  const ends = found.sources.flatMap(({ answer }) => answer.next ?? []);
+  const last = moments[limit - 1];
+  if (moments.length > limit && last !== undefined) ends.push(last);
+  const [end = null] = ends.sort(compare);
+  const isHere = (moment: string): boolean =>
+    (end === null || compare(moment, end) <= 0) && (before === null || compare(moment, before) > 0);
+  const named = Map.groupBy(moments.filter(isHere), idOf);
+  if (named.size === 0) return { rows: [], next: end, silent: found.silent };
+  const known = chosen(await ask({ ask: 'parts', spoolIds: [...named.keys()] }));
+  const rows = [...named].flatMap(([id, here]) => {
+    const { parts, gateways, each } = told(known, id);
+    const [moment = ''] = [...here, ...(each.length > 1 ? foundAt(request, id, each) : [])].sort();
+    const seen = each.length === 0 ? null : view.of(parts);
+    if (seen === null || !view.isFoundBy(request, id, seen)) return [];
+    const row = rowOf(traceOf(id, seen));
+    const fits = state === null || row.state === state;
+    return isHere(moment) && fits ? [{ moment, row: { ...row, gateways } }] : [];
+  });
+  rows.sort((a, b) => compare(a.moment, b.moment));
+  // A gateway of an earlier version may understand the second question only.
+  const silent = joinedSilent([...known.silent, ...found.silent]);
+  return { rows: rows.map(({ row }) => row), next: end, silent };
+}
+
+/** The moments at which the search finds a mail, by what each gateway knows of it. */
+function foundAt(request: TraceSearch, spoolId: string, each: readonly MailParts[]): string[] {
+  return each
+    .filter((parts) => foundByTerms(request, spoolId, termsOf(parts)))
+    .map((parts) => momentOf(parts, spoolId))
+    .filter((moment) => isInTime(request, moment));
+}
+
+/** Of several answers each gateway once; it has a copy when it had one each time. */
+export const joinedSilent = (all: readonly SilentGateway[]): SilentGateway[] =>
+  [...Map.groupBy(all, ({ name }) => name)].map(([name, same]) => ({
+    name,
+    hasCopy: same.every(({ hasCopy }) => hasCopy),
+  }));
+
 export function allTraces(ask: AskGateways, view: TraceView = WHOLE): AllTraces {
   return {
-    async search(request) {
-      const found = chosen(await ask({ ask: 'find', ...request }));
-      const moments = [...new Set(found.sources.flatMap(({ answer }) => answer.moments))].sort().reverse();
-      const ends = found.sources.flatMap(({ answer }) => answer.next ?? []);
-      const last = moments[request.limit - 1];
-      if (moments.length > request.limit && last !== undefined) ends.push(last);
-      const end = ends.sort().at(-1) ?? null;
-      const ids = [...new Set(moments.filter((moment) => end === null || moment >= end).map(idOf))];
-      if (ids.length === 0) return { rows: [], next: end, silent: found.silent };
-      const known = chosen(await ask({ ask: 'parts', spoolIds: ids }));
-      const rows = ids.flatMap((id) => {
-        const { parts, gateways } = told(known, id);
-        const moment = momentOf(parts, id);
-        const isHere =
-          (end === null || moment >= end) && (request.before === null || moment < request.before);
-        const seen = view.of(parts);
-        if (seen === null || !view.isFoundBy(request, id, seen)) return [];
-        const row = rowOf(traceOf(id, seen));
-        const fits = request.state === null || row.state === request.state;
-        return isHere && fits ? [{ moment, row: { ...row, gateways } }] : [];
-      });
-      rows.sort((a, b) => (a.moment < b.moment ? 1 : -1));
-      return { rows: rows.map(({ row }) => row), next: end, silent: known.silent };
-    },
+    search: (request) => searchAll(ask, view, request),
     flow: (question) => flowOf(ask, question),
     async get(spoolId) {
       const known = chosen(await ask({ ask: 'parts', spoolIds: [spoolId] }));
-      const { parts, gateways, isKnown } = told(known, spoolId);
-      const seen = isKnown ? view.of(parts) : null;
+      const { parts, gateways, each } = told(known, spoolId);
+      const seen = each.length > 0 ? view.of(parts) : null;
       if (!seen) return { mail: null, silent: known.silent };
       const mail = traceOf(spoolId, seen);
       const answers = mail.decision?.recipients.map(plainAnswer) ?? [];
@@ -175,15 +198,15 @@ function chosen(answers: readonly GatewayAnswer[]): Chosen {
 function told(
   { sources, isAlone }: Chosen,
   spoolId: string,
-): { parts: MailParts; gateways: TraceOrigin[]; isKnown: boolean } {
-  let parts = NO_PARTS;
+): { parts: MailParts; gateways: TraceOrigin[]; each: MailParts[] } {
+  const each: MailParts[] = [];
   const origins = new Map<string, TraceOrigin>();
   for (const { origin, answer } of sources) {
     const mail = answer.mails.find((one) => one.spoolId === spoolId);
     if (!mail) continue;
-    parts = mergedParts(parts, mail.parts);
+    each.push(mail.parts);
     origins.set(origin.name, origin);
   }
   const gateways = isAlone ? [] : [...origins.values()];
-  return { parts, gateways, isKnown: origins.size > 0 };
+  return { parts: each.reduce(mergedParts, NO_PARTS), gateways, each };
 }

@@ -2,10 +2,12 @@
 
 import { z } from 'zod';
 import { spoolIdIn } from '#node/spool/spool-id.ts';
+import { orderInput } from '#node/web/api/page-input.ts';
 import { meantBy } from '#node/web/api/short-id.ts';
 import { read, router } from '#node/web/api/trpc.ts';
 import type { AllTraces } from './all-traces.ts';
 import { FLOW_RANGES, flowQuestion } from './flow-steps.ts';
+import { LIST_ROWS_MAX, mailList } from './mail-list.ts';
 import { MAIL_STATES } from './trace-model.ts';
 import { ROWS_MAX, TEXT_CHARS_MAX, traceFilters } from './trace-question.ts';
 
@@ -24,12 +26,14 @@ export const mailsProcedures = router({
         search: z.string().trim().max(TEXT_CHARS_MAX).default(''),
         ...traceFilters,
         state: z.enum(MAIL_STATES).nullable().default(null),
-        /** `next` of the page before; null = from the newest. */
+        /** `next` of the page before; null = the first page. */
         before: z.string().max(200).nullable().default(null),
-        limit: z.number().int().min(1).max(ROWS_MAX).default(25),
+        limit: z.number().int().min(1).max(LIST_ROWS_MAX).default(25),
+        /** `atMs`: oldest first. Other fields sort the rows of one answer, which are the newest that fit. */
+        order: orderInput('atMs', 'sender', 'recipients', 'state'),
       }),
     )
-    .query(({ ctx, input }) => ctx.trace.search(input)),
+    .query(({ ctx, input }) => mailList(ctx.trace, input)),
 
   flow: read
     .input(

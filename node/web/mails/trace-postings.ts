@@ -1,7 +1,7 @@
 /**
- * Moments of mails (`<hex ms>!<id>`) in falling order, and what several such lists have in common.
+ * Moments of mails (`<hex ms>!<id>`) one after the other in a direction of time, and what several such lists have in common.
  *
- * Each list is asked for its newest moment below a bound, so that a rare one lets the others jump: what fits is found without
+ * Each list is asked for its first moment beyond a bound, so that a rare one lets the others jump: what fits is found without
  * reading what does not.
  */
 import type { ClassicLevel } from 'classic-level';
@@ -9,20 +9,38 @@ import type { ClassicLevel } from 'classic-level';
 export type Store = ClassicLevel<string, string>;
 
 export interface Postings {
-  /** The newest below `bound`; null: there is none. Bounds only fall. */
-  below(bound: string): Promise<string | null>;
+  /** The first beyond `bound`; null: there is none. Bounds never go back. */
+  beyond(bound: string): Promise<string | null>;
   close(): Promise<void>;
 }
 
 const AFTER_SEEK = 4; // Keys that are read at once: few where lists jump, more where one is read on.
 const READ_ON_MAX = 512;
 
-/** The smallest text above `moment`. */
-export const justAbove = (moment: string): string => `${moment}\u0000`;
+export interface Direction {
+  /** Below 0: `a` comes first. */
+  compare(a: string, b: string): number;
+  /** A bound beyond which `moment` is the first. */
+  justBefore(moment: string): string;
+}
+
+const NEWEST_FIRST: Direction = {
+  compare: (a, b) => (a > b ? -1 : Number(a < b)),
+  justBefore: (moment) => `${moment}\u0000`,
+};
+
+const OLDEST_FIRST: Direction = {
+  compare: (a, b) => (a < b ? -1 : Number(a > b)),
+  justBefore: (moment) =>
+    `${moment.slice(0, -1)}${String.fromCharCode(moment.charCodeAt(moment.length - 1) - 1)}\uffff`,
+};
+
+export const directionOf = (request: { readonly isOldestFirst?: boolean | undefined }): Direction =>
+  request.isOldestFirst ? OLDEST_FIRST : NEWEST_FIRST;
 
 /** Those that stand behind `prefix` in the store. */
-export function storedPostings(store: Store, prefix: string): Postings {
-  const keys = store.keys({ gt: prefix, lt: `${prefix}\uffff`, reverse: true });
+export function storedPostings(store: Store, prefix: string, direction: Direction): Postings {
+  const keys = store.keys({ gte: prefix, lt: `${prefix}\uffff`, reverse: direction === NEWEST_FIRST });
   let read: string[] = [];
   let at = 0;
   let count = AFTER_SEEK;
@@ -38,8 +56,8 @@ export function storedPostings(store: Store, prefix: string): Postings {
   }
 
   return {
-    async below(bound) {
-      while (at < read.length && (read[at] as string) >= bound) at += 1;
+    async beyond(bound) {
+      while (at < read.length && direction.compare(read[at] as string, bound) <= 0) at += 1;
       if (at < read.length) return read[at] as string;
       if (isOver) return null;
       // Reading on is cheaper than jumping, where the next one is wanted.
@@ -49,7 +67,7 @@ export function storedPostings(store: Store, prefix: string): Postings {
       }
       isStarted = true;
       while (await more()) {
-        at = read.findIndex((moment) => moment < bound);
+        at = read.findIndex((moment) => direction.compare(moment, bound) > 0);
         if (at !== -1) return read[at] as string;
         at = read.length;
       }
@@ -60,12 +78,12 @@ export function storedPostings(store: Store, prefix: string): Postings {
 }
 
 /** Of a list in memory, in any order. */
-export function listedPostings(moments: Iterable<string>): Postings {
-  const sorted = [...new Set(moments)].sort().reverse();
+export function listedPostings(moments: Iterable<string>, { compare }: Direction): Postings {
+  const sorted = [...new Set(moments)].sort(compare);
   let at = 0;
   return {
-    async below(bound) {
-      while (at < sorted.length && (sorted[at] as string) >= bound) at += 1;
+    async beyond(bound) {
+      while (at < sorted.length && compare(sorted[at] as string, bound) <= 0) at += 1;
       return sorted[at] ?? null;
     },
     close: async () => {},
@@ -73,11 +91,11 @@ export function listedPostings(moments: Iterable<string>): Postings {
 }
 
 /** What is in any of them. */
-export function anyOf(all: readonly Postings[]): Postings {
+export function anyOf(all: readonly Postings[], { compare }: Direction): Postings {
   return {
-    async below(bound) {
-      const newest = await Promise.all(all.map((one) => one.below(bound)));
-      return newest.reduce((a, b) => (a === null || (b !== null && b > a) ? b : a), null);
+    async beyond(bound) {
+      const firsts = await Promise.all(all.map((one) => one.beyond(bound)));
+      return firsts.reduce((a, b) => (a === null || (b !== null && compare(b, a) < 0) ? b : a), null);
     },
     close: async () => void (await Promise.all(all.map((one) => one.close()))),
   };
@@ -86,20 +104,21 @@ export function anyOf(all: readonly Postings[]): Postings {
 /** What is in all of them; `steps` counts how often one was asked. */
 export async function* inAll(
   all: readonly Postings[],
-  before: string,
+  start: string,
+  direction: Direction,
   steps: { left: number },
 ): AsyncGenerator<{ readonly moment: string; readonly fits: boolean }> {
-  let bound = before;
+  let bound = start;
   for (;;) {
     let candidate: string | null = null;
     let agreed = 0;
     for (let n = 0; agreed < all.length; n = (n + 1) % all.length) {
       steps.left -= 1;
-      const found = await (all[n] as Postings).below(bound);
+      const found = await (all[n] as Postings).beyond(bound);
       if (found === null) return;
       agreed = found === candidate ? agreed + 1 : 1;
       candidate = found;
-      bound = justAbove(found);
+      bound = direction.justBefore(found);
       if (steps.left <= 0 && agreed < all.length) yield { moment: found, fits: false };
     }
     const moment = candidate as string;

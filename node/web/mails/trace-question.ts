@@ -39,6 +39,8 @@ export const traceQuestionSchema = z.discriminatedUnion('ask', [
     search: z.string().max(TEXT_CHARS_MAX),
     state: z.enum(MAIL_STATES).nullable(),
     before: z.string().max(200).nullable(),
+    /** A gateway of an earlier version gives no answer to this, so that the copy of its traces is asked. */
+    isOldestFirst: z.literal(true).optional(),
     limit: z.number().int().min(1).max(ROWS_MAX),
   }),
   z.strictObject({ ask: z.literal('parts'), spoolIds: z.array(spoolId).max(ROWS_MAX) }),

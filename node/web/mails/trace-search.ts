@@ -9,8 +9,9 @@ import { spoolIdIn } from '#node/spool/spool-id.ts';
 import type { MailState } from './trace-model.ts';
 import {
   anyOf,
+  type Direction,
+  directionOf,
   inAll,
-  justAbove,
   listedPostings,
   type Postings,
   type Store,
@@ -33,8 +34,10 @@ export interface TraceSearch {
   /** Words; empty = any mail. */
   readonly search: string;
   readonly state: MailState | null;
-  /** `next` of the page before; null = from the newest. */
+  /** `next` of the page before; null = the first page. */
   readonly before: string | null;
+  /** Absent: newest first. */
+  readonly isOldestFirst?: true | undefined;
   readonly limit: number;
   /** An address, its beginning, or `@domain`. */
   readonly from?: string | undefined;
@@ -48,7 +51,7 @@ export interface TraceSearch {
   readonly untilMs?: number | undefined;
 }
 
-/** Which mails fit, by their moments, newest first; `next` goes on below them, null = there are no more. */
+/** Which mails fit, by their moments, in the order that was asked for; `next` goes on beyond them, null = there are no more. */
 export interface TraceFinds {
   readonly moments: readonly string[];
   readonly next: string | null;
@@ -59,7 +62,7 @@ const LOOKED_AT_ONCE = 64;
 const LOOK_STEPS = 8; // Reading a mail costs as much as so many jumps.
 const TERMS_MAX = 40; // Different ones that begin with a word and are read side by side.
 const BEGUN_MAX = 4_000; // Keys of more terms than that, which are put in order of time.
-const IDS_MAX = 200; // Of mails whose id begins so.
+const IDS_MAX = 2_000; // Of mails whose id begins so, which are read at once.
 const WORDS_MAX = 8;
 const NEWEST = 'g'; // Above every hex digit.
 /** The gateway, its epoch, and some of the mail's own part (node/spool/spool-id.ts). */
@@ -70,8 +73,19 @@ export const termPrefix = (term: string): string => `term!${term}\u0000`;
 /** `postings` null: too many begin with it, so that each mail is looked at. */
 interface Filter {
   readonly postings: Postings | null;
-  readonly fits: (terms: ReadonlySet<string>) => boolean;
+  readonly fits: (terms: ReadonlySet<string>, spoolId: string) => boolean;
 }
+
+/** The store, as one search goes through it. */
+interface Reading {
+  readonly store: Store;
+  readonly direction: Direction;
+}
+
+/** Whether a moment lies in the time that a search asks for. */
+export const isInTime = ({ sinceMs, untilMs }: TraceSearch, moment: string): boolean =>
+  (sinceMs === undefined || moment > timeText(sinceMs)) &&
+  (untilMs === undefined || moment < timeText(untilMs + 1));
 
 /** Whether a search finds a mail by these terms, or by its id. */
 export function foundByTerms(request: TraceSearch, spoolId: string, terms: ReadonlySet<string>): boolean {
@@ -95,15 +109,17 @@ export function foundByTerms(request: TraceSearch, spoolId: string, terms: Reado
 }
 
 export async function searchTraces(store: Store, request: TraceSearch): Promise<TraceFinds> {
-  const filters = await filtersOf(store, request);
+  const direction = directionOf(request);
+  const filters = await filtersOf({ store, direction }, request);
   const { before, limit, sinceMs, untilMs } = request;
   const until = untilMs === undefined ? NEWEST : timeText(untilMs + 1);
   const oldest = sinceMs === undefined ? '' : timeText(sinceMs);
   const lists = filters.flatMap(({ postings }) => postings ?? []);
   const looked = filters.filter(({ postings }) => postings === null);
-  const all = lists.length > 0 ? lists : [storedPostings(store, 'time!')];
+  const all = lists.length > 0 ? lists : [storedPostings(store, 'time!', direction)];
   const steps = { left: STEPS_MAX };
-  const start = before !== null && before < until ? before : until;
+  const edge = request.isOldestFirst ? oldest : until;
+  const start = before !== null && direction.compare(before, edge) > 0 ? before : edge;
   const moments: string[] = [];
   let batch: string[] = [];
   /** Looks at those that are in all lists; the cursor when there is no room for more. */
@@ -115,15 +131,15 @@ export async function searchTraces(store: Store, request: TraceSearch): Promise<
     return moments.length >= limit ? (moments.at(-1) as string) : null;
   };
   try {
-    for await (const { moment, fits } of inAll(all, start, steps)) {
-      if (moment < oldest) break;
+    for await (const { moment, fits } of inAll(all, start, direction, steps)) {
+      if (!isInTime(request, moment)) break;
       if (fits) batch.push(moment);
       const isLast = steps.left <= 0;
       if (!isLast && batch.length < (looked.length === 0 ? limit : LOOKED_AT_ONCE)) continue;
       const end = await take();
       // What was not compared with all lists comes first the next time.
       if (end !== null || steps.left <= 0)
-        return { moments, next: end ?? (fits ? moment : justAbove(moment)) };
+        return { moments, next: end ?? (fits ? moment : direction.justBefore(moment)) };
     }
     return { moments, next: await take() };
   } finally {
@@ -137,18 +153,18 @@ async function fittingOf(
   filters: readonly Filter[],
 ): Promise<string[]> {
   const stored = await store.getMany(moments.map((moment) => `mail!${idOf(moment)}`));
-  return moments.filter((_, i) => {
+  return moments.filter((moment, i) => {
     const mail = stored[i];
     const terms = mail === undefined ? new Set<string>() : termsOf(JSON.parse(mail) as MailParts);
-    return filters.every(({ fits }) => fits(terms));
+    return filters.every(({ fits }) => fits(terms, idOf(moment)));
   });
 }
 
-async function filtersOf(store: Store, request: TraceSearch): Promise<Filter[]> {
+async function filtersOf(reading: Reading, request: TraceSearch): Promise<Filter[]> {
   const { state, from, to, rule, left, server } = request;
   const filters: Filter[] = [];
-  if (state !== null) filters.push(exactly(store, [termOf('state', state)]));
-  if (left) filters.push(exactly(store, leftTerms(left)));
+  if (state !== null) filters.push(exactly(reading, [termOf('state', state)]));
+  if (left) filters.push(exactly(reading, leftTerms(left)));
   const given: [TermField, string | undefined][] = [
     ['from', from],
     ['to', to],
@@ -156,10 +172,10 @@ async function filtersOf(store: Store, request: TraceSearch): Promise<Filter[]> 
     ['server', server],
   ];
   for (const [field, text = ''] of given) {
-    if (text.trim() !== '') filters.push(await beginning(store, [field], text.trim()));
+    if (text.trim() !== '') filters.push(await beginning(reading, [field], text.trim()));
   }
   for (const word of wordsIn(request.search)) {
-    filters.push((await byId(store, word)) ?? (await beginning(store, WORD_FIELDS, word)));
+    filters.push((await byId(reading, word)) ?? (await beginning(reading, WORD_FIELDS, word)));
   }
   return filters;
 }
@@ -174,31 +190,35 @@ function wordsIn(search: string): string[] {
     .slice(0, WORDS_MAX);
 }
 
-function exactly(store: Store, terms: readonly string[]): Filter {
+function exactly({ store, direction }: Reading, terms: readonly string[]): Filter {
   return {
-    postings: anyOf(terms.map((term) => storedPostings(store, termPrefix(term)))),
+    postings: anyOf(
+      terms.map((term) => storedPostings(store, termPrefix(term), direction)),
+      direction,
+    ),
     fits: (found) => terms.some((term) => found.has(term)),
   };
 }
 
 /** Whole terms go before those that only begin so: an address is not the beginning of another one. */
-async function beginning(store: Store, fields: readonly TermField[], text: string): Promise<Filter> {
+async function beginning(reading: Reading, fields: readonly TermField[], text: string): Promise<Filter> {
+  const { store, direction } = reading;
   const texts = text.includes('@') ? [text] : [text, `@${text}`];
   const begun = fields.flatMap((field) => texts.map((one) => termOf(field, one)));
   const whole: string[] = [];
   for (const term of begun) if (await isKnown(store, term)) whole.push(term);
-  if (whole.length > 0) return exactly(store, whole);
+  if (whole.length > 0) return exactly(reading, whole);
   const fits = (found: ReadonlySet<string>): boolean =>
     [...found].some((one) => begun.some((term) => one.startsWith(term)));
   const terms = await termsBehind(store, begun);
-  if (terms !== null) return { ...exactly(store, terms), fits };
+  if (terms !== null) return { ...exactly(reading, terms), fits };
   const moments: string[] = [];
   for (const term of begun) {
     const range = { gte: `term!${term}`, lt: `term!${term}\uffff`, limit: BEGUN_MAX - moments.length + 1 };
     for (const key of await store.keys(range).all()) moments.push(key.slice(key.indexOf('\u0000') + 1));
     if (moments.length > BEGUN_MAX) return { postings: null, fits };
   }
-  return { postings: listedPostings(moments), fits };
+  return { postings: listedPostings(moments, direction), fits };
 }
 
 /** The different terms that begin so, jumping from one to the next; null: they are too many to be read side by side. */
@@ -227,16 +247,17 @@ async function isKnown(store: Store, term: string): Promise<boolean> {
 }
 
 /** Of the mail, of what was made of it, or the beginning of one; null: the word is none. */
-async function byId(store: Store, word: string): Promise<Filter | null> {
+async function byId({ store, direction }: Reading, word: string): Promise<Filter | null> {
   const id = spoolIdIn(word) ?? word;
   const stored = await store.get(`mail!${id}`);
   const found: [string, string][] = stored === undefined ? [] : [[id, stored]];
   if (found.length === 0 && BEGINS_LIKE_AN_ID.test(word)) {
-    const range = { gte: `mail!${word}`, lt: `mail!${word}\uffff`, limit: IDS_MAX, reverse: true };
+    const range = { gte: `mail!${word}`, lt: `mail!${word}\uffff`, limit: IDS_MAX + 1 };
     for (const [key, value] of await store.iterator(range).all())
       found.push([key.slice('mail!'.length), value]);
   }
   if (found.length === 0) return null;
+  if (found.length > IDS_MAX) return { postings: null, fits: (_, spoolId) => spoolId.startsWith(word) };
   const moments = found.map(([one, value]) => momentOf(JSON.parse(value) as MailParts, one));
-  return { postings: listedPostings(moments), fits: () => true };
+  return { postings: listedPostings(moments, direction), fits: () => true };
 }

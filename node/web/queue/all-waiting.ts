@@ -9,14 +9,26 @@ import { ACT_THERE_MS, ASK_OTHERS_MS } from '#node/peer/others-wire.ts';
 import { type Actor, AdminRefusal } from '#node/web/api/admin-request.ts';
 import type { OtherGateways } from '#node/web/api/other-gateways.ts';
 import { meantBy } from '#node/web/api/short-id.ts';
-import { fittingRows } from './held-mails.ts';
+import { fittingRows, joinedHolds } from './held-mails.ts';
 import { isHeldAct, NOT_HELD, NOT_QUEUED, type OwnWaiting, type WaitingPart } from './queue-adapter.ts';
-import type { HeldRow, QueuePort } from './queue-port.ts';
+import type { Gaps, HeldList, QueuedList, QueuePort } from './queue-port.ts';
 import { joinedQueues } from './queued-mails.ts';
+import type { NamedList } from './waiting-pages.ts';
 import { type WaitingAnswer, type WaitingQuestion, waitingAnswerSchema } from './waiting-question.ts';
+
+const EARLIER_ROWS_MAX = 500;
 
 /** null: no answer. */
 export type AskWaiting = (node: string, question: string, withinMs: number) => Promise<string | null>;
+
+type ListQuestion = Extract<WaitingQuestion, { ask: 'held' | 'queued' }>;
+
+interface Told {
+  readonly name: string;
+  readonly answer: WaitingAnswer | null;
+  /** False: its oldest mails, whatever page was asked for. */
+  readonly isPage: boolean;
+}
 
 /** `node` null: here. */
 interface Place extends WaitingPart {
@@ -32,6 +44,40 @@ export function allWaiting(
   async function askAll(question: WaitingQuestion) {
     const told = await gateways.ask((node) => askWaiting(node, JSON.stringify(question), ASK_OTHERS_MS));
     return told.map(({ node, name, answer }) => ({ node, name, answer: readAnswer(answer) }));
+  }
+
+  /** A gateway of an earlier version knows neither orders nor pages, and refuses them: it is asked for all that it gives. */
+  async function askLists({ ask, question }: ListQuestion, usualOrder: string): Promise<Told[]> {
+    const { order = usualOrder, after, ...filters } = question;
+    const askFor = (node: string, wish: object): Promise<string | null> =>
+      askWaiting(node, JSON.stringify({ ask, question: { ...filters, ...wish } }), ASK_OTHERS_MS);
+    const askedTwice = new Set<string>();
+    const told = await gateways.ask(async (node) => {
+      const page = await askFor(node, { order, after });
+      if (page === null) askedTwice.add(node);
+      return page ?? askFor(node, { limit: EARLIER_ROWS_MAX });
+    });
+    return told.map(({ node, name, answer }) => ({
+      name,
+      answer: readAnswer(answer),
+      isPage: !askedTwice.has(node),
+    }));
+  }
+
+  function gathered<List extends HeldList | QueuedList>(
+    here: List,
+    told: readonly Told[],
+    listIn: (answer: WaitingAnswer) => List | null,
+  ): Gaps & { lists: NamedList<List>[] } {
+    const lists = [{ name: gateways.isAlone ? '' : gateways.self().name, list: here }];
+    const [silent, partial]: [string[], string[]] = [[], []];
+    for (const { name, answer, isPage } of told) {
+      const list = answer && listIn(answer);
+      if (list === null) silent.push(name);
+      else lists.push({ name, list: isPage ? list : { ...list, next: null } });
+      if (list && !isPage && list.total > list.rows.length) partial.push(name);
+    }
+    return { lists, silent, partial };
   }
 
   async function placeOf(where: 'queued' | 'held', typed: string): Promise<Place> {
@@ -72,13 +118,11 @@ export function allWaiting(
     list: async () => own.list(),
     explainRoute: async (address) => own.explainRoute(address),
     async queuedEverywhere({ isHereOnly, ...question }) {
-      const told = isHereOnly ? [] : await askAll({ ask: 'queued', question });
-      const lists = [{ name: gateways.self().name, list: own.queued(question) }];
-      for (const { name, answer } of told) {
-        if (answer && 'queued' in answer) lists.push({ name, list: answer.queued });
-      }
-      const silent = told.filter(({ answer }) => !answer || !('queued' in answer)).map(({ name }) => name);
-      return { ...joinedQueues(lists, question.limit, gateways.isAlone), silent };
+      const told = isHereOnly ? [] : await askLists({ ask: 'queued', question }, 'queuedAtMs');
+      const { lists, ...gaps } = gathered(own.queued(question), told, (answer) =>
+        'queued' in answer ? answer.queued : null,
+      );
+      return { ...joinedQueues(lists, question), ...gaps };
     },
     async actOnDomain(request, by) {
       await own.actOnDomain(request, by);
@@ -87,39 +131,11 @@ export function allWaiting(
     },
     held: async () => own.held(),
     async heldEverywhere({ isHereOnly, ...question }) {
-      const self = gateways.self();
-      const told = isHereOnly ? [] : await askAll({ ask: 'held', question });
-      const lists = [{ name: self.name, list: fittingRows(own.held(), question) }];
-      for (const { name, answer } of told) {
-        if (answer && 'held' in answer) lists.push({ name, list: answer.held });
-      }
-      const named = ({ name, list }: (typeof lists)[number]): (HeldRow & { gateway: string })[] =>
-        list.rows.map((row) => ({ ...row, gateway: gateways.isAlone ? '' : name }));
-      const kinds = Object.entries(
-        Object.groupBy(
-          lists.flatMap(({ list }) => list.kinds),
-          ({ kind }) => kind,
-        ),
+      const told = isHereOnly ? [] : await askLists({ ask: 'held', question }, 'heldAtMs');
+      const { lists, ...gaps } = gathered(fittingRows(own.held(), question), told, (answer) =>
+        'held' in answer ? answer.held : null,
       );
-      return {
-        rows: lists
-          .flatMap(named)
-          .sort((a, b) => a.heldAtMs - b.heldAtMs)
-          .slice(0, question.limit),
-        total: lists.reduce((sum, { list }) => sum + list.total, 0),
-        kinds: kinds.flatMap(([, same]) =>
-          same[0]
-            ? [
-                {
-                  kind: same[0].kind,
-                  mails: same.reduce((sum, { mails }) => sum + mails, 0),
-                  oldestMs: Math.min(...same.map(({ oldestMs }) => oldestMs)),
-                },
-              ]
-            : [],
-        ),
-        silent: told.filter(({ answer }) => !answer || !('held' in answer)).map(({ name }) => name),
-      };
+      return { ...joinedHolds(lists, question), ...gaps };
     },
     async outline(typed) {
       const place = await placeOf('held', typed);

@@ -5,7 +5,8 @@ import { HELD_KINDS, heldKindOf } from '#domain/mail/held-kind.ts';
 import type { Layout } from '#node/config/layout.ts';
 import { heldMail, heldMails, isDamaged } from '#node/spool/hold-folder.ts';
 import { matches } from '#node/web/api/port-parts.ts';
-import type { HeldList, HeldQuestion, HeldRow } from './queue-port.ts';
+import type { HeldList, HeldQuestion, HeldRow, PageWish } from './queue-port.ts';
+import { heldPlace, joinedPages, type NamedList, waitingPage } from './waiting-pages.ts';
 
 type Known = ReturnType<typeof heldMails>[number];
 
@@ -48,7 +49,7 @@ function rowOf({ holdId, spoolId, held }: Known): HeldRow {
 }
 
 export function fittingRows(all: readonly HeldRow[], question: HeldQuestion): HeldList {
-  const { search, kind, rule, sender, recipient, beforeMs, limit, organisation } = question;
+  const { search, kind, rule, sender, recipient, beforeMs, organisation } = question;
   const rows = organisation === undefined ? all : all.filter((row) => row.organisation === organisation);
   const fitting = rows.filter(
     (row) =>
@@ -67,5 +68,25 @@ export function fittingRows(all: readonly HeldRow[], question: HeldQuestion): He
     const same = rows.filter((row) => row.kind === one);
     return same.length === 0 ? [] : [{ kind: one, mails: same.length, oldestMs: same[0]?.heldAtMs ?? 0 }];
   });
-  return { rows: fitting.slice(0, limit), total: fitting.length, kinds };
+  return { ...waitingPage(fitting, heldPlace, question), total: fitting.length, kinds };
+}
+
+/** The lists of several gateways as one. */
+export function joinedHolds(
+  lists: readonly NamedList<HeldList>[],
+  wish: PageWish,
+): HeldList<HeldRow & { readonly gateway: string }> {
+  const kinds = Map.groupBy(
+    lists.flatMap(({ list }) => list.kinds),
+    ({ kind }) => kind,
+  );
+  return {
+    ...joinedPages(lists, heldPlace, wish),
+    total: lists.reduce((sum, { list }) => sum + list.total, 0),
+    kinds: [...kinds].map(([kind, same]) => ({
+      kind,
+      mails: same.reduce((sum, { mails }) => sum + mails, 0),
+      oldestMs: Math.min(...same.map(({ oldestMs }) => oldestMs)),
+    })),
+  };
 }

@@ -23,15 +23,37 @@ export interface QueuedRow extends QueueRow {
   readonly waiting: readonly string[];
 }
 
+/** Which part of a list. */
+export interface PageWish {
+  /** A field of the row, with `-` before it for downwards; absent: oldest first. */
+  readonly order?: string | undefined;
+  /** `next` of the page before, in the same order; absent or null: the first page. */
+  readonly after?: string | null | undefined;
+  readonly limit: number;
+}
+
+export interface WaitingPage<Row> {
+  readonly rows: readonly Row[];
+  /** null: there are no more. */
+  readonly next: string | null;
+}
+
+/** Whose mails a list of all gateways lacks, by the names of the gateways. */
+export interface Gaps {
+  /** They gave no answer: what they have is missing. */
+  readonly silent: readonly string[];
+  /** They are of an earlier version, which lists its oldest 500 only, and have more. `total` counts all. */
+  readonly partial: readonly string[];
+}
+
 /** All that are given have to fit; texts anywhere, without case; empty and null: any. */
-export interface QueuedQuestion {
+export interface QueuedQuestion extends PageWish {
   /** Words, each in the id, an address or the last answer. */
   readonly search: string;
   /** `example.org`, or `.example.org` with all below it: somebody there waits for the mail. */
   readonly domain: string;
   readonly sender: string;
   readonly state: 'waiting' | 'stopped' | null;
-  readonly limit: number;
   /** Only what this gateway has itself; absent: all. */
   readonly isHereOnly?: boolean | undefined;
 }
@@ -46,22 +68,19 @@ export interface DomainQueue {
   readonly lastAnswer: string;
 }
 
-export interface QueuedList<Row = QueuedRow> {
-  /** Oldest first. */
-  readonly rows: readonly Row[];
+export interface QueuedList<Row = QueuedRow> extends WaitingPage<Row> {
   /** How many fit. */
   readonly total: number;
   /** Of all that fit; those with most mails first. */
   readonly domains: readonly DomainQueue[];
+  /** There are more domains than these. */
+  readonly hasMoreDomains: boolean;
   /** Whatever was asked: mails that were not tried yet. */
   readonly fresh: number;
 }
 
 /** Of all gateways. */
-export interface QueuedEverywhere extends QueuedList<QueuedRow & { readonly gateway: string }> {
-  /** Names of gateways that gave no answer: what they have is missing. */
-  readonly silent: readonly string[];
-}
+export interface QueuedEverywhere extends QueuedList<QueuedRow & { readonly gateway: string }>, Gaps {}
 
 /** A mail, or its copy for some recipients, that waits for a key or a person before it goes on. */
 export interface HeldRow {
@@ -80,7 +99,7 @@ export interface HeldRow {
 }
 
 /** All that are given have to fit; texts anywhere, without case; empty and null: any. */
-export interface HeldQuestion {
+export interface HeldQuestion extends PageWish {
   /** Words, each in the id, an address, the rule or the reason. */
   readonly search: string;
   readonly kind: HeldKind | null;
@@ -89,16 +108,13 @@ export interface HeldQuestion {
   readonly recipient: string;
   /** Held since then, or longer. */
   readonly beforeMs: number | null;
-  readonly limit: number;
   /** Whose rules decided; absent: any. */
   readonly organisation?: string | undefined;
   /** Only what this gateway holds itself; absent: all. */
   readonly isHereOnly?: boolean | undefined;
 }
 
-export interface HeldList<Row = HeldRow> {
-  /** Oldest first. */
-  readonly rows: readonly Row[];
+export interface HeldList<Row = HeldRow> extends WaitingPage<Row> {
   /** How many fit. */
   readonly total: number;
   /** Of all that are held, whatever was asked. */
@@ -106,10 +122,7 @@ export interface HeldList<Row = HeldRow> {
 }
 
 /** Of all gateways. */
-export interface HeldEverywhere extends HeldList<HeldRow & { readonly gateway: string }> {
-  /** Names of gateways that gave no answer: what they hold is missing. */
-  readonly silent: readonly string[];
-}
+export interface HeldEverywhere extends HeldList<HeldRow & { readonly gateway: string }>, Gaps {}
 
 /**
  * `release`: decided anew. `pastRule`: without the rule that held it. `sendBack`: its sender gets a report. `drop`: for good,

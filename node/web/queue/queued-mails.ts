@@ -3,9 +3,11 @@ import type { Layout } from '#node/config/layout.ts';
 import type { QueuedState } from '#node/queue/queue-state.ts';
 import { listQueue } from '#node/queue/queue-tools.ts';
 import { matches } from '#node/web/api/port-parts.ts';
-import type { DomainQueue, QueuedList, QueuedQuestion, QueuedRow, QueueRow } from './queue-port.ts';
+import type { DomainQueue, PageWish, QueuedList, QueuedQuestion, QueuedRow, QueueRow } from './queue-port.ts';
+import { joinedPages, type NamedList, queuedPlace, waitingPage } from './waiting-pages.ts';
 
-const DOMAINS_MAX = 200; // Those with most mails; a search finds the others.
+const DOMAINS_MAX = 1_000; // Those with most mails; a search finds the others.
+const EARLIER_DOMAINS_MAX = 200; // A gateway of an earlier version names no more, and does not say so.
 
 export const ANY_QUEUED: QueuedQuestion = { search: '', domain: '', sender: '', state: null, limit: 1 };
 
@@ -34,12 +36,11 @@ function inDomain(written: string): (domain: string) => boolean {
 
 export function queuedList(layout: Layout, question: QueuedQuestion): QueuedList {
   const { deferred, fresh } = listQueue(layout);
-  const { search, domain, sender, state: wanted, limit } = question;
+  const { search, domain, sender, state: wanted } = question;
   const isMeant = domain === '' ? () => true : inDomain(domain);
   const words = search.split(/\s+/).filter(Boolean);
   const domains = new Map<string, { -readonly [K in keyof DomainQueue]: DomainQueue[K] }>();
   const rows: QueuedRow[] = [];
-  let total = 0;
   for (const state of deferred) {
     if (wanted !== null && state.held !== (wanted === 'stopped')) continue;
     const waiting = waitingIn(state);
@@ -48,8 +49,7 @@ export function queuedList(layout: Layout, question: QueuedQuestion): QueuedList
     if (!matches(sender, state.sender ?? '')) continue;
     const { queueId, lastAnswer } = state;
     if (!words.every((word) => matches(word, queueId, state.sender ?? '', lastAnswer, ...waiting))) continue;
-    total += 1;
-    if (rows.length < limit) rows.push({ ...queueRow(state), waiting });
+    rows.push({ ...queueRow(state), waiting });
     for (const one of meant) {
       const known = domains.get(one);
       if (known === undefined) {
@@ -62,40 +62,37 @@ export function queuedList(layout: Layout, question: QueuedQuestion): QueuedList
       known.lastAnswer = lastAnswer || known.lastAnswer;
     }
   }
-  return { rows, total, domains: mostFirst([...domains.values()]), fresh: fresh.length };
+  return {
+    ...waitingPage(rows, queuedPlace, question),
+    total: rows.length,
+    ...mostFirst([...domains.values()]),
+    fresh: fresh.length,
+  };
 }
 
-const mostFirst = (domains: DomainQueue[]): DomainQueue[] =>
-  domains.sort((a, b) => b.mails - a.mails || a.oldestMs - b.oldestMs).slice(0, DOMAINS_MAX);
+const mostFirst = (domains: DomainQueue[]): Pick<QueuedList, 'domains' | 'hasMoreDomains'> => ({
+  domains: domains.sort((a, b) => b.mails - a.mails || a.oldestMs - b.oldestMs).slice(0, DOMAINS_MAX),
+  hasMoreDomains: domains.length > DOMAINS_MAX,
+});
 
 type Named = QueuedRow & { readonly gateway: string };
 
 /** The lists of several gateways as one. */
-export function joinedQueues(
-  lists: readonly { readonly name: string; readonly list: QueuedList }[],
-  limit: number,
-  isAlone: boolean,
-): QueuedList<Named> {
+export function joinedQueues(lists: readonly NamedList<QueuedList>[], wish: PageWish): QueuedList<Named> {
   const sum = (of: (list: QueuedList) => number): number =>
     lists.reduce((all, { list }) => all + of(list), 0);
-  const same = Object.values(
-    Object.groupBy(
-      lists.flatMap(({ list }) => list.domains),
-      ({ domain }) => domain,
-    ),
+  const same = Map.groupBy(
+    lists.flatMap(({ list }) => list.domains),
+    ({ domain }) => domain,
   );
+  const { domains, hasMoreDomains } = mostFirst([...same.values()].map((all) => all.reduce(joined)));
   return {
-    rows: lists
-      .flatMap(({ name, list }) => list.rows.map((row): Named => ({ ...row, gateway: isAlone ? '' : name })))
-      .sort((a, b) => a.queuedAtMs - b.queuedAtMs)
-      .slice(0, limit),
+    ...joinedPages(lists, queuedPlace, wish),
     total: sum((list) => list.total),
-    domains: mostFirst(
-      same.flatMap((all = []) => {
-        const [first, ...others] = all;
-        return first === undefined ? [] : [others.reduce(joined, first)];
-      }),
-    ),
+    domains,
+    hasMoreDomains:
+      hasMoreDomains ||
+      lists.some(({ list }) => list.hasMoreDomains ?? list.domains.length >= EARLIER_DOMAINS_MAX),
     fresh: sum((list) => list.fresh),
   };
 }

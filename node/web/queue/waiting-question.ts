@@ -8,14 +8,21 @@ import { z } from 'zod';
 import { HELD_KINDS } from '#domain/mail/held-kind.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import type { RefusalCode } from '#node/web/api/admin-request.ts';
+import { orderInput, PAGE_ROWS_MAX } from '#node/web/api/page-input.ts';
 import { DOMAIN_ACTS, HELD_ACTS, type HeldList, QUEUED_ACTS, type QueuedList } from './queue-port.ts';
+import { PLACE_CHARS_MAX } from './waiting-pages.ts';
 
-const HELD_ROWS_MAX = 500;
 const ID_CHARS_MAX = 200; // Of a gateway with a long name; file names are not longer.
 const TEXT_CHARS_MAX = 500;
 
 export const waitingId = z.string().min(1).max(ID_CHARS_MAX);
 const text = z.string().max(TEXT_CHARS_MAX);
+
+const page = {
+  /** `next` of the page before. */
+  after: z.string().max(PLACE_CHARS_MAX).nullish(),
+  limit: z.number().int().min(1).max(PAGE_ROWS_MAX).default(100),
+};
 
 export const heldQuestionSchema = z.strictObject({
   search: text.default(''),
@@ -24,7 +31,8 @@ export const heldQuestionSchema = z.strictObject({
   sender: text.default(''),
   recipient: text.default(''),
   beforeMs: z.number().int().nonnegative().nullable().default(null),
-  limit: z.number().int().min(1).max(HELD_ROWS_MAX).default(100),
+  ...page,
+  order: orderInput('heldAtMs', 'sender', 'recipients', 'reason'),
   /** Whose rules held it; absent: any. */
   organisation: text.optional(),
   /** Only what the gateway that is asked holds itself. */
@@ -36,7 +44,8 @@ export const queuedQuestionSchema = z.strictObject({
   domain: text.default(''),
   sender: text.default(''),
   state: z.enum(['waiting', 'stopped']).nullable().default(null),
-  limit: z.number().int().min(1).max(HELD_ROWS_MAX).default(100),
+  ...page,
+  order: orderInput('queuedAtMs', 'sender', 'recipients', 'lastAnswer'),
   isHereOnly: z.boolean().optional(),
 });
 

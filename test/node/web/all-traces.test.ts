@@ -7,6 +7,7 @@ import {
   allTraces,
   type GatewayAnswer,
 } from '#node/web/mails/all-traces.ts';
+import { mailList } from '#node/web/mails/mail-list.ts';
 import type { MailState } from '#node/web/mails/trace-model.ts';
 import type { TraceAnswerSource } from '#node/web/mails/trace-question.ts';
 import { type MailParts, NO_PARTS, readTraceLine, withRecord } from '#node/web/mails/trace-records.ts';
@@ -34,19 +35,23 @@ function source(of: string | null, mails: Mails, question: Parameters<AskGateway
     return { of, moments: [], next: null, mails: known };
   }
   if (question.ask !== 'find') return { of, moments: [], next: null, mails: [] };
-  const { state, before, limit } = question;
+  const { state, before, limit, isOldestFirst } = question;
   const fits = Object.entries(mails)
     .filter(([id, parts]) => state === null || traceOf(id, parts).state === state)
     .map(([id, parts]) => momentOf(parts, id))
-    .filter((moment) => before === null || moment < before)
-    .sort()
-    .reverse();
+    .filter((moment) => before === null || (isOldestFirst ? moment > before : moment < before))
+    .sort();
+  if (!isOldestFirst) fits.reverse();
   const moments = fits.slice(0, limit);
   return { of, moments, next: fits.length > limit ? moments.at(-1)! : null, mails: [] };
 }
 
 interface World {
-  readonly [name: string]: { readonly own: Mails; readonly copies?: Readonly<Record<string, Mails>> } | null;
+  readonly [name: string]: {
+    readonly own: Mails;
+    readonly copies?: Readonly<Record<string, Mails>>;
+    readonly isEarlier?: boolean;
+  } | null;
 }
 
 const nodeOf = (name: string): string => `${name}-0000000a`;
@@ -54,7 +59,8 @@ const nodeOf = (name: string): string => `${name}-0000000a`;
 function tracesOf(world: World): AllTraces {
   return allTraces(async (question) =>
     Object.entries(world).map(([name, gateway]): GatewayAnswer => {
-      if (gateway === null) return { node: nodeOf(name), name, sources: null };
+      if (gateway === null || (gateway.isEarlier && 'isOldestFirst' in question))
+        return { node: nodeOf(name), name, sources: null };
       const copies = Object.entries(gateway.copies ?? {});
       return {
         node: nodeOf(name),
@@ -70,14 +76,20 @@ function tracesOf(world: World): AllTraces {
 
 const ALL = { search: '', state: null as MailState | null, before: null as string | null, limit: 3 };
 
-/** All pages, one after the other. */
+/** All pages, one after the other; from the oldest on they have the same mails. */
 async function walk(traces: AllTraces, state: MailState | null = null): Promise<string[]> {
+  const ids = await pages(traces, state, '-atMs');
+  assert.deepEqual(await pages(traces, state, 'atMs'), ids.toReversed());
+  return ids;
+}
+
+async function pages(traces: AllTraces, state: MailState | null, order: string): Promise<string[]> {
   const ids: string[] = [];
   for (let before: string | null = null; ; ) {
-    const { rows, next } = await traces.search({ ...ALL, state, before });
+    const { rows, next } = await mailList(traces, { ...ALL, state, before, order });
     ids.push(...rows.map(({ spoolId }) => spoolId));
     if (next === null) return ids;
-    assert.ok(before === null || next < before, 'no page goes back');
+    assert.ok(before === null || (order === 'atMs' ? next > before : next < before), 'no page goes back');
     before = next;
   }
 }
@@ -131,6 +143,56 @@ describe('a search over all gateways', () => {
     ]);
     assert.equal(mail?.state, 'sent');
     assert.equal(mail?.session?.helo, 'mail.example.org');
+  });
+
+  it('finds a mail that was taken over by what the second gateway did, wherever a page ends', async () => {
+    const sent = (atMs: number): MailParts =>
+      journals.send.reduce(
+        (parts, record) => partsOf('send', record, parts),
+        partsOf('protect', { ...journals.protect[0]!, atMs }),
+      );
+    const between = Array.from({ length: 6 }, (_, n) => [`m-${n}`, sent(START + 1000 + n)] as const);
+    const traces = tracesOf({
+      'gw-1': { own: { taken: received('taken', START) } },
+      'gw-2': { own: { ...Object.fromEntries(between), taken: sent(START + 30_000) } },
+    });
+    assert.deepEqual(await walk(traces, 'sent'), ['taken', 'm-5', 'm-4', 'm-3', 'm-2', 'm-1', 'm-0']);
+  });
+
+  it('names a gateway that cannot list its oldest mails first, and takes them from its copy', async () => {
+    const old = { old: received('old', START) };
+    const own = { young: received('young', START + 1) };
+    const earlier = { own: old, isEarlier: true };
+    const copied = tracesOf({ 'gw-1': { own, copies: { 'gw-2': old } }, 'gw-2': earlier });
+    assert.deepEqual(await walk(copied), ['young', 'old']);
+    const bare = tracesOf({ 'gw-1': { own }, 'gw-2': earlier });
+    const { silent } = await mailList(bare, { ...ALL, order: 'atMs' });
+    assert.deepEqual(silent, [{ name: 'gw-2', hasCopy: false }]);
+    assert.deepEqual((await mailList(bare, { ...ALL, order: 'sender' })).silent, []);
+  });
+
+  it('sorts the newest mails by another field, and leads on to the older ones', async (context) => {
+    context.mock.timers.enable({ apis: ['Date'] }); // However slow the machine is, no answer is cut short.
+    const mails = Array.from({ length: 260 }, (_, n) => {
+      const sender = `p${(n * 7) % 260}@example.org`;
+      const record = { ...journals.receive[0]!, spoolId: `m-${n}`, atMs: START + n, sender };
+      return [record.spoolId, partsOf('receive', record)] as const;
+    });
+    const half = (rest: number) => ({ own: Object.fromEntries(mails.filter((_, n) => n % 2 === rest)) });
+    const traces = tracesOf({ 'gw-1': half(0), 'gw-2': half(1) });
+    const senders = (some: typeof mails): string[] =>
+      some
+        .map(([, parts]) => Number(parts.received?.sender?.replace(/\D/g, '')))
+        .sort((a, b) => b - a)
+        .map((n) => `p${n}@example.org`);
+    const asked = { ...ALL, order: '-sender', limit: 250 };
+    const first = await mailList(traces, asked);
+    const second = await mailList(traces, { ...asked, before: first.next });
+    assert.deepEqual(
+      [first, second].map(({ rows }) => rows.map(({ sender }) => sender)),
+      [senders(mails.slice(10)), senders(mails.slice(0, 10))],
+    );
+    assert.equal(second.next, null);
   });
 
   it('shows the mails of a lost gateway from its copy, and says so; from its own word when it is there', async () => {

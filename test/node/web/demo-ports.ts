@@ -24,6 +24,7 @@ import type { OrganisationRow } from '#node/web/organisations/organisations-port
 import type { DeputyRow } from '#node/web/people/deputies-port.ts';
 import { fittingRows } from '#node/web/queue/held-mails.ts';
 import type { HeldRow, QueueRow } from '#node/web/queue/queue-port.ts';
+import { queuedPlace, waitingPage } from '#node/web/queue/waiting-pages.ts';
 import type { GatewayStatus } from '#node/web/status/status-port.ts';
 import { demoAlarms } from './demo-alarms.ts';
 import { type DemoApprovals, demoApprovals, demoApprovalsPort } from './demo-approvals.ts';
@@ -507,21 +508,27 @@ export function demoPorts(state: DemoState): AdminPorts {
     ...demoSetup(),
     queue: {
       list: async () => state.queue,
-      queuedEverywhere: async () => ({
-        rows: state.queue.map((row) => ({ ...row, waiting: row.recipients, gateway: '' })),
+      queuedEverywhere: async (question) => ({
+        ...waitingPage(
+          state.queue.map((row) => ({ ...row, waiting: row.recipients, gateway: '' })),
+          queuedPlace,
+          question,
+        ),
         total: state.queue.length,
         domains: state.queue.map(({ recipients: [first = ''], queuedAtMs: oldestMs, lastAnswer }) => ({
           ...{ domain: first.replace(/.*@/, ''), mails: 1, stopped: 0, oldestMs, lastAnswer },
         })),
+        hasMoreDomains: false,
         fresh: 0,
         silent: [],
+        partial: [],
       }),
       explainRoute: async (address) => explainRoute(settingsSchema.parse({}), address),
       actOnDomain: async () => [],
       held: async () => state.held,
       heldEverywhere: async (question) => {
         const list = fittingRows(state.held, question);
-        return { ...list, rows: list.rows.map((row) => ({ ...row, gateway: '' })), silent: [] };
+        return { ...list, rows: list.rows.map((row) => ({ ...row, gateway: '' })), silent: [], partial: [] };
       },
       outline: async () => demoOutline,
       digest: async () => null,

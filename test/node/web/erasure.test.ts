@@ -27,7 +27,16 @@ before(async () => {
   const queue = {
     heldEverywhere: async () =>
       ({ rows: held, total: held.length, kinds: [], silent: [] }) as unknown as HeldEverywhere,
-    queuedEverywhere: async () => ({ rows: [], total: 0, domains: [], fresh: 0, silent: [] }),
+    queuedEverywhere: async () => ({
+      rows: [],
+      total: 0,
+      next: null,
+      domains: [],
+      hasMoreDomains: false,
+      fresh: 0,
+      silent: [],
+      partial: [],
+    }),
   };
   parts = { ...stage.parts, queue, cluster: { view: async () => ({ mode: 'single' }) as ClusterView } };
   erasure = erasurePort(parts);

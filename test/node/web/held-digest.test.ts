@@ -25,7 +25,7 @@ describe('the daily mail about held mails', () => {
     queue: {
       heldEverywhere: async (question) => {
         const list = fittingRows(rows, question);
-        return { ...list, rows: list.rows.map((row) => ({ ...row, gateway: '' })), silent: [] };
+        return { ...list, rows: list.rows.map((row) => ({ ...row, gateway: '' })), partial: [], silent: [] };
       },
     },
   });

@@ -33,6 +33,16 @@ describe('the trace index', () => {
   });
   const found = async (over: Partial<TraceSearch>): Promise<string[]> =>
     (await index.find({ ...ALL, ...over })).moments.map(idOf);
+  async function walk(over: Partial<TraceSearch>): Promise<string[]> {
+    const seen: string[] = [];
+    let before: string | null = null;
+    do {
+      const page: TraceFinds = await index.find({ ...ALL, ...over, before });
+      seen.push(...page.moments.map(idOf));
+      before = page.next;
+    } while (before !== null);
+    return seen;
+  }
   const storyOf = async (spoolId: string): Promise<MailTrace | null> => {
     const [known] = await index.parts([spoolId]);
     return known ? traceOf(spoolId, known.parts) : null;
@@ -42,6 +52,27 @@ describe('the trace index', () => {
     assert.deepEqual(await found({}), [WAITING_ID, HELD_ID, MAIL_ID]);
     const first = await index.find({ ...ALL, limit: 2 });
     assert.deepEqual(await found({ before: first.next as never, limit: 2 }), [MAIL_ID]);
+  });
+
+  it('lists them oldest first, within the time that is asked for', async () => {
+    const isOldestFirst = true;
+    assert.deepEqual(await found({ isOldestFirst }), [MAIL_ID, HELD_ID, WAITING_ID]);
+    const second = journals.receive[1]?.atMs ?? 0;
+    assert.deepEqual(await found({ isOldestFirst, sinceMs: second }), [HELD_ID, WAITING_ID]);
+    assert.deepEqual(await found({ isOldestFirst, untilMs: second }), [MAIL_ID, HELD_ID]);
+  });
+
+  it('finds all mails whose ids begin alike, however many they are', async () => {
+    const ids = Array.from({ length: 2_100 }, (_, n) => `gw.1.A${1000 + n}`);
+    const lines = ids.map((spoolId, n) =>
+      JSON.stringify({ ...journals.receive[0], spoolId, atMs: 1000 + n }),
+    );
+    appendFileSync(join(layout.trace, 'receive.jsonl'), `${lines.join('\n')}\n`);
+    assert.deepEqual(await walk({ search: 'gw.1.A', limit: 100 }), ids.toReversed());
+    assert.deepEqual(
+      await walk({ search: 'gw.1.A1', limit: 100, isOldestFirst: true }),
+      ids.filter((id) => id.startsWith('gw.1.A1')),
+    );
   });
 
   it('finds by the beginning of an address, by domain, by id and by state', async () => {
@@ -97,18 +128,12 @@ describe('the trace index', () => {
       return `${JSON.stringify(record)}\n`;
     });
     appendFileSync(join(layout.trace, 'receive.jsonl'), lines.join(''));
-    const seen: string[] = [];
-    let before: string | null = null;
-    do {
-      const page: TraceFinds = await index.find({ ...ALL, search: 'p1@example.org q4@', before, limit: 4 });
-      seen.push(...page.moments.map(idOf));
-      before = page.next;
-    } while (before !== null);
-    const expected = Array.from({ length: 400 }, (_, n) => n).filter((n) => n % 3 === 1 && n % 5 === 4);
-    assert.deepEqual(
-      seen,
-      expected.reverse().map((n) => `new-${n}`),
-    );
+    const expected = Array.from({ length: 400 }, (_, n) => n)
+      .filter((n) => n % 3 === 1 && n % 5 === 4)
+      .map((n) => `new-${n}`);
+    const asked = { search: 'p1@example.org q4@', limit: 4 };
+    assert.deepEqual(await walk(asked), expected.toReversed());
+    assert.deepEqual(await walk({ ...asked, isOldestFirst: true }), expected);
   });
 
   it('tells the whole story of one mail', async () => {

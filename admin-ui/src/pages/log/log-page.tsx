@@ -7,8 +7,8 @@ import { getRouteApi } from '@tanstack/react-router';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { AuditRow } from '../../api/types.ts';
-import { ExportButton, type SomeRows } from '../../parts/export-button.tsx';
+import { followedRows } from '../../parts/all-pages.ts';
+import { ExportButton } from '../../parts/export-button.tsx';
 import { MoreButton } from '../../parts/more-button.tsx';
 import { ErrorNotice } from '../../parts/notice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
@@ -24,7 +24,7 @@ import { LogTabs } from './log-tabs.tsx';
 const TYPING_MS = 250;
 const PAGE_ROWS = 50;
 const ANSWER_ROWS_MAX = 200; // The gateway gives no more at once.
-const FILE_ROWS_MAX = 20_000; // A hundred answers; the whole log is for `sealgate audit export`.
+const FILE_ANSWERS_MAX = 100; // Some seconds of waiting.
 const KINDS_MAX = 60; // They fit into the address of a request; only a letter or two is in more names.
 const route = getRouteApi('/log');
 
@@ -44,20 +44,11 @@ function questionOf({ search, actor, kind, from, to }: Filters, names: Names) {
   return { search, orKinds, actor, kind, fromMs: dayAsMs(from, '00:00'), toMs: dayAsMs(to, '23:59:59.999') };
 }
 
-async function allRows(question: ReturnType<typeof questionOf>): Promise<SomeRows<AuditRow>> {
-  const rows: AuditRow[] = [];
-  let before: string | null = null;
-  do {
-    const page: { rows: AuditRow[]; next: string | null } = await api.audit.events.query({
-      ...question,
-      before,
-      limit: ANSWER_ROWS_MAX,
-    });
-    rows.push(...page.rows);
-    before = page.next;
-  } while (before !== null && rows.length < FILE_ROWS_MAX);
-  return { rows, isCut: before !== null };
-}
+const allRows = (question: ReturnType<typeof questionOf>) =>
+  followedRows(
+    (before) => api.audit.events.query({ ...question, before, limit: ANSWER_ROWS_MAX }),
+    FILE_ANSWERS_MAX,
+  );
 
 export function LogPage() {
   const { t, i18n } = useTranslation();
@@ -98,7 +89,12 @@ export function LogPage() {
         ))}
         {rows.length > 0 && (
           <Group className="sg-row" py={6} justify="flex-end">
-            <ExportButton name={t('log.title')} columns={eventColumns(t)} rows={() => allRows(question)} />
+            <ExportButton
+              key={JSON.stringify(filters)}
+              name={t('log.title')}
+              columns={eventColumns(t)}
+              rows={() => allRows(question)}
+            />
           </Group>
         )}
         {rows.length === 0 && query.isSuccess && (

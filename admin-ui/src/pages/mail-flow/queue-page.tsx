@@ -3,15 +3,15 @@
 import { Group, Select, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconMailCheck } from '@tabler/icons-react';
-import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { QueuedList, QueuedRow } from '../../api/types.ts';
-import type { SomeRows } from '../../parts/export-button.tsx';
 import { FromTo } from '../../parts/from-to.tsx';
+import type { Column } from '../../parts/list-view.ts';
 import { Notice } from '../../parts/notice.tsx';
+import { OrderChoice } from '../../parts/order-choice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
 import { RowList } from '../../parts/row-list.tsx';
 import { SearchField } from '../../parts/search-field.tsx';
@@ -20,41 +20,40 @@ import { Teaching } from '../../parts/teaching.tsx';
 import { Ago } from '../../parts/time.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { mailColumns } from '../mails/mail-columns.ts';
+import { GapNotices, useWaitingPages, type WaitingPages, WaitingRows } from '../mails/waiting-list.tsx';
 import { DomainActions } from './domain-actions.tsx';
 import { FlowPages } from './flow-pages.tsx';
 import { RouteCard } from './route-card.tsx';
 import '../mails/mail.css';
 
 const TYPING_MS = 250;
-const REFRESH_MS = 10_000;
-const ROWS = 100;
-const SAVED_ROWS = 500; // The gateways give no more.
-const NOTHING = { search: '', domain: '', state: '' };
+const NOTHING = { search: '', domain: '', state: '', order: '' };
+
+type Order = Parameters<typeof api.queue.queuedEverywhere.query>[0]['order'];
 
 export function QueuePage() {
   const { t } = useTranslation();
   const [typed, setTyped] = useState(NOTHING);
   const [asked] = useDebouncedValue(typed, TYPING_MS);
-  const ask = (limit: number) =>
+  const { query, pages } = useWaitingPages(['queue', asked], (page) =>
     api.queue.queuedEverywhere.query({
-      ...asked,
+      ...page,
+      search: asked.search,
       domain: asked.domain.trim(),
       state: (asked.state || null) as 'waiting' | 'stopped' | null,
-      limit,
-    });
-  const all = () => ask(SAVED_ROWS).then(({ rows, total }) => ({ rows, isCut: total > rows.length }));
-  const query = useQuery({
-    queryKey: ['queue', asked],
-    queryFn: () => ask(ROWS),
-    placeholderData: keepPreviousData,
-    refetchInterval: REFRESH_MS,
-  });
+      order: (asked.order || undefined) as Order,
+    }),
+  );
+  const columns: Column<QueuedRow>[] = [
+    ...mailColumns(t, 'queuedAtMs'),
+    { label: t('list.answer'), value: (row) => row.lastAnswer, order: 'lastAnswer' },
+  ];
   const change = (what: Partial<typeof NOTHING>): void => setTyped({ ...typed, ...what });
   return (
     <>
       <PageHead title={t('queue.title')} lead={t('queue.lead')} />
       <FlowPages />
-      <SimpleGrid cols={{ base: 1, sm: 3 }} spacing="md">
+      <SimpleGrid cols={{ base: 1, xs: 2, md: 4 }} spacing="md">
         <SearchField
           placeholder={t('queue.placeholder')}
           value={typed.search}
@@ -76,22 +75,26 @@ export function QueuePage() {
             { value: 'stopped', label: t('queue.stopped') },
           ]}
         />
+        <OrderChoice columns={columns} value={typed.order} onChange={(order) => change({ order })} />
       </SimpleGrid>
-      <Waiting query={query}>{(list) => <Lists list={list} all={all} />}</Waiting>
+      <Waiting query={query}>{(list) => <Lists {...{ list, pages, columns }} />}</Waiting>
       <RouteCard />
     </>
   );
 }
 
-function Lists({ list, all }: { list: QueuedList; all(): Promise<SomeRows<QueuedRow>> }) {
+interface ListsProps {
+  readonly list: QueuedList;
+  readonly pages: WaitingPages<QueuedRow>;
+  readonly columns: readonly Column<QueuedRow>[];
+}
+
+function Lists({ list, pages, columns }: ListsProps) {
   const { t } = useTranslation();
   return (
     <Stack gap="md">
-      {list.silent.map((name) => (
-        <Notice key={name} tone="warn" title={t('mails.silent.title', { name })}>
-          {t('mails.silent.missing')}
-        </Notice>
-      ))}
+      <GapNotices list={list} />
+      {list.fresh > 0 && <Notice tone="calm">{t('queue.fresh', { count: list.fresh })}</Notice>}
       {list.total === 0 ? (
         <Surface>
           <Teaching icon={<IconMailCheck />} title={t('queue.none')}>
@@ -104,6 +107,7 @@ function Lists({ list, all }: { list: QueuedList; all(): Promise<SomeRows<Queued
             <RowList
               name={t('queue.domains')}
               rows={list.domains}
+              cut={list.hasMoreDomains && t('queue.moreDomains')}
               columns={[
                 { label: t('list.domain'), value: (row) => row.domain },
                 { label: t('mails.nav'), value: (row) => row.mails },
@@ -113,15 +117,10 @@ function Lists({ list, all }: { list: QueuedList; all(): Promise<SomeRows<Queued
               line={(row) => <DomainLine key={row.domain} row={row} />}
             />
           </Surface>
-          <Surface title={t('queue.mails', { count: list.rows.length, total: list.total })} flush>
-            <RowList
+          <Surface title={t('mails.nav')} flush>
+            <WaitingRows
               name={t('queue.title')}
-              rows={list.rows}
-              all={all}
-              columns={[
-                ...mailColumns<QueuedRow>(t, (row) => row.queuedAtMs),
-                { label: t('list.answer'), value: (row) => row.lastAnswer },
-              ]}
+              {...{ list, pages, columns }}
               line={(row) => <MailLine key={`${row.gateway} ${row.queueId}`} row={row} />}
             />
           </Surface>

@@ -3,16 +3,15 @@
 import { Anchor, Checkbox, Group, Select, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconMailCheck } from '@tabler/icons-react';
-import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { HeldList, HeldRow } from '../../api/types.ts';
 import { FromTo } from '../../parts/from-to.tsx';
-import { Notice } from '../../parts/notice.tsx';
+import type { Column } from '../../parts/list-view.ts';
+import { OrderChoice } from '../../parts/order-choice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
-import { RowList } from '../../parts/row-list.tsx';
 import { SearchField } from '../../parts/search-field.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
@@ -21,16 +20,16 @@ import { useMay } from '../../session/use-session.ts';
 import { DigestCard } from './digest-card.tsx';
 import { HeldActions } from './held-act.tsx';
 import { mailColumns } from './mail-columns.ts';
+import { GapNotices, useWaitingPages, WaitingRows } from './waiting-list.tsx';
 import './mail.css';
 
 const TYPING_MS = 250;
-const REFRESH_MS = 10_000;
-const ROWS = 100;
-const SAVED_ROWS = 500; // The gateways give no more.
 const AGES_HOURS = ['1', '24', '72', '168'] as const;
 const HOUR_MS = 3_600_000;
 
-const NOTHING = { search: '', rule: '', sender: '', recipient: '', kind: '', age: '' };
+const NOTHING = { search: '', rule: '', sender: '', recipient: '', kind: '', age: '', order: '' };
+
+type Order = Parameters<typeof api.queue.heldEverywhere.query>[0]['order'];
 
 export function HeldPage() {
   const { t } = useTranslation();
@@ -38,22 +37,20 @@ export function HeldPage() {
   const [typed, setTyped] = useState(NOTHING);
   const [asked] = useDebouncedValue(typed, TYPING_MS);
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
-  const ask = (limit: number) => {
-    const { kind, age, ...texts } = asked;
-    return api.queue.heldEverywhere.query({
+  const { kind, age, order, ...texts } = asked;
+  const { query, pages } = useWaitingPages(['held', asked], (page) =>
+    api.queue.heldEverywhere.query({
       ...texts,
+      ...page,
       kind: (kind || null) as HeldRow['kind'] | null,
       beforeMs: age === '' ? null : Date.now() - Number(age) * HOUR_MS,
-      limit,
-    });
-  };
-  const all = () => ask(SAVED_ROWS).then(({ rows, total }) => ({ rows, isCut: total > rows.length }));
-  const query = useQuery({
-    queryKey: ['held', asked],
-    queryFn: () => ask(ROWS),
-    placeholderData: keepPreviousData,
-    refetchInterval: REFRESH_MS,
-  });
+      order: (order || undefined) as Order,
+    }),
+  );
+  const columns: Column<HeldRow>[] = [
+    ...mailColumns(t, 'heldAtMs'),
+    { label: t('held.why'), value: (row) => row.rule ?? row.reason, order: 'reason' },
+  ];
   const change = (what: Partial<typeof NOTHING>): void => setTyped({ ...typed, ...what });
   const mark = (ids: readonly string[], isMarked: boolean): void => {
     const next = new Set(chosen);
@@ -67,18 +64,14 @@ export function HeldPage() {
         lead={<Anchor renderRoot={(props) => <Link to="/mails" {...props} />}>← {t('mail.back')}</Anchor>}
       />
       <Stack gap="md">
-        <Filters typed={typed} kinds={query.data?.kinds ?? []} change={change} />
+        <Filters typed={typed} kinds={query.data?.kinds ?? []} columns={columns} change={change} />
         <Waiting query={query}>
           {(list) => {
             // What is not shown is not acted on.
             const marked = list.rows.filter(({ holdId }) => chosen.has(holdId));
             return (
               <Stack gap="md">
-                {list.silent.map((name) => (
-                  <Notice key={name} tone="warn" title={t('mails.silent.title', { name })}>
-                    {t('mails.silent.missing')}
-                  </Notice>
-                ))}
+                <GapNotices list={list} />
                 {list.rows.length > 0 && may('queue.actOnHeld') && (
                   <Group gap="md">
                     <Checkbox
@@ -96,14 +89,9 @@ export function HeldPage() {
                   </Group>
                 )}
                 <Surface flush>
-                  <RowList
+                  <WaitingRows
                     name={t('held.page')}
-                    rows={list.rows}
-                    all={all}
-                    columns={[
-                      ...mailColumns<(typeof list.rows)[number]>(t, (row) => row.heldAtMs),
-                      { label: t('reason.label'), value: (row) => row.rule ?? row.reason },
-                    ]}
+                    {...{ list, pages, columns }}
                     line={(row) => (
                       <HeldLine
                         key={row.holdId}
@@ -122,11 +110,6 @@ export function HeldPage() {
                     </Teaching>
                   )}
                 </Surface>
-                {list.total > list.rows.length && (
-                  <Text size="sm" c="dimmed">
-                    {t('held.oldest', { count: list.rows.length, total: list.total })}
-                  </Text>
-                )}
               </Stack>
             );
           }}
@@ -140,10 +123,11 @@ export function HeldPage() {
 interface FiltersProps {
   readonly typed: typeof NOTHING;
   readonly kinds: HeldList['kinds'];
+  readonly columns: readonly Column<HeldRow>[];
   change(what: Partial<typeof NOTHING>): void;
 }
 
-function Filters({ typed, kinds, change }: FiltersProps) {
+function Filters({ typed, kinds, columns, change }: FiltersProps) {
   const { t } = useTranslation();
   const field = (name: 'sender' | 'recipient' | 'rule') => (
     <TextInput
@@ -153,7 +137,7 @@ function Filters({ typed, kinds, change }: FiltersProps) {
     />
   );
   return (
-    <SimpleGrid cols={{ base: 2, sm: 3 }} spacing="md">
+    <SimpleGrid cols={{ base: 2, sm: 4 }} spacing="md">
       <SearchField
         placeholder={t('held.placeholder')}
         value={typed.search}
@@ -177,6 +161,7 @@ function Filters({ typed, kinds, change }: FiltersProps) {
           ...AGES_HOURS.map((hours) => ({ value: hours, label: t(`held.age.${hours}`) })),
         ]}
       />
+      <OrderChoice columns={columns} value={typed.order} onChange={(order) => change({ order })} />
       {field('sender')}
       {field('recipient')}
       {field('rule')}

@@ -8,11 +8,15 @@ interface SomeMail {
   readonly recipients: readonly string[];
 }
 
-export function mailColumns<Row extends SomeMail>(t: TFunction, atMs: (row: Row) => number): Column<Row>[] {
+/** `time`: the field that says when. */
+export function mailColumns<Time extends string>(
+  t: TFunction,
+  time: Time,
+): Column<SomeMail & Record<Time, number>>[] {
   return [
-    { label: t('list.time'), value: atMs, isTime: true },
-    { label: t('list.sender'), value: (row) => row.sender },
-    { label: t('list.recipient'), value: (row) => row.recipients.join(' ') },
+    { label: t('list.time'), value: (row) => row[time], isTime: true, order: time },
+    { label: t('list.sender'), value: (row) => row.sender, order: 'sender' },
+    { label: t('list.recipient'), value: (row) => row.recipients.join(' '), order: 'recipients' },
     { label: t('list.id'), value: (row) => row.spoolId },
   ];
 }

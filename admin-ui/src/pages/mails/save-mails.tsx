@@ -1,42 +1,41 @@
-/** Saves the mails that a search finds as a file: the newest, when there are very many. */
-import { Group } from '@mantine/core';
+/** Saves the mails that a search finds: in one file, or in several when there are very many. */
 import { useTranslation } from 'react-i18next';
-import type { api } from '../../api/client.ts';
-import type { MailRow } from '../../api/types.ts';
-import { ExportButton, type SomeRows } from '../../parts/export-button.tsx';
-import { mailColumns } from './mail-columns.ts';
-import { protectionWords } from './mail-line.tsx';
+import type { MailPage, MailRow } from '../../api/types.ts';
+import { followedRows } from '../../parts/all-pages.ts';
+import { ExportButton } from '../../parts/export-button.tsx';
+import { type Column, type SomeRows, viewed } from '../../parts/list-view.ts';
 
-const PART_ROWS = 100; // The gateways give no more at once.
-const PARTS_MAX = 100; // Some seconds of waiting.
+export const ANSWER_ROWS_MAX = 1_000; // The gateway gives no more at once.
+const FILE_ANSWERS_MAX = 20; // Some seconds of waiting.
 
-type Ask = (before: string | null, limit: number) => ReturnType<typeof api.mails.list.query>;
-
-async function newest(ask: Ask): Promise<SomeRows<MailRow>> {
-  const rows: MailRow[] = [];
-  let before: string | null = null;
-  for (let part = 0; part < PARTS_MAX; part++) {
-    const found = await ask(before, PART_ROWS);
-    rows.push(...found.rows);
-    before = found.next;
-    if (before === null) return { rows, isCut: found.silent.length > 0 };
-  }
-  return { rows, isCut: true };
+interface SaveMailsProps {
+  ask(before: string | null, limit: number): Promise<MailPage>;
+  readonly columns: readonly Column<MailRow>[];
+  /** Another than by time, in which the gateway sorts each answer for itself; empty: none. */
+  readonly order: string;
 }
 
-export function SaveMails({ ask }: { ask: Ask }) {
+export function SaveMails({ ask, columns, order }: SaveMailsProps) {
   const { t } = useTranslation();
+  const piece = async (before: string | null) => {
+    const found = await ask(before, ANSWER_ROWS_MAX);
+    const missing = found.silent.filter(({ hasCopy }) => !hasCopy);
+    return {
+      ...found,
+      gaps: missing.map(({ name }) => `${t('mails.silent.title', { name })}. ${t('mails.silent.missing')}`),
+    };
+  };
+  const by = order.replace(/\w+/, (field) => String(columns.findIndex((column) => column.order === field)));
+  const sorted = ({ rows, rest, ...some }: SomeRows<MailRow>): SomeRows<MailRow> => ({
+    ...some,
+    rows: viewed(rows, columns, { search: '', filters: {}, order: by }),
+    ...(rest && { rest: () => rest().then(sorted) }),
+  });
   return (
-    <Group justify="flex-end">
-      <ExportButton
-        name={t('mails.title')}
-        columns={[
-          ...mailColumns<MailRow>(t, (row) => row.atMs),
-          { label: t('list.state'), value: (row) => t(`mailState.${row.state}`) },
-          { label: t('list.details'), value: (row) => protectionWords(row, t).join(', ') },
-        ]}
-        rows={() => newest(ask)}
-      />
-    </Group>
+    <ExportButton
+      name={t('mails.title')}
+      columns={columns}
+      rows={() => followedRows(piece, FILE_ANSWERS_MAX).then(sorted)}
+    />
   );
 }

@@ -3,11 +3,18 @@ import { useTranslation } from 'react-i18next';
 import type { MailPage } from '../../api/types.ts';
 import { Notice } from '../../parts/notice.tsx';
 
-export function SilentNotice({ silent }: { silent: MailPage['silent'] }) {
+interface SilentNoticeProps {
+  /** Of one named twice, the last counts. */
+  readonly silent: MailPage['silent'];
+  readonly isOldestFirst?: boolean;
+}
+
+export function SilentNotice({ silent, isOldestFirst }: SilentNoticeProps) {
   const { t } = useTranslation();
-  return silent.map(({ name, hasCopy }) => (
+  return [...new Map(silent.map(({ name, hasCopy }) => [name, hasCopy]))].map(([name, hasCopy]) => (
     <Notice key={name} tone="warn" title={t('mails.silent.title', { name })}>
       {t(hasCopy ? 'mails.silent.copy' : 'mails.silent.missing')}
+      {isOldestFirst && ` ${t('mails.silent.earlier')}`}
     </Notice>
   ));
 }
