@@ -25,7 +25,10 @@ export const authoritiesConnections: Command = {
     const cells = rows.map(({ domain, protocol, url, user, issued, waiting }) => {
       return [domain, protocol, url, user ?? '-', String(issued), String(waiting)];
     });
-    const problems = rows.flatMap((row) => row.problems.map(({ address, why }) => `${address}: ${why}`));
+    const problems = rows.flatMap((row) => [
+      ...row.problems.map(({ address, why }) => `${address}: ${why}`),
+      ...(row.moreProblems ? [`and ${row.moreProblems} more`] : []),
+    ]);
     print(rows, [
       ...table(['for', 'protocol', 'server', 'user', 'certificates', 'waiting'], cells),
       ...problems.map(printable),

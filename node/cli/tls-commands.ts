@@ -105,6 +105,7 @@ export const tlsResults: Command = {
     print(found, [
       `${counted(found.succeeded, 'connection was', 'connections were')} as it should be, ${found.failed} not.`,
       ...(rows.length === 0 ? [] : table(['domain', 'good', 'failed', 'why'], rows)),
+      ...(found.isCut ? [`the ${rows.length} domains with most failures and connections`] : []),
     ]);
     return found.failed === 0;
   },

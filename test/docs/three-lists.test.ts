@@ -30,6 +30,7 @@ const WITHOUT_PROCEDURE: Exceptions = {
   'it reads files of this machine, and works while the gateway is stopped':
     'config check, routes, routes explain, api describe, audit verify, audit verify-erasure, restore',
   'it reads the log itself, so that an auditor need not trust the page': 'audit key, audit state, audit diff',
+  'it writes what the log has into files of this machine, for a web server': 'certs crl',
   'it prints what is part of the program': 'policy book',
   'it is about the security module of this machine, which the page may need to start':
     'hsm status, hsm check, hsm unlock, hsm key, hsm build',

@@ -1,10 +1,12 @@
 /** The page of held mails, in a browser: found, looked at, and acted on together, also by keyboard alone. */
 import assert from 'node:assert/strict';
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import type { HeldRow } from '#node/web/queue/queue-port.ts';
 import { until } from '../gateway/until.ts';
-import { HELD_ID, MAIL_ID, WAITING_ID } from '../node/web/trace-fixture.ts';
+import { HELD_ID, journals, MAIL_ID, WAITING_ID } from '../node/web/trace-fixture.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const WAIT_MS = 20_000;
@@ -110,7 +112,7 @@ describe('the page of held mails', () => {
     await page.setViewportSize(DESK);
     // When the mails of a page have gone, the page before is shown.
     web.state.held.splice(0, 2052);
-    await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange', { bubbles: true })));
+    await page.evaluate(`dispatchEvent(new Event('visibilitychange'))`);
     await page.getByText('50 entries', { exact: true }).waitFor();
   });
 
@@ -125,7 +127,19 @@ describe('the page of held mails', () => {
     await page.reload();
     await page.getByText('3 entries').waitFor();
     await first(WAITING_ID);
+    const more = Array.from({ length: 1_100 }, (_, n) =>
+      JSON.stringify({ ...journals.receive[0], spoolId: `m-${n}`, sender: `p${1000 + n}@many.example` }),
+    );
+    appendFileSync(join(web.layout.trace, 'receive.jsonl'), `${more.join('\n')}\n`);
+    await page.reload();
+    await page.getByText(/Only the newest \d+ mails that fit are sorted/).waitFor();
     await stage.shot('mails-sorted');
+    const saved = page.waitForEvent('download');
+    await page.getByRole('button', { name: 'CSV file' }).click();
+    assert.deepEqual(
+      (await text(await (await saved).createReadStream())).match(/p\d+(?=@many)/g),
+      more.map((_, n) => `p${2099 - n}`),
+    );
   });
 
   it('sets the daily mail', async () => {

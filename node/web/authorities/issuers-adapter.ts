@@ -152,6 +152,7 @@ function rowOf({ models, nowMs }: Parts, issuer: ExternalIssuer): IssuerRow {
     issued: ofThis.filter(([, request]) => isGood(request)).length,
     waiting: ofThis.filter(([, { status }]) => status === 'waiting').length,
     problems: problems.slice(0, PROBLEMS_TOLD_MAX),
+    ...(problems.length > PROBLEMS_TOLD_MAX && { moreProblems: problems.length - PROBLEMS_TOLD_MAX }),
   };
 }
 

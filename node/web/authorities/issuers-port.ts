@@ -15,6 +15,8 @@ export interface IssuerRow extends Pick<ExternalIssuer, 'domain' | 'protocol' | 
   readonly waiting: number;
   /** Whom it refused, and what keeps it from answering; some of them. */
   readonly problems: readonly { readonly address: string; readonly why: string }[];
+  /** How many `problems` does not name; absent: none. */
+  readonly moreProblems?: number;
 }
 
 export interface IssuerChange extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'> {

@@ -11,7 +11,7 @@ import { AdminRefusal } from '#node/web/api/admin-request.ts';
 import { checkWay, type WayParts } from './check-way.ts';
 import type { TlsOutPort, WayResults } from './tls-out-port.ts';
 
-const DOMAINS_SHOWN = 200;
+const DOMAINS_SHOWN = 5_000; // The partners of a large company; half a megabyte.
 const FAULTS_SHOWN = 10;
 const REPORTERS_SHOWN = 20;
 const DAY_MS = 86_400_000;

@@ -17,6 +17,7 @@ import { type ApprovalDecision, ApprovalLine } from './approval-line.tsx';
 import { ConsentPolicyCard } from './consent-policy-card.tsx';
 
 const REFRESH_MS = 10_000; // Who asked waits for the other one on this page.
+const PAST_ROWS = 50; // The gateway gives no more.
 
 export function ApprovalsPage() {
   const { t } = useTranslation();
@@ -27,10 +28,11 @@ export function ApprovalsPage() {
     refetchInterval: REFRESH_MS,
   });
   const isOpen = ({ state }: ApprovalRow): boolean => state === 'waiting' || state === 'approved';
-  const list = (name: string, rows: readonly ApprovalRow[]) => (
+  const list = (name: string, rows: readonly ApprovalRow[], isCut = false) => (
     <RowList
       name={name}
       rows={rows}
+      cut={isCut && t('list.onlyLast')}
       columns={[
         { label: t('list.time'), value: (row) => row.askedAtMs, isTime: true },
         { label: t('list.what'), value: (row) => t(`guardedAct.${row.act}`, row.act), filter: true },
@@ -62,6 +64,7 @@ export function ApprovalsPage() {
                 {list(
                   t('approvals.past'),
                   rows.filter((row) => !isOpen(row)),
+                  rows.filter((row) => !isOpen(row)).length >= PAST_ROWS,
                 )}
               </Surface>
             )}

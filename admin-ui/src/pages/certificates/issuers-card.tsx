@@ -138,6 +138,7 @@ function IssuerLine({ row, children }: { readonly row: IssuerRow; readonly child
           {t('issuers.problem', { address, why })}
         </Text>
       ))}
+      {row.moreProblems && <Text size="sm">{t('directory.more', { count: row.moreProblems })}</Text>}
       <Group gap="xs" mt="xs">
         {children}
       </Group>

@@ -24,6 +24,7 @@ export function DoorRefusedCard() {
           <RowList
             name={t('door.refused')}
             rows={rows}
+            cut={t('door.onlyLast')}
             columns={[
               { label: t('list.time'), value: (row) => row.atMs, isTime: true },
               { label: t('list.address'), value: (row) => row.peer },

@@ -46,6 +46,7 @@ export function TlsPage() {
                 <RowList
                   name={t('tlsOut.title')}
                   rows={domains}
+                  cut={isCut && t('tlsOut.cut')}
                   columns={[
                     { label: t('list.domain'), value: (row) => row.domain },
                     { label: t('list.succeeded'), value: (row) => row.succeeded },
@@ -56,7 +57,6 @@ export function TlsPage() {
               </>
             )}
             <Text size="xs" c="dimmed" p="md">
-              {isCut && `${t('tlsOut.cut')} `}
               {t(reports ? 'tlsOut.reportsOn' : 'tlsOut.reportsOff')}
             </Text>
           </Surface>

@@ -9,6 +9,7 @@ import type { MailboxRow } from '../../api/types.ts';
 import { Mark } from '../../parts/mark.tsx';
 import { ErrorNotice } from '../../parts/notice.tsx';
 import { PageHead } from '../../parts/page-head.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
 import { Ago } from '../../parts/time.tsx';
@@ -19,7 +20,6 @@ import { MailView } from './mail-view.tsx';
 import { PROTECTION_TONES } from './protection-tones.ts';
 import { SampleCard } from './sample-card.tsx';
 
-const SHOWN = 40; // The newest; a try-out is looked at, not searched.
 const REFRESH_MS = 1_500; // One presses a button and watches.
 
 export function MailboxPage() {
@@ -36,7 +36,7 @@ export function MailboxPage() {
     mutationFn: () => api.mailbox.clear.mutate(),
     onSuccess: () => query.refetch(),
   });
-  const shown = query.data?.slice(0, SHOWN) ?? [];
+  const shown = query.data ?? [];
   const id = shown.find((row) => row.id === chosen)?.id ?? shown[0]?.id ?? null;
   const clearButton = may('mailbox.clear') && (
     <Button size="compact-sm" variant="default" loading={clear.isPending} onClick={() => clear.mutate()}>
@@ -60,14 +60,24 @@ export function MailboxPage() {
             <Grid gap="lg">
               <Grid.Col span={{ base: 12, md: 5 }}>
                 <Surface title={t('mailbox.list')} aside={clearButton} flush>
-                  {shown.map((row) => (
-                    <MailboxLine
-                      key={row.id}
-                      row={row}
-                      chosen={row.id === id}
-                      onChoose={() => setChosen(row.id)}
-                    />
-                  ))}
+                  <RowList
+                    name={t('mailbox.title')}
+                    rows={rows}
+                    columns={[
+                      { label: t('list.time'), value: (row) => row.arrivedAtMs, isTime: true },
+                      { label: t('list.sender'), value: (row) => row.sender },
+                      { label: t('list.recipient'), value: (row) => row.recipients.join(' ') },
+                      { label: t('list.what'), value: (row) => row.subject },
+                    ]}
+                    line={(row) => (
+                      <MailboxLine
+                        key={row.id}
+                        row={row}
+                        chosen={row.id === id}
+                        onChoose={() => setChosen(row.id)}
+                      />
+                    )}
+                  />
                 </Surface>
               </Grid.Col>
               <Grid.Col span={{ base: 12, md: 7 }}>{id !== null && <MailView id={id} />}</Grid.Col>

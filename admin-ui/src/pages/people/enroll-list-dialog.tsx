@@ -1,14 +1,14 @@
 /** Everybody in a CSV or LDIF file gets a seat; who was refused stands there with the reason. */
-import { Button, FileInput, Group, Stack, Text } from '@mantine/core';
+import { Box, Button, FileInput, Group, Stack, Text } from '@mantine/core';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Dialog } from '../../parts/dialog.tsx';
 import { ErrorNotice, Notice } from '../../parts/notice.tsx';
+import { RowList } from '../../parts/row-list.tsx';
 import { fileAsBase64 } from '../../parts/save-file.ts';
-
-const REFUSED_SHOWN = 50;
+import { Surface } from '../../parts/surface.tsx';
 
 export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
@@ -44,11 +44,6 @@ export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose
                 known: count('already-known'),
                 refused: refused.length,
               })}
-              {refused.slice(0, REFUSED_SHOWN).map(({ address, note }) => (
-                <div key={address}>
-                  {address}: {note}
-                </div>
-              ))}
             </Notice>
           )}
           <Group justify="flex-end">
@@ -61,6 +56,25 @@ export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose
           </Group>
         </Stack>
       </form>
+      {refused.length > 0 && (
+        <Box mt="md">
+          <Surface flush>
+            <RowList
+              name={t('importOutcome.refused')}
+              rows={refused}
+              columns={[
+                { label: t('list.address'), value: (row) => row.address },
+                { label: t('list.details'), value: (row) => row.note },
+              ]}
+              line={(row) => (
+                <Text key={refused.indexOf(row)} size="sm" className="sg-row sg-long">
+                  {row.address}: {row.note}
+                </Text>
+              )}
+            />
+          </Surface>
+        </Box>
+      )}
     </Dialog>
   );
 }

@@ -72,6 +72,7 @@ const WHY_UNKNOWN: Readonly<Record<string, string>> = {
 function Compared({ compared }: { compared: Comparison }) {
   const { t, i18n } = useTranslation();
   const { mails, recipients, sinceMs, changed, groups, unknown, silent, keptDays } = compared;
+  const unlisted = groups.reduce((rest, group) => rest - group.recipients, changed);
   return (
     <>
       <Text fw={600}>
@@ -82,6 +83,7 @@ function Compared({ compared }: { compared: Comparison }) {
       {groups.map((group) => (
         <ChangedGroup key={JSON.stringify([group.effect, group.from, group.to])} group={group} />
       ))}
+      {unlisted > 0 && <Text size="sm">{t('directory.more', { count: unlisted })}</Text>}
       {unknown.map(({ asked, recipients: count }) => (
         <Notice
           key={asked}

@@ -39,6 +39,8 @@ export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
           {problems.first.map(({ line, message }) => (
             <div key={`${line} ${message}`}>{t('directory.line', { line, message })}</div>
           ))}
+          {problems.count > problems.first.length &&
+            t('directory.more', { count: problems.count - problems.first.length })}
         </Notice>
       )}
       {idleRules.length > 0 && (
