@@ -49,6 +49,11 @@ export class ClientCertificatesProjection implements Projection<ReadonlyMap<stri
     refill(this.#byDirectory, saved);
   }
 
+  /** By the key of the directory. */
+  all(): Iterable<[string, ReadonlyMap<string, readonly string[]>]> {
+    return this.#byDirectory;
+  }
+
   /** `directory`: its key. */
   holders(directory: string): ReadonlyMap<string, readonly string[]> {
     return this.#byDirectory.get(directory) ?? NOBODY;

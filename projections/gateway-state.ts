@@ -4,8 +4,9 @@
  */
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { ReadModels } from './read-models.ts';
-import { SECTION_ROWS, type StateRow } from './section-rows.ts';
+import { SECTION_ROWS } from './section-rows.ts';
 import { SettingStreams } from './setting-streams.ts';
+import type { StateRow } from './state-row.ts';
 
 export type StateSection = keyof typeof SECTION_ROWS;
 export const STATE_SECTIONS = Object.keys(SECTION_ROWS) as readonly StateSection[];

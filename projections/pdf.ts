@@ -121,6 +121,11 @@ export class PdfProjection implements Projection<SavedPdf> {
     for (const invitation of this.#invitations.values()) if (invitation.status === 'open') yield invitation;
   }
 
+  /** By the part of the stream's name behind its kind. */
+  accesses(): Iterable<[string, PdfAccess]> {
+    return this.#accesses;
+  }
+
   access(sender: string, recipient: string): PdfAccess {
     return this.#accesses.get(idOf(sender, recipient)) ?? pdfAccessDecider.zero;
   }

@@ -2,6 +2,8 @@
  * Rows of a table by a text in them. It holds hashes only, 16 octets a row, so that whoever asks compares the rows that it gives.
  * Adding a row costs the same however many have its text.
  */
+import { hashOf } from './short-hash.ts';
+
 const ENTRIES_MIN = 512; // A power of two, as all that follow.
 /** Where each number of an entry stands. `before`: the entry that came into its bucket before it. */
 const AT = { hash: 0, row: 1, before: 2 } as const;
@@ -72,11 +74,4 @@ export class RowIndex {
     this.#newest = new Int32Array(this.#newest.length * 2).fill(NONE);
     for (let number = 0; number < this.#size; number++) this.#link(number * NUMBERS);
   }
-}
-
-/** FNV-1a. */
-function hashOf(key: string): number {
-  let hash = 0x811c9dc5;
-  for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), 0x01000193);
-  return hash ^ (hash >>> 15);
 }

@@ -1,15 +1,11 @@
 /** The sections of the gateway's state, each as rows for JSON: one table. No secret and no password hash is in it. */
 import type { Credentials } from '#domain/operators/credentials.ts';
-import type { Capability } from '#domain/partners/partner.ts';
+import { KEY_ROWS } from './key-rows.ts';
+import { PDF_AND_WEBMAIL_ROWS } from './pdf-and-webmail-rows.ts';
 import type { ReadModels } from './read-models.ts';
 import { bookRows, ruleRows } from './rule-rows.ts';
 import type { SettingStreams } from './setting-streams.ts';
-
-/** Every row has an `id` that names the same thing in every state. */
-export interface StateRow {
-  readonly id: string;
-  readonly [field: string]: unknown;
-}
+import { markOf, type StateRow } from './state-row.ts';
 
 export const SECTION_ROWS = {
   organisations: (models) =>
@@ -25,13 +21,15 @@ export const SECTION_ROWS = {
       return { id: domain, ...settings, ...rest };
     }),
   people: (models) =>
-    [...models.people.people()].map(({ address, name, language, smime, openPgp, sinceMs }) => ({
+    [...models.people.people()].map(({ address, name, language, smime, openPgp, link, sinceMs }) => ({
       id: address,
       name,
       language,
       signatureCertificate: smime?.signature.certificate ?? null,
       encryptionCertificate: smime?.encryption.certificate ?? null,
+      postQuantumCertificates: smime?.postQuantum?.map(({ certificate }) => certificate) ?? [],
       openPgpKey: openPgp?.fingerprint ?? null,
+      link: link ?? null,
       sinceMs,
     })),
   directory: (models) =>
@@ -42,16 +40,25 @@ export const SECTION_ROWS = {
           ([attribute, values]) => `${attribute}=${values.join(', ')}`,
         ),
         groups: entry.groups,
+        otherNames: entry.also,
       })),
     ),
   directories: (models) =>
-    models.directories.all().map(({ settings: { name, user, seats, ...settings }, isStarted }) => ({
-      id: name,
-      ...settings,
-      user: user?.dn ?? null,
-      seats: seats && (seats.groups.length > 0 ? seats.groups : 'everybody'),
-      isStarted,
-    })),
+    models.directories
+      .all()
+      .map(({ settings: { name, user, seats, ...settings }, isStarted, condition }) => ({
+        id: name,
+        ...settings,
+        user: user?.dn ?? null,
+        passwordMark: markOf(user?.password),
+        seats: seats && (seats.groups.length > 0 ? seats.groups : 'everybody'),
+        isStarted,
+        condition: condition.kind,
+      })),
+  clientCertificates: (models) =>
+    [...models.clientCertificates.all()].flatMap(([directory, holders]) =>
+      [...holders].map(([address, certificates]) => ({ id: `${directory}/${address}`, certificates })),
+    ),
   deputies: (models) =>
     [...models.deputies.all()].map(({ address, from, until, ...rest }) => ({
       id: address,
@@ -59,61 +66,7 @@ export const SECTION_ROWS = {
       untilMs: until,
       ...rest,
     })),
-  certificates: (models) =>
-    [...models.certificates.all()].map(({ facts, status, trust, origin, revocation }) => ({
-      id: `smime/${facts.sha256}`,
-      addresses: facts.addresses,
-      subject: facts.subject,
-      issuer: facts.issuer,
-      serial: facts.serial,
-      usages: facts.usages,
-      notBeforeMs: facts.notBefore,
-      notAfterMs: facts.notAfter,
-      keyId: facts.keyId,
-      origin,
-      trust,
-      revoked: status === 'revoked',
-      revocation,
-    })),
-  partnerKeys: (models) =>
-    [...models.partnerKeys.all()].map(({ fingerprint, facts, status, origin }) => ({
-      id: `openpgp/${fingerprint}`,
-      addresses: facts.addresses,
-      userIds: facts.userIds,
-      usages: facts.usages,
-      expiresAtMs: facts.expiresAt,
-      origin,
-      trust: status,
-    })),
-  reach: (models) =>
-    [...models.reach.all()].map(({ target, keys, mark }) => ({
-      id: target,
-      keys: keys.map(({ key }) => key),
-      tagMark: mark,
-    })),
-  partners: (models) =>
-    [...models.partners.all()].map(({ address, announced, profile }) => ({
-      id: address ?? '',
-      announced: announced ? announced.capabilities.map(capabilityWord) : null,
-      announcedWith: announced?.certificate ?? null,
-      profile: profile?.name ?? 'automatic',
-      profileCapabilities: profile ? profile.capabilities.map(capabilityWord) : null,
-    })),
-  keys: (models) =>
-    [...models.ownKeys.all()].map(({ facts, status, since }) => ({
-      id: facts.keyId,
-      technology: facts.technology,
-      usage: facts.usage,
-      owner: facts.owner.kind === 'person' ? facts.owner.address : `authority ${facts.owner.id}`,
-      fingerprint: facts.fingerprint ?? null,
-      state: status,
-      sinceMs: since,
-    })),
-  authorities: (models) => authorityRows(models),
-  anchors: (models) =>
-    [...models.authorities.anchors()].map(({ facts }) => {
-      return { id: facts.sha256, subject: facts.subject, notAfterMs: facts.notAfter };
-    }),
+  ...KEY_ROWS,
   operators: (models) =>
     [...models.operators.all()].map((operator) => ({
       id: operator.operatorId,
@@ -123,61 +76,21 @@ export const SECTION_ROWS = {
       organisation: operator.organisation ?? null,
       state: operator.status,
       mustChange: operator.mustChange,
+      passwordMark: markOf(operator.passwordHash),
       ...factorsOf(models.signIn.credentialsOf(operator.operatorId)),
       createdAtMs: operator.createdAtMs,
     })),
   consent: (models) => models.approvals.demandedFor.map((act) => ({ id: act })),
-  pdfPairs: (models) =>
-    [...models.pdf.pairs()].map(({ sender, recipient, language, passwords }) => {
-      const last = passwords.at(-1);
-      return {
-        id: `${sender}/${recipient}`,
-        passwords: passwords.length,
-        origin: last?.origin ?? null,
-        sinceMs: last?.since ?? null,
-        expiresAtMs: last?.expiresAt ?? null,
-        untilMs: last?.until ?? null,
-        language,
-      };
-    }),
-  pdfSettings: (models) => [
-    { id: 'policy', ...models.pdf.policy },
-    ...[...models.pdf.templates()].map(([domain, { logo, ...settings }]) => {
-      return { id: `template ${domain}`, ...settings, logo: logo?.type ?? null };
-    }),
-  ],
-  // Neither the lock nor its salt: whoever has them can try passwords.
-  webmailAccounts: (models) =>
-    [...models.webmail.accounts()].map((account) => ({
-      id: account.address,
-      state: account.status,
-      openedAtMs: account.openedAt,
-      passwordAtMs: account.passwordAt,
-      ownPasswordAtMs: account.chosenAt,
-      language: account.language,
-    })),
-  webmailServers: (models) =>
-    models.webmail.servers().map(({ name, host, port, fingerprint, since }) => {
-      return { id: name, host, port, fingerprint, sinceMs: since };
-    }),
-  webmailSettings: (models) => [{ id: 'policy', ...models.webmail.policy }],
+  ...PDF_AND_WEBMAIL_ROWS,
   noticeTexts: (models) =>
     [...models.notices.templates()].map(([domain, texts]) => ({ id: domain, ...texts })),
-  timeStampServers: (models) =>
-    models.timeStamps.servers.map(({ url, user, policy, trusted }) => {
-      return { id: url, user: user?.name ?? null, policy, trusted };
-    }),
-  externalIssuers: (models) =>
-    models.externalIssuing.issuers.map(({ domain, protocol, url, user, trust, account }) => {
-      const contact = account && { contact: account.contact };
-      return { id: domain, protocol, url, user: user?.name ?? null, trust, ...contact };
-    }),
   devices: (models) =>
     models.devices.all().map(({ name, settings, passwords, certificates, isOn }) => ({
       id: name,
       ...settings,
       passwords: passwords.map(({ setAt }) => setAt),
       certificates: certificates.map((one) => (one.by === 'name' ? one.name : one.sha256)),
+      authorityMarks: certificates.flatMap((one) => (one.by === 'name' ? [markOf(one.authority)] : [])),
       isOn,
     })),
   cloudServers: (models) =>
@@ -185,7 +98,13 @@ export const SECTION_ROWS = {
       id: name,
       ...settings,
       user: user?.name ?? null,
+      passwordMark: markOf(user?.password),
       certificateNames: server.certificate?.names ?? [],
+      certificateMark: markOf(server.certificate?.certificate),
+      wordMarks: Object.entries(server.words).map(([use, { now, before }]) => {
+        return { use, now: markOf(now.sealed), before: markOf(before?.sealed) };
+      }),
+      testsPassed: server.passed,
       returns: server.returns,
     })),
   dkim: (models) => [
@@ -213,18 +132,26 @@ export const SECTION_ROWS = {
       state: status,
     })),
   alarmChannels: (models) =>
-    models.alarmChannels.all().map(({ name, kind, target, least }) => ({ id: name, kind, target, least })),
+    models.alarmChannels.all().map(({ name, kind, target, least, sealed }) => ({
+      id: name,
+      kind,
+      target,
+      least,
+      secretMark: markOf(sealed),
+    })),
   erasures: (models) =>
     [...new Map(models.erasures.all().map((one) => [one.address, one])).values()].map(
       ({ address, atMs, underWay }) => ({ id: address, erasedAtMs: atMs, isUnderWay: underWay !== null }),
     ),
   signIn: ({
     signIn: {
-      settings: { policy, provider, breakGlass },
+      settings: { policy, provider, breakGlass, acknowledged },
     },
   }) => [
-    { id: 'policy', ...policy, breakGlass },
-    ...(provider ? [{ ...provider, id: 'provider', secret: undefined }] : []),
+    { id: 'policy', ...policy, breakGlass, usesAcknowledged: acknowledged.length },
+    ...(provider
+      ? [{ ...provider, id: 'provider', secret: undefined, secretMark: markOf(provider.secret) }]
+      : []),
   ],
   rules: ruleRows,
   ruleBooks: bookRows,
@@ -246,37 +173,41 @@ export const SECTION_ROWS = {
       ...source,
       id: name,
       place: i + 1,
-      ...('user' in source && { user: source.user?.dn ?? null }),
+      ...('user' in source && { user: source.user?.dn ?? null, passwordMark: markOf(source.user?.password) }),
     })),
   ],
   gateways: (models) =>
-    models.gateways.members.map(({ node, name, role, site }) => ({ id: name, node, role, site })),
-  settings: (_, settings) => settings.rows(),
+    models.gateways.members.map(({ node, name, role, site, peerAddress, etcdClient, etcdPeer }) => {
+      return { id: name, node, role, site, peerAddress, etcdClient, etcdPeer };
+    }),
+  settings: (models, settings) => [...settings.rows(), ...machineRows(models)],
 } satisfies Record<string, (models: ReadModels, settings: SettingStreams) => readonly StateRow[]>;
 
-const factorsOf = ({ app, passkeys, identity }: Credentials) => ({
+const factorsOf = ({ app, passkeys, recovery, identity }: Credentials) => ({
   hasApp: app !== null,
+  appAddedAtMs: app?.at ?? null,
+  recoveryCodes: recovery.length,
+  recoveryMark: markOf(recovery.join()),
   passkeys: passkeys.map(({ name }) => name),
   identity,
 });
 
-const capabilityWord = ({ oid, parameters }: Capability): string =>
-  parameters === null ? oid : `${oid}:${parameters}`;
-
-function authorityRows(models: ReadModels): StateRow[] {
-  return [...models.authorities.authorities()].map(({ facts, revoked, crl, crlIsDue }) => {
-    const serials: string[] = [];
-    for (let rest = revoked; rest; rest = rest.before) serials.push(rest.line.serial);
+const machineRows = ({ backups, gateways }: ReadModels): StateRow[] => [
+  ...[...Map.groupBy(backups.runs, ({ gateway }) => gateway)].map(([gateway, [last]]) => ({
+    id: `last-backup/${gateway}`,
+    name: last?.name,
+    place: last?.place,
+    outcome: last?.end?.outcome ?? 'running',
+    lastTested: backups.lastTested(gateway)?.name ?? null,
+  })),
+  ...[gateways.cluster].flatMap((cluster) => {
+    if (cluster.status === 'single') return [];
+    const { generation, external, departure, renewal } = cluster;
     return {
-      id: facts.authorityId,
-      purpose: facts.purpose ?? 'root',
-      certificate: facts.sha256,
-      subject: facts.subject,
-      notAfterMs: facts.notAfter,
-      crlUrl: facts.crlUrl,
-      crlNumber: crl?.number ?? null,
-      crlIsDue,
-      revokedSerials: serials.reverse(),
+      ...{ id: 'cluster', generation, external, departure },
+      renewal: renewal && { step: renewal.step, taken: renewal.taken },
+      divergences: gateways.divergences.length,
+      removedKeyIsKnown: gateways.removedKeyIsKnown,
     };
-  });
-}
+  }),
+];

@@ -1,18 +1,25 @@
 /** Settings that no read model holds, because whoever needs one reads its stream: folded here for the state of a past moment. */
-import { STAMP_POLICY_STREAM, stampPolicyDecider } from '#domain/audit/checkpoint-stamp.ts';
+import {
+  STAMP_POLICY_STREAM,
+  STAMPS_STREAM,
+  stampPolicyDecider,
+  stampsDecider,
+} from '#domain/audit/checkpoint-stamp.ts';
 import { BACKUP_PLAN_STREAM, backupPlanDecider, placeOf } from '#domain/backup/backup-plan.ts';
 import { certificateProfileDecider } from '#domain/certificates/certificate-profile.ts';
 import { ISSUING_STREAM, issuingDecider } from '#domain/certificates/issuing.ts';
 import { OWNER_NOTICE_STREAM, ownerNoticeDecider } from '#domain/certificates/owner-notice.ts';
 import { REISSUE_STREAM, reissueDecider } from '#domain/certificates/reissue.ts';
 import { KEY_HOME_STREAM, keyHomeDecider } from '#domain/cluster/key-home.ts';
+import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { type Decider, decodeEvent } from '#domain/decider.ts';
+import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/keys/company-key.ts';
 import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/keys/key-residence.ts';
 import { HELD_DIGEST_STREAM, heldDigestDecider } from '#domain/mail/held-digest.ts';
-import { credentialsDecider } from '#domain/operators/credentials.ts';
-import { SIGN_IN_STREAM, signInDecider } from '#domain/operators/sign-in-settings.ts';
 import { SEATS_STREAM, seatsDecider } from '#domain/people/seats.ts';
+import { settingsDecider } from '#domain/setup/settings-record.ts';
 import type { RecordedEvent } from './recorded-event.ts';
+import { markOf, type StateRow } from './state-row.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -42,28 +49,53 @@ const SETTINGS: readonly Setting[] = [
     servers,
     requests: requests.map(({ authorityId }) => authorityId),
   })),
-  setting(
-    BACKUP_PLAN_STREAM,
-    backupPlanDecider,
-    (planned) => planned && { ...planned.plan, target: placeOf(planned.plan.target) },
-  ),
+  setting(BACKUP_PLAN_STREAM, backupPlanDecider, (planned) => {
+    if (!planned) return null;
+    const { target } = planned.plan;
+    const access = target.kind === 's3' && {
+      region: target.region,
+      accessKeyId: target.accessKeyId,
+      secretMark: markOf(target.secret),
+    };
+    return { ...planned.plan, target: placeOf(target), ...access };
+  }),
   setting(OWNER_NOTICE_STREAM, ownerNoticeDecider, ({ wanted }) => ({ wanted })),
   setting(REISSUE_STREAM, reissueDecider, (reissue) =>
     reissue.status === 'none' ? null : { state: reissue.status, plan: reissue.plan, people: reissue.people },
   ),
-  setting(KEY_HOME_STREAM, keyHomeDecider, ({ home }) => ({ home })),
+  setting(KEY_HOME_STREAM, keyHomeDecider, ({ home, move, tokens }) => ({
+    home,
+    movingTo: move?.to ?? null,
+    tokens: tokens.map(({ node, token, wrappingKey, trusts }) => ({
+      node,
+      token,
+      keyMark: markOf(wrappingKey),
+      trusts: trusts.map(markOf),
+    })),
+  })),
   setting(KEY_RESIDENCE_STREAM, keyResidenceDecider, (residence) => ({ ...residence })),
   setting(HELD_DIGEST_STREAM, heldDigestDecider, ({ settings }) => settings && { ...settings }),
   setting(STAMP_POLICY_STREAM, stampPolicyDecider, (everyMinutes) => ({ everyMinutes })),
-  setting(SIGN_IN_STREAM, signInDecider, ({ policy, provider, breakGlass }) => {
-    const { secret: _, ...shown } = provider ?? { secret: '' };
-    return { ...policy, provider: provider && shown, breakGlass };
-  }),
-  setting('operator-credentials/', credentialsDecider, ({ app, passkeys, identity }) => ({
-    hasApp: app !== null,
-    passkeys: passkeys.map(({ name }) => name),
-    identity,
+  setting(STAMPS_STREAM, stampsDecider, ({ last, failure }) => ({
+    stampedUntil: last?.position ?? null,
+    failure: failure?.why ?? null,
   })),
+  setting(COMPANY_KEY_STREAM, companyKeyDecider, (keyId) => (keyId === null ? null : { keyId })),
+  setting(
+    REPLACEMENT_STREAM,
+    replacementDecider,
+    (one) => one && { of: one.name, withoutDrain: one.withoutDrain },
+  ),
+  setting(
+    'settings/',
+    settingsDecider,
+    (last) =>
+      last && {
+        changedAtMs: last.atMs,
+        entries: last.entries.map(({ name }) => name),
+        putBack: last.problem,
+      },
+  ),
   setting(SEATS_STREAM, seatsDecider, (limit) => ({ limit })),
 ];
 
@@ -84,7 +116,7 @@ export class SettingStreams {
   }
 
   /** Each is named by its stream. */
-  rows(): (Fields & { readonly id: string })[] {
+  rows(): StateRow[] {
     return [...this.#all].flatMap(([id, { setting: of, state }]) => {
       const fields = of.fieldsOf(state);
       return fields ? [{ ...fields, id }] : [];

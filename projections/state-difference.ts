@@ -2,7 +2,7 @@
  * What differs between two states of the gateway: rows that came, went or changed, and in what.
  */
 import type { StateSection } from './gateway-state.ts';
-import type { StateRow } from './section-rows.ts';
+import type { StateRow } from './state-row.ts';
 
 export interface RowDifference {
   readonly section: StateSection;

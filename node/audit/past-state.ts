@@ -29,13 +29,13 @@ const stateOf = (fold: LogFold): PastState => ({
   atMs: fold.atMs,
 });
 
-/** `fold` is new. */
+/** `fold` has not passed that moment. */
 export async function stateAt(fold: LogFold, moment: Moment): Promise<PastState> {
   await fold.goOn(moment);
   return stateOf(fold);
 }
 
-/** `fold` is new. */
+/** `fold` has not passed `from`. */
 export async function changesBetween(fold: LogFold, from: Moment, to: Moment): Promise<Changes> {
   const before = await stateAt(fold, from);
   if (to && !('position' in to) && to.atMs < (before.atMs ?? 0))

@@ -23,8 +23,10 @@ const tail = (id: string): string => id.slice(id.indexOf('/') + 1);
 
 /** The kind of stream of each large section, and the name below it for a row's id. */
 const LARGE: Partial<Record<StateSection, readonly [kind: string, nameOf?: (id: string) => string]>> = {
+  mailDomains: ['mail-domain'],
   people: ['person'],
   directory: ['people-list', head],
+  clientCertificates: ['client-certificates', head],
   deputies: ['deputy'],
   certificates: ['certificate', tail],
   partnerKeys: ['openpgp', tail],
@@ -33,9 +35,14 @@ const LARGE: Partial<Record<StateSection, readonly [kind: string, nameOf?: (id: 
   keys: ['key'],
   authorities: ['authority'],
   anchors: ['anchor'],
+  externalRequests: ['external-request'],
+  devices: ['device'],
+  tokens: ['api-token'],
   approvals: ['approval'],
   erasures: ['erasure'],
   pdfPairs: ['pdf-pair'],
+  pdfInvitations: ['pdf-invitation'],
+  pdfSignIns: ['pdf-access'],
   webmailAccounts: ['webmail-account'],
 };
 /** Streams that come by the thousand and are in no section: looking again after each would only cost time. */
@@ -46,7 +53,10 @@ const BUSY_KINDS = [
   'disclosure',
   'webmail-letter',
   'webmail-news',
-  'pdf-access',
+  'pdf-address',
+  'pdf-replies',
+  'pdf-session',
+  'key-export',
 ];
 const LARGE_KINDS = new Set([...Object.values(LARGE).map(([kind]) => kind), ...BUSY_KINDS]);
 const SMALL = STATE_SECTIONS.filter((section) => !LARGE[section]);

@@ -2,7 +2,7 @@
 import { stringify } from 'yaml';
 import type { Changes } from '#node/audit/past-state.ts';
 import type { StateSection } from '#projections/gateway-state.ts';
-import type { StateRow } from '#projections/section-rows.ts';
+import type { StateRow } from '#projections/state-row.ts';
 import type { Difference } from './past-port.ts';
 
 const ROWS_MAX = 1000; // Of one section. More is a mass import, which nobody reads on a page; the command line has all.

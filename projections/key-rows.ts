@@ -1,0 +1,107 @@
+/** The sections of the gateway's state about certificates, keys and authorities. */
+import type { Capability } from '#domain/partners/partner.ts';
+import type { ReadModels } from './read-models.ts';
+import { markOf, type StateRow } from './state-row.ts';
+
+export const KEY_ROWS = {
+  certificates: (models) =>
+    [...models.certificates.all()].map(({ facts, status, trust, origin, revocation }) => ({
+      id: `smime/${facts.sha256}`,
+      addresses: facts.addresses,
+      subject: facts.subject,
+      issuer: facts.issuer,
+      serial: facts.serial,
+      usages: facts.usages,
+      notBeforeMs: facts.notBefore,
+      notAfterMs: facts.notAfter,
+      keyId: facts.keyId,
+      origin,
+      trust,
+      revoked: status === 'revoked',
+      revocation,
+    })),
+  partnerKeys: (models) =>
+    [...models.partnerKeys.all()].map(({ fingerprint, facts, status, origin }) => ({
+      id: `openpgp/${fingerprint}`,
+      addresses: facts.addresses,
+      userIds: facts.userIds,
+      usages: facts.usages,
+      expiresAtMs: facts.expiresAt,
+      origin,
+      trust: status,
+      keyMark: markOf(facts.publicKey),
+    })),
+  reach: (models) =>
+    [...models.reach.all()].map(({ target, keys, mark }) => ({
+      id: target,
+      keys: keys.map(({ key }) => key),
+      tagMark: mark,
+    })),
+  partners: (models) =>
+    [...models.partners.all()].map(({ address, announced, profile, form }) => ({
+      id: address ?? '',
+      announced: announced ? announced.capabilities.map(capabilityWord) : null,
+      announcedWith: announced?.certificate ?? null,
+      profile: profile?.name ?? 'automatic',
+      profileCapabilities: profile ? profile.capabilities.map(capabilityWord) : null,
+      ...form,
+    })),
+  keys: (models) =>
+    [...models.ownKeys.all()].map(({ facts, status, since }) => ({
+      id: facts.keyId,
+      technology: facts.technology,
+      usage: facts.usage,
+      owner: facts.owner.kind === 'person' ? facts.owner.address : `authority ${facts.owner.id}`,
+      fingerprint: facts.fingerprint ?? null,
+      state: status,
+      sinceMs: since,
+      keyMark: markOf(facts.publicKey),
+      inHsmOf: facts.resident ? Object.keys(facts.resident) : null,
+    })),
+  authorities: (models) => authorityRows(models),
+  anchors: (models) =>
+    [...models.authorities.anchors()].map(({ facts }) => {
+      return { id: facts.sha256, subject: facts.subject, notAfterMs: facts.notAfter };
+    }),
+  timeStampServers: (models) =>
+    models.timeStamps.servers.map(({ url, user, policy, trusted }) => {
+      return { id: url, user: user?.name ?? null, passwordMark: markOf(user?.password), policy, trusted };
+    }),
+  externalIssuers: (models) =>
+    models.externalIssuing.issuers.map(({ domain, protocol, url, user, trust, account, identity }) => {
+      const contact = account && { contact: account.contact };
+      const marks = { passwordMark: markOf(user?.password), identityMark: markOf(identity?.certificate) };
+      return { id: domain, protocol, url, user: user?.name ?? null, ...marks, trust, ...contact };
+    }),
+  externalRequests: (models) =>
+    [...models.externalIssuing.requests].map(([address, request]) => ({
+      id: address,
+      state: request.status,
+      issuer: 'issuer' in request ? request.issuer : null,
+      keyId: 'keyId' in request ? request.keyId : null,
+      why: 'why' in request ? request.why : null,
+      certificate: 'certificate' in request ? request.certificate : null,
+    })),
+} satisfies Record<string, (models: ReadModels) => readonly StateRow[]>;
+
+const capabilityWord = ({ oid, parameters }: Capability): string =>
+  parameters === null ? oid : `${oid}:${parameters}`;
+
+function authorityRows(models: ReadModels): StateRow[] {
+  return [...models.authorities.authorities()].map(({ facts, revoked, crl, crlIsDue, keyIsAway = false }) => {
+    const serials: string[] = [];
+    for (let rest = revoked; rest; rest = rest.before) serials.push(rest.line.serial);
+    return {
+      id: facts.authorityId,
+      purpose: facts.purpose ?? 'root',
+      certificate: facts.sha256,
+      subject: facts.subject,
+      notAfterMs: facts.notAfter,
+      crlUrl: facts.crlUrl,
+      crlNumber: crl?.number ?? null,
+      crlIsDue,
+      keyIsAway,
+      revokedSerials: serials.reverse(),
+    };
+  });
+}

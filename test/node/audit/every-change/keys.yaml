@@ -1,0 +1,143 @@
+# For every-change.test.ts: certificates, keys and authorities.
+certificate/aa:
+  - CertificateImported:
+      &certificate {
+        origin: signed-mail,
+        sha256: aa,
+        der: MAA,
+        addresses: [b@y.example],
+        subject: CN=B,
+        issuer: CN=CA,
+        serial: "01",
+        notBefore: 0,
+        notAfter: 9,
+        usages: [sign],
+        publicKeySha256: ab,
+        keyId: null,
+      }
+  - CertificateTrusted: {}
+  - CertificateDistrusted: {}
+  - CertificateRevoked: { reason: superseded }
+  - CertificateErased: {}
+certificate/bb:
+  - CertificateIssued: { <<: *certificate, sha256: bb, authorityId: internal }
+anchor/aa:
+  - TrustAnchorAdded: { sha256: aa, der: MAA, subject: CN=CA, notAfter: 9 }
+  - TrustAnchorRemoved: {}
+authority/internal:
+  - AuthorityCreated:
+      { authorityId: internal, keyId: k, der: MAA, sha256: cc, subject: CN=CA, notAfter: 9, crlUrl: u }
+  - SerialRevoked: { serial: "01", reason: superseded, notAfter: 9999 }
+  - SerialsRevoked: { serials: [{ serial: "02", notAfter: 9999 }], reason: superseded }
+  - CrlIssued: { number: 1, thisUpdate: 1, nextUpdate: 2, der: MAA }
+  - AuthorityKeyRemoved: {}
+issuing-authorities:
+  - IssuingAuthorityChosen: { purpose: people, authorityId: people-1 }
+  - AuthorityRequested: { authorityId: people-2, keyId: k, request: MAA }
+  - AuthorityRequestDropped: { authorityId: people-2 }
+certificate-profile/x.example:
+  - CertificateProfileSet: { domain: x.example, profile: { validityDays: 400 } }
+  - CertificateProfileRemoved: {}
+reissue:
+  - ReissueBegun: { plan: { scope: { kind: all }, perMinute: null }, people: 2 }
+  - ReissuePaused: { after: operator }
+  - ReissueResumed: { perMinute: null }
+  - ReissueEnded: { done: 2, failed: [], cancelled: false }
+owner-notice:
+  - OwnerNoticesChosen: { wanted: false }
+external-issuers:
+  - ExternalIssuerSet:
+      &issuer { domain: "*", protocol: est, url: u, user: { name: us, password: SECRET1 }, trust: null }
+  - ExternalIssuerSet: &issuer2 { <<: *issuer, user: { name: us, password: SECRET2 } }
+  - ExternalIssuerSet: { <<: *issuer2, identity: { certificate: PEM, key: SECRET } }
+  - ExternalIssuerRemoved: { domain: "*" }
+external-request/a@x.example:
+  - ExternallyRequested: &request { keyId: k, request: MAA, issuer: u }
+  - ExternalRequestPutOff: { askAt: 9, why: later, resume: "" }
+  - ExternalRequestRefused: { why: never }
+  - ExternallyRequested: *request
+  - ExternalRequestAnswered: { certificate: aa, notAfter: 9 }
+  - ExternalRequestErased: {}
+policy/time-stamps:
+  - TimeStampServerSet: { url: u, user: { name: us, password: SECRET1 }, policy: null, trusted: [] }
+  - TimeStampServerSet: { url: u, user: { name: us, password: SECRET2 }, policy: null, trusted: [] }
+  - TimeStampServerRemoved: { url: u }
+key/k1:
+  - KeyGenerated:
+      &key {
+        keyId: k1,
+        technology: smime,
+        usage: both,
+        owner: { kind: person, address: a@x.example },
+        publicKey: mQ,
+        resident: { gw: uri },
+      }
+  - KeyHandleAdded: { gateway: gw2, uri: uri }
+  - KeyHandleWithdrawn: { gateway: gw2 }
+  - KeyUpdated: { publicKey: mQE }
+  - KeyRetired: {}
+  - KeyRevoked: { reason: superseded }
+  - KeyErased: {}
+key/k2:
+  - KeyImported: { <<: *key, keyId: k2, origin: pkcs12, secret: { ciphertext: SECRET } }
+company-key:
+  - CompanyKeyChosen: { keyId: k2 }
+key-residence:
+  - KeyResidenceChosen: { authorities: true, signing: false, decryption: false, dkim: false }
+openpgp/f1:
+  - PartnerKeyImported:
+      &openpgp {
+        fingerprint: f1,
+        origin: mail,
+        publicKey: mQ,
+        addresses: [b@y.example],
+        userIds: [b],
+        createdAt: 1,
+        expiresAt: null,
+        usages: [sign],
+      }
+  - PartnerKeyUpdated: { <<: *openpgp, publicKey: mQE }
+  - PartnerKeyTrusted: {}
+  - PartnerKeyDistrusted: {}
+  - PartnerKeyRevoked: {}
+  - PartnerKeyErased: {}
+partner/b@y.example:
+  - PartnerCapabilitiesLearnt: { address: B@y.example, capabilities: [], certificate: aa, signedAt: 1 }
+  - PartnerProfileChosen: &profile { address: B@y.example, profile: strong, capabilities: [] }
+  - PartnerProfileChosen: { <<: *profile, form: { signForm: opaque } }
+  - PartnerErased: {}
+reach/y.example:
+  - KeyAssigned: { target: y.example, key: smime/aa }
+  - TagMarkChosen: { target: y.example, mark: "-" }
+  - KeyUnassigned: { target: y.example, key: smime/aa }
+key-search:
+  - KeySearchSet:
+      {
+        search:
+          {
+            sources:
+              [
+                {
+                  name: a,
+                  kind: ldap,
+                  server: "ldaps://keys.example",
+                  user: { dn: cn=a, password: SECRET1 },
+                },
+              ],
+          },
+      }
+  - KeySearchSet:
+      {
+        search:
+          {
+            sources:
+              [
+                {
+                  name: a,
+                  kind: ldap,
+                  server: "ldaps://keys.example",
+                  user: { dn: cn=a, password: SECRET2 },
+                },
+              ],
+          },
+      }

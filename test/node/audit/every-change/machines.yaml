@@ -1,0 +1,73 @@
+# For every-change.test.ts: alarms, backups, settings and the cluster.
+alarm-channels:
+  - AlarmChannelSet: { channel: { name: chat, kind: webhook, target: t, least: red, sealed: SECRET1 } }
+  - AlarmChannelSet: { channel: { name: chat, kind: webhook, target: t, least: red, sealed: SECRET2 } }
+  - AlarmChannelRemoved: { name: chat }
+policy/backup:
+  - BackupPlanSet:
+      {
+        plan:
+          {
+            keys: [],
+            everyHours: 0,
+            target: &bucket { kind: s3, url: u, region: r, accessKeyId: i, secret: SECRET1 },
+          },
+      }
+  - BackupPlanSet: { plan: { keys: [], everyHours: 0, target: { <<: *bucket, secret: SECRET2 } } }
+backup/first:
+  - BackupBegun: &begun { gateway: gw, keys: [], place: u }
+  - BackupEnded: { end: { outcome: failed, problem: full } }
+backup/second:
+  - BackupBegun: *begun
+  - BackupRestored: { withMail: true }
+policy/checkpoint-stamps:
+  - CheckpointStampsChosen: { everyMinutes: 60 }
+checkpoint-stamps:
+  - CheckpointStampFailed: { why: away }
+  - CheckpointStamped: { position: "1", hash: h, token: MAA, authority: a }
+settings/gw:
+  - SettingsChanged: { entries: [{ name: hostname, before: a, after: b }] }
+  - SettingsPutBack: { problem: no start }
+cluster:
+  - ClusterFormed:
+      {
+        clusterId: c,
+        generation: 1,
+        founder: gw,
+        authorities: &authorities { gateway: &ca { series: 1, certificate: MAA }, peer: *ca, client: *ca },
+      }
+  - ExternalEngineChosen: {}
+  - GatewayAdmitted:
+      &member {
+        node: gw,
+        name: gw,
+        publicKey: k,
+        nodeKey: k,
+        site: "",
+        peerAddress: a,
+        etcdClient: a,
+        etcdPeer: a,
+        role: voter,
+      }
+  - WitnessAdmitted: { <<: *member, node: w, name: w }
+  - GatewayRoleChanged: { node: gw, role: learner }
+  - MemberAddressesChanged: { <<: *member, peerAddress: b }
+  - NodeAuthoritiesAnnounced: { authorities: *authorities }
+  - NodeAuthoritiesTaken: { node: gw, step: trust }
+  - NodeAuthoritiesAdvanced: { step: issue }
+  - DepartureBegun: &departure { node: gw, aim: out, toPair: false }
+  - DepartureCalledOff: { node: gw }
+  - DepartureBegun: *departure
+  - DepartureGivenUp: { node: gw, why: stuck }
+  - GenerationStarted: { generation: 2, from: "1", dead: [], authorities: *authorities }
+  - DivergenceFound: { node: gw, generation: 1, from: "1", events: 2 }
+  - WitnessRemoved: { node: w }
+  - GatewayRemoved: { node: gw }
+  - ClusterKeyRotated: { rotation: r }
+replacement:
+  - ReplacementBegun: { node: gw, name: gw, role: voter, voters: 3, known: [], withoutDrain: false }
+  - ReplacementEnded: { node: gw }
+cluster-key:
+  - GatewayTokenTold: { node: gw, token: t, wrappingKey: MAA, trusts: [] }
+  - ClusterKeyMoveBegun: { number: 1, to: token }
+  - ClusterKeyMoved: { number: 1, to: token }
