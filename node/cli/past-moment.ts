@@ -7,31 +7,16 @@ import { writtenTime } from './written-time.ts';
 
 /** They do nothing but ask procedures that answer for the past. Others read files or sockets of today, and would pose as the past. */
 export const COMMANDS_AT: ReadonlySet<string> = new Set([
-  ...[
-    'alarms channels',
-    'audit stamps',
-    'operators sessions',
-    'people erasures',
-    'sign-in',
-    'tokens',
-    'tokens scopes',
-  ],
-  ...['approvals', 'audit', 'audit history', 'authorities', 'authorities connections', 'backup'],
-  ...['certs', 'certs ending', 'certs export', 'certs export-many', 'certs owner-notices', 'certs show'],
-  ...['cloud', 'devices', 'directories', 'dkim', 'domains', 'domains keys', 'door', 'door limits'],
-  ...['hsm keys', 'key-servers', 'keys', 'operators', 'organisations'],
+  ...['alarms channels', 'approvals', 'audit', 'audit history', 'audit stamps'],
+  ...['authorities', 'authorities connections', 'authorities requests', 'backup'],
+  ...['certs', 'certs conflicts', 'certs ending', 'certs export', 'certs export-many', 'certs owner-notices'],
+  ...['certs show', 'cloud', 'devices', 'directories', 'dkim', 'domains', 'domains keys'],
+  ...['door', 'door explain', 'door limits', 'hsm keys', 'key-servers', 'keys', 'notices'],
+  ...['operators', 'operators sessions', 'organisations'],
   ...['pdf', 'pdf history', 'pdf policy', 'pdf statistics', 'pdf templates'],
-  ...[
-    'people',
-    'people deputies',
-    'people lists',
-    'people seats',
-    'policy',
-    'profiles',
-    'reissue',
-    'roles',
-    'timestamps',
-  ],
+  ...['people', 'people deputies', 'people erasures', 'people lists', 'people seats', 'people show'],
+  ...['policy', 'policy names', 'profiles', 'reissue', 'reissue count', 'roles'],
+  ...['sign-in', 'timestamps', 'tokens', 'tokens scopes'],
   ...['webmail accounts', 'webmail history', 'webmail policy', 'webmail servers'],
 ]);
 

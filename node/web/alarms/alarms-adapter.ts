@@ -34,7 +34,9 @@ export function alarmsPort(parts: AlarmsParts): AlarmsPort {
     channels: async () =>
       models.alarmChannels.all().map((channel) => {
         const { name, kind, target, least } = channel;
-        return { name, kind, target, least, ...alarmWatch.health(channel) };
+        // What was sent, and what failed, is not in the log.
+        const health = parts.past ? { sentAtMs: null, failure: null } : alarmWatch.health(channel);
+        return { name, kind, target, least, ...health };
       }),
     async setChannel(request, by) {
       const { name, kind, least } = request;

@@ -22,13 +22,14 @@ export const AS_IT_WAS = names(`
   deputies.list
   devices.list
   directories.list
-  directory.lists directory.names directory.seats
+  directory.lists directory.names directory.seats directory.about directory.person
   dkim.state
   domainKeys.list
-  door.state
+  door.state door.explain
   erasure.list
   issuance.profiles issuance.reissue issuance.countReissue
   issuers.list
+  keyHome.status
   keySearch.state
   notices.templates notices.preview
   operators.list
@@ -59,12 +60,11 @@ export const ONLY_NOW = names(`
   cloudGuide.find
   cluster.status cluster.plan cluster.draining cluster.replacePlan
   decisions.replay decisions.compare
-  directory.about directory.person directory.preview
+  directory.preview
   dkim.look
-  door.explain door.refused
+  door.refused
   erasure.preview erasure.proof
   imports.state imports.unfinished imports.report
-  keyHome.status
   logExport.begin
   mailbox.list mailbox.get
   mails.list mails.get mails.flow

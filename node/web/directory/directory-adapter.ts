@@ -24,7 +24,11 @@ export function directoryPort(
     readonly people: AskedPeople;
   },
 ): DirectoryPort {
-  const { directory, people } = parts.models;
+  const { directory, people, reach } = parts.models;
+  // What a directory answered when it was asked is not in the log: the past has the imported lists only.
+  const asked: AskedPeople = parts.past
+    ? { ask: async () => {}, saidOf: () => [], about: (address) => directory.about(reach.namesOf(address)) }
+    : parts.people;
   return {
     async lists() {
       const lists = directory.lists().map(({ name, state, entries, atMs, by }) => {
@@ -33,13 +37,12 @@ export function directoryPort(
       return { lists, circles: directory.circles() };
     },
     names: async () => directory.names(),
-    about: async ({ address }) => parts.people.about(addressOf(address)),
+    about: async ({ address }) => asked.about(addressOf(address)),
     async person({ address: written }) {
       const address = addressOf(written);
-      const { people: asked, models } = parts;
       await asked.ask([address]);
-      const names = models.reach.namesOf(address);
-      return personView(models, names, asked.about(address), asked.saidOf(address));
+      const names = reach.namesOf(address);
+      return personView(parts.models, names, asked.about(address), asked.saidOf(address));
     },
     read(request) {
       // As for a file: an attribute that somebody has is wanted again.

@@ -11,6 +11,7 @@ import {
 import { foldStream } from '#domain/decider.ts';
 import { keyFingerprint } from '#node/hsm/key-fingerprint.ts';
 import type { ClusterClient } from '#node/ledger/cluster-client.ts';
+import { gatewaysOf } from '#node/web/api/gateways-of.ts';
 import { type PortParts, perform } from '#node/web/api/port-parts.ts';
 import type { KeyHomePort } from './key-home-port.ts';
 
@@ -19,12 +20,11 @@ const sha256Of = ({ wrappingKey }: GatewayToken): string => keyFingerprint(fromB
 export function keyHomePort(
   parts: PortParts & { readonly cluster: Pick<ClusterClient, 'view'> },
 ): KeyHomePort {
-  const { ledger, keys, cluster } = parts;
-  const gatewaysOf = async () => (await cluster.view()).members.filter(({ role }) => role !== 'witness');
+  const { ledger, keys, past } = parts;
 
   return {
     async status() {
-      const [gateways, stored] = await Promise.all([gatewaysOf(), ledger.readStream(KEY_HOME_STREAM)]);
+      const [gateways, stored] = await Promise.all([gatewaysOf(parts), ledger.readStream(KEY_HOME_STREAM)]);
       const state = foldStream(keyHomeDecider, stored);
       const begun = stored.findLast(({ kind }) => kind === 'ClusterKeyMoveBegun');
       const nameOf = (node: string): string => gateways.find((one) => one.node === node)?.name ?? node;
@@ -41,8 +41,8 @@ export function keyHomePort(
             reason: begun?.reason ?? '',
           },
           // Without its token `keys` does not answer, and the rest is to be seen all the same.
-          progress: await keys.replacementProgress({}).catch(() => null),
-          problem: await keys.keyHomeProblem({}).catch(() => ''),
+          progress: past ? null : await keys.replacementProgress({}).catch(() => null),
+          problem: past ? '' : await keys.keyHomeProblem({}).catch(() => ''),
         },
         gateways: gateways.map(({ node, name }) => {
           const told = tokenOf(node);
@@ -63,7 +63,7 @@ export function keyHomePort(
       };
     },
     async move({ to }, by) {
-      const gateways = (await gatewaysOf()).map(({ node }) => node);
+      const gateways = (await gatewaysOf(parts)).map(({ node }) => node);
       const command = { type: 'BeginKeyMove', to, gateways, at: by.atMs } as const;
       await perform(parts, keyHomeDecider, KEY_HOME_STREAM, command, by);
     },

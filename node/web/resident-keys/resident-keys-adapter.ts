@@ -9,6 +9,7 @@ import { hsmConsole } from '#node/hsm/client.ts';
 import type { KeyAlgorithm } from '#node/keys/port.ts';
 import type { ClusterClient } from '#node/ledger/cluster-client.ts';
 import { AdminRefusal } from '#node/web/api/admin-request.ts';
+import { gatewaysOf } from '#node/web/api/gateways-of.ts';
 import { type PortParts, perform, seen, unavailable } from '#node/web/api/port-parts.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import { handleSearch } from './find-handles.ts';
@@ -20,12 +21,11 @@ const NO_HSM = 'This gateway has no HSM. Enter it as `hsm` in sealgate.yaml firs
 export function residentKeysPort(
   parts: PortParts & { readonly cluster: Pick<ClusterClient, 'view'> },
 ): ResidentKeysPort {
-  const { models, keys, settings, layout, cluster } = parts;
+  const { models, keys, settings, layout } = parts;
   const hasHsm = settings.hsm !== undefined;
   return {
     async read() {
-      const { members } = parts.past ? models.gateways : await cluster.view();
-      const names = new Map(members.map(({ node, name }) => [node, name]));
+      const names = new Map((await gatewaysOf(parts)).map(({ node, name }) => [node, name]));
       const use = parts.past ? null : await keys.residentUse({}).catch(() => null);
       const asked = use?.asked.map((one) => ({ ...one, gateway: names.get(one.gateway) ?? one.gateway }));
       return {

@@ -1,0 +1,105 @@
+/** For the test of time travel: a question for each procedure that answers for the past, and the answers at one position. */
+import assert from 'node:assert/strict';
+import { NOTICE_KINDS } from '#domain/notices/notice-template.ts';
+import type { AdminClient } from '#node/cli/admin-client.ts';
+import { adminRouter } from '#node/web/admin-router.ts';
+import { AS_IT_WAS } from '#node/web/api/past-answers.ts';
+import type { AuditRow } from '#node/web/audit/audit-port.ts';
+import { ALICE, PAUL, type Things } from './past-changes.ts';
+
+export type Answers = Readonly<Record<string, unknown>>;
+
+/** Every other procedure must answer differently after the changes, or comparing it would prove nothing. */
+export const NEVER_DIFFER = {
+  'cloudGuide.usualHosts': 'worked out from the question alone',
+  'notices.preview': 'draws the texts that come with the question',
+  'pdf.preview': 'draws the template that comes with the question',
+  'policy.conditions': 'part of the program',
+  'tokens.scopes': 'follows from the rights of the caller, which are those of today',
+};
+
+/** Fields that are not in the log: the past leaves them out, or marks them. */
+const NOT_LOG_STATE: Readonly<Record<string, readonly string[]>> = {
+  'alarms.channels': ['sentAtMs', 'failure'],
+  'backups.state': ['signer'],
+  'certificates.conflicts': ['isRevocationUnknown'],
+  'certificates.exportMany': ['base64'], // A ZIP file has the time at which it was packed.
+  'certificates.get': ['isRevocationUnknown'],
+  'certificates.list': ['isRevocationUnknown'],
+  'directories.list': ['readAtMs'],
+  'pdf.policy': ['messengerKey'],
+  'residentKeys.read': ['use'],
+  'webmail.servers': ['health'],
+};
+
+/** It is in doubt until a list has that attribute. */
+const BOOK = {
+  version: 1,
+  rules: [
+    {
+      name: 'HR',
+      when: { attribute: { of: 'sender', name: 'department', matches: 'HR' } },
+      passes: [{ actions: [{ do: 'nothing' }] }],
+    },
+  ],
+};
+
+/** The input of those that need one. */
+const questionsAbout = ({ certificate, laterKey }: Things): Answers => ({
+  'audit.events': {},
+  'audit.history': { of: 'certificate', id: certificate },
+  'certificates.list': {},
+  'certificates.get': { id: certificate },
+  'certificates.export': { id: `openpgp/${laterKey.getFingerprint()}`, format: 'openpgp-armored' },
+  'certificates.exportMany': { kind: 'own' },
+  'certificates.conflicts': {},
+  'certificates.endings': { days: 10_000 },
+  'certificates.recoverable': { address: ALICE },
+  'cloudGuide.get': { name: 'google' },
+  'cloudGuide.usualHosts': { kind: 'google-workspace', domain: 'cloud.example' },
+  'directory.about': { address: 'dora@example.org' },
+  'directory.person': { address: 'dora@example.org' },
+  'door.explain': { peer: '192.0.2.7' },
+  'issuance.countReissue': { scope: { kind: 'all' } },
+  'notices.preview': { domain: 'example.org', template: {}, language: 'en', kind: NOTICE_KINDS[0] },
+  'pdf.pairs': {},
+  'pdf.pair': { sender: ALICE, recipient: PAUL },
+  'pdf.preview': { domain: 'example.org', template: {}, language: 'en', sheet: 'mail' },
+  'people.list': {},
+  'policy.before': {},
+  'policy.checkSource': { source: JSON.stringify(BOOK) },
+  'policy.sourceOf': { book: BOOK },
+  'webmail.accounts': {},
+  'webmail.history': { address: PAUL },
+});
+
+/** Their samples show the clock, so only the form of the answer is compared. */
+const PREVIEWS = ['notices.preview', 'pdf.preview'];
+
+const procedures = adminRouter._def.procedures as unknown as Record<string, { _def: { type: string } }>;
+
+export const headOf = async (client: AdminClient): Promise<string> =>
+  (await client.query<{ rows: AuditRow[] }>('audit.events', { limit: 1 })).rows[0]!.position;
+
+export async function answersOf(
+  client: AdminClient,
+  things: Things,
+  names = [...AS_IT_WAS],
+): Promise<Answers> {
+  const answers: Record<string, unknown> = {};
+  for (const name of names) {
+    const ask = procedures[name]!._def.type === 'mutation' ? client.change : client.query;
+    const answer = await ask(name, questionsAbout(things)[name]).catch((error) => {
+      assert.equal(error.refusal, 'unknown', `${name}: ${error.message}`);
+      return 'unknown';
+    });
+    const compared = PREVIEWS.includes(name) ? Object.keys(answer as object) : answer;
+    answers[name] = JSON.parse(JSON.stringify(compared ?? null), (key, value) =>
+      NOT_LOG_STATE[name]?.includes(key) ? undefined : value,
+    );
+  }
+  if (!names.includes('certificates.endings')) return answers;
+  // Certificates of this machine's own servers are files, not events.
+  const { rows } = answers['certificates.endings'] as { rows: { what: string }[] };
+  return { ...answers, 'certificates.endings': rows.filter(({ what }) => what !== 'own-server') };
+}
