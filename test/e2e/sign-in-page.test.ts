@@ -75,6 +75,10 @@ describe('signing in on the page', () => {
     await press('Make the account');
     await withReason('Make the account');
     const dialog = page.getByRole('dialog', { name: 'Confirm that it is you' });
+    await dialog.locator('input:focus').press('Escape'); // Closes this one only: the reason below it stays.
+    await page.locator('[role=dialog] button:focus', { hasText: 'Make the account' }).waitFor();
+    assert.equal(await page.getByLabel('Why?').inputValue(), 'asked for by the audit');
+    await page.keyboard.press('Enter');
     await dialog.locator('input[type=password]').fill(PASSWORD);
     await page.keyboard.press('Enter');
     await dialog.getByLabel('Code').fill(nextCode());

@@ -1,19 +1,16 @@
 /** An address that leads nowhere. */
 import { Button } from '@mantine/core';
-import { IconCompass } from '@tabler/icons-react';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { Teaching } from '../parts/teaching.tsx';
+import { PageHead } from '../parts/page-head.tsx';
 
 export function NotFound() {
   const { t } = useTranslation();
   return (
-    <Teaching
-      icon={<IconCompass />}
+    <PageHead
       title={t('notFound.title')}
-      action={<Button renderRoot={(props) => <Link to="/" {...props} />}>{t('notFound.home')}</Button>}
-    >
-      {t('notFound.text')}
-    </Teaching>
+      lead={t('notFound.text')}
+      actions={<Button renderRoot={(props) => <Link to="/" {...props} />}>{t('notFound.home')}</Button>}
+    />
   );
 }

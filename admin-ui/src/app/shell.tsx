@@ -1,7 +1,6 @@
 /** The frame around every page: where one is, where one can go, who one is. */
 
-import { AppShell, Box, Burger, Button, Group, ScrollArea, Stack, Text } from '@mantine/core';
-import { useDisclosure } from '@mantine/hooks';
+import { AppShell, Box, Burger, Button, FocusTrap, Group, ScrollArea, Stack, Text } from '@mantine/core';
 import {
   IconBook2,
   IconCertificate,
@@ -29,6 +28,7 @@ import { ColourSchemeSwitch, LanguageSelect } from '../parts/preferences.tsx';
 import { useSession, useSignOut } from '../session/use-session.ts';
 import { NotYours } from './not-yours.tsx';
 import { PastButton } from './past-button.tsx';
+import { usePhoneMenu } from './use-phone-menu.ts';
 
 const PLACES = [
   { to: '/', name: 'overview', icon: IconHeartbeat, needs: 'status.overview' },
@@ -54,7 +54,7 @@ const isAt = (place: string, path: string): boolean =>
 
 export function Shell({ children }: { children: ReactNode }) {
   const { t } = useTranslation();
-  const [opened, { toggle, close }] = useDisclosure(false);
+  const { opened, isAway, burger, open, close } = usePhoneMenu();
   const session = useSession();
   const signOut = useSignOut();
   const isOffered = ({ needs }: (typeof PLACES)[number]): boolean =>
@@ -79,58 +79,73 @@ export function Shell({ children }: { children: ReactNode }) {
       <AppShell.Header hiddenFrom="sm" px="md">
         <Group h="100%" justify="space-between">
           <Logo />
-          <Burger opened={opened} onClick={toggle} aria-label={t('menu')} aria-expanded={opened} size="sm" />
+          <Burger
+            ref={burger}
+            opened={opened}
+            onClick={open}
+            aria-label={t('menu')}
+            aria-expanded={opened}
+            size="sm"
+          />
         </Group>
       </AppShell.Header>
-      <AppShell.Navbar p="md" aria-label={t('menu')}>
-        <Group justify="space-between" pb="lg" pt={4} px={6}>
-          <Logo />
-          <Burger opened={opened} onClick={toggle} aria-label={t('close')} size="sm" hiddenFrom="sm" />
-        </Group>
-        <AppShell.Section grow component={ScrollArea}>
-          <Stack gap={2}>
-            {places.map(({ to, name, icon: Icon }) => (
-              <Link key={to} to={to} className="sg-nav" activeOptions={{ exact: to === '/' }} onClick={close}>
-                <Icon size={20} stroke={1.7} aria-hidden />
-                {t(`${name}.nav`)}
-              </Link>
-            ))}
+      <FocusTrap active={opened}>
+        <AppShell.Navbar p="md" aria-label={t('menu')} inert={isAway} style={{ overflowY: 'auto' }}>
+          <Group justify="space-between" pb="lg" pt={4} px={6}>
+            <Logo />
+            <Burger opened={opened} onClick={close} aria-label={t('close')} size="sm" hiddenFrom="sm" />
+          </Group>
+          <AppShell.Section grow component={ScrollArea} mih={120}>
+            <Stack gap={2}>
+              {places.map(({ to, name, icon: Icon }) => (
+                <Link
+                  key={to}
+                  to={to}
+                  className="sg-nav"
+                  activeOptions={{ exact: to === '/' }}
+                  onClick={close}
+                >
+                  <Icon size={20} stroke={1.7} aria-hidden />
+                  {t(`${name}.nav`)}
+                </Link>
+              ))}
+            </Stack>
+          </AppShell.Section>
+          <Stack gap="xs" pt="md">
+            <PastButton />
+            <Group gap="xs" wrap="nowrap">
+              <Box flex={1}>
+                <ColourSchemeSwitch />
+              </Box>
+              <LanguageSelect />
+            </Group>
+            <Group justify="space-between" wrap="nowrap" gap="xs">
+              <Box style={{ minWidth: 0 }}>
+                <Link to="/password" className="sg-me" title={t('account.title')} onClick={close}>
+                  {session.name}
+                </Link>
+                <Text size="xs" c="dimmed" truncate>
+                  {[
+                    session.organisation ?? [],
+                    session.roles.map((role) => t(`role.${role}`)),
+                    session.ownRoles,
+                  ]
+                    .flat()
+                    .join(', ')}
+                </Text>
+              </Box>
+              <Button
+                variant="subtle"
+                size="compact-sm"
+                leftSection={<IconLogout size={16} aria-hidden />}
+                onClick={() => void signOut()}
+              >
+                {t('signOut')}
+              </Button>
+            </Group>
           </Stack>
-        </AppShell.Section>
-        <Stack gap="xs" pt="md">
-          <PastButton />
-          <Group gap="xs" wrap="nowrap">
-            <Box flex={1}>
-              <ColourSchemeSwitch />
-            </Box>
-            <LanguageSelect />
-          </Group>
-          <Group justify="space-between" wrap="nowrap" gap="xs">
-            <Box style={{ minWidth: 0 }}>
-              <Link to="/password" className="sg-me" title={t('account.title')} onClick={close}>
-                {session.name}
-              </Link>
-              <Text size="xs" c="dimmed" truncate>
-                {[
-                  session.organisation ?? [],
-                  session.roles.map((role) => t(`role.${role}`)),
-                  session.ownRoles,
-                ]
-                  .flat()
-                  .join(', ')}
-              </Text>
-            </Box>
-            <Button
-              variant="subtle"
-              size="compact-sm"
-              leftSection={<IconLogout size={16} aria-hidden />}
-              onClick={() => void signOut()}
-            >
-              {t('signOut')}
-            </Button>
-          </Group>
-        </Stack>
-      </AppShell.Navbar>
+        </AppShell.Navbar>
+      </FocusTrap>
       <AppShell.Main id="main" tabIndex={-1}>
         <Stack gap="lg" maw={1120} mx="auto">
           {path === '/' && home && home.to !== '/' ? <Navigate to={home.to} replace /> : shown}

@@ -1,6 +1,7 @@
-/** A dialog over the page. Whoever closes it with the keyboard goes on where it was opened, also when it is gone at once. */
+/** A dialog over the page. Escape closes the uppermost one only: the one below keeps what was typed. */
 import { Modal } from '@mantine/core';
-import { type ReactNode, useEffect } from 'react';
+import { useWindowEvent } from '@mantine/hooks';
+import { type ReactNode, useEffect, useId } from 'react';
 import { useTranslation } from 'react-i18next';
 
 interface DialogProps {
@@ -11,24 +12,29 @@ interface DialogProps {
   onClose(): void;
 }
 
+/** In the order in which they were opened. */
+const open = new Set<string>();
+
 export function Dialog({ opened, title, size = 'md', children, onClose }: DialogProps) {
   const { t } = useTranslation();
+  const id = useId();
   useEffect(() => {
-    if (!opened) return;
-    const opener = document.activeElement;
-    return () => {
-      setTimeout(() => {
-        // Another dialog may have the focus already.
-        const isFree = document.activeElement === document.body;
-        if (isFree && opener instanceof HTMLElement && opener.isConnected)
-          opener.focus({ preventScroll: true });
-      });
-    };
-  }, [opened]);
+    if (opened) open.add(id);
+    return () => void open.delete(id);
+  }, [opened, id]);
+  const closeOnEscape = (event: KeyboardEvent): void => {
+    if (event.key !== 'Escape' || event.isComposing || [...open].at(-1) !== id) return;
+    // A field whose list of choices is open closes that first.
+    if ((event.target as Element).matches('[data-mantine-stop-propagation=true]')) return;
+    event.stopImmediatePropagation();
+    onClose();
+  };
+  useWindowEvent('keydown', closeOnEscape, { capture: true });
   return (
     <Modal
       opened={opened}
       onClose={onClose}
+      closeOnEscape={false}
       title={title}
       size={size}
       closeButtonProps={{ 'aria-label': t('close') }}

@@ -1,6 +1,7 @@
 /** Title of a page, one sentence that says what it is for, and its actions. */
 import { Group, Stack, Text, Title } from '@mantine/core';
 import { type ReactNode, useEffect } from 'react';
+import { beginAt } from './focus.ts';
 
 interface PageHeadProps {
   readonly title: string;
@@ -15,7 +16,7 @@ export function PageHead({ title, lead, actions }: PageHeadProps) {
   return (
     <Group justify="space-between" align="flex-end" gap="md">
       <Stack gap={4} maw={680}>
-        <Title order={1} className="sg-long">
+        <Title order={1} className="sg-long" ref={beginAt}>
           {title}
         </Title>
         {lead !== undefined && <Text c="dimmed">{lead}</Text>}

@@ -15,7 +15,7 @@ export function Pager({ page, total, pageRows, onPage }: PagerProps) {
   const pages = Math.ceil(total / pageRows);
   return (
     <Group justify="space-between" gap="sm">
-      <Text size="sm" c="dimmed">
+      <Text size="sm" c="dimmed" aria-live="polite">
         {t('pager.total', { count: total })}
       </Text>
       {pages > 1 && (

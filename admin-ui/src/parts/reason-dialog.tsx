@@ -1,7 +1,7 @@
 /** A dialog for a change that needs a reason: what it does, why, and the error when it is refused. */
 import { Button, Group, Stack, Text, Textarea, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
-import { type FormEvent, type ReactNode, useState } from 'react';
+import { type FormEvent, type KeyboardEvent, type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { Dialog } from './dialog.tsx';
 import { ErrorNotice } from './notice.tsx';
@@ -27,6 +27,13 @@ interface ReasonDialogProps {
 
 const REASON_CHARS_MIN = 3;
 
+/** A reason is one line, in a field that only grows to show it. */
+function submitOnEnter(event: KeyboardEvent<HTMLTextAreaElement>): void {
+  if (event.key !== 'Enter' || event.nativeEvent.isComposing) return;
+  event.preventDefault();
+  if (!event.repeat) event.currentTarget.form?.requestSubmit(); // Not the key that opened the dialog, still held.
+}
+
 export function ReasonDialog(props: ReasonDialogProps) {
   const { t } = useTranslation();
   const [reason, setReason] = useState('');
@@ -50,7 +57,7 @@ export function ReasonDialog(props: ReasonDialogProps) {
   const ready = (!needed || reason.trim().length >= REASON_CHARS_MIN) && isSure && !props.blocked;
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    if (ready) confirm.mutate();
+    if (ready && !confirm.isPending) confirm.mutate();
   };
   return (
     <Dialog opened={props.opened} onClose={close} title={props.title}>
@@ -63,6 +70,7 @@ export function ReasonDialog(props: ReasonDialogProps) {
             description={`${t('reason.help')}${needed ? ` ${t('reason.short')}` : ''}`}
             value={reason}
             onChange={(event) => setReason(event.currentTarget.value.replace(/[\r\n]+/g, ' '))}
+            onKeyDown={submitOnEnter}
             required={needed}
             maxLength={500}
             autosize

@@ -73,7 +73,6 @@ export function ProofForm(props: ProofFormProps) {
           <PasswordInput
             label={t('signIn.password')}
             autoComplete="current-password"
-            visibilityToggleButtonProps={{ 'aria-label': t('signIn.show') }}
             data-autofocus
             {...field('password')}
           />

@@ -17,7 +17,7 @@ export function SignInPage() {
   const ways = useQuery({ queryKey: ['ways'], queryFn: () => api.session.ways.query(), staleTime: 0 }).data;
   const trip = useMutation({ mutationFn: async () => location.assign(await beginTrip(false)) });
   useEffect(() => {
-    document.title = `${t('signIn.title')} · Sealgate`;
+    document.title = `${t('signIn.action')} · Sealgate`;
   }, [t]);
   return (
     <Center mih="100vh" p="md" component="main">

@@ -33,7 +33,7 @@ export function DropArea({ busy, onFiles }: { busy: boolean; onFiles(files: read
       </Text>
       <FileButton multiple accept={ACCEPTED} onChange={onFiles}>
         {(props) => (
-          <Button variant="default" {...props} loading={busy}>
+          <Button variant="default" {...props} loading={busy} data-autofocus>
             {t('import.choose')}
           </Button>
         )}

@@ -128,7 +128,7 @@ function AskPassword({ name, tried, busy, onPassword }: AskPasswordProps) {
           value={password}
           onChange={(event) => setPassword(event.currentTarget.value)}
           autoComplete="off"
-          data-autofocus
+          autoFocus
         />
         <Button type="submit" loading={busy}>
           {t('import.again')}

@@ -69,7 +69,7 @@ function Steps({ state }: { state: SetupState }) {
       </Group>
       <Surface>
         <Stack>
-          <Title order={2} ref={heading} tabIndex={-1} style={{ outline: 'none' }}>
+          <Title order={2} ref={heading} tabIndex={-1}>
             {t(`setup.step.${step}.title`)}
           </Title>
           <Text size="sm" maw={680}>

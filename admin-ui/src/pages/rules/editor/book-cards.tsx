@@ -1,7 +1,8 @@
 /** The rules of a draft in their order: moved, added, copied, removed, and one of them opened for editing. */
 import { Button, Group, Stack } from '@mantine/core';
 import { IconPlus } from '@tabler/icons-react';
-import { useCallback, useMemo, useState } from 'react';
+import { useCallback, useMemo, useRef, useState } from 'react';
+import { flushSync } from 'react-dom';
 import { useTranslation } from 'react-i18next';
 import type { Rule, RuleBook, SourceProblem } from '../../../api/types.ts';
 import { BookCard } from './book-card.tsx';
@@ -71,16 +72,27 @@ function toolUsed(book: RuleBook, tool: RuleTool, index: number): Rule[] {
   return rules.toSpliced(index + 1, 0, { ...structuredClone(rule), name: freeName(book, rule.name) });
 }
 
+/** The focus moves with a rule, so that the same key moves it further. At the end of the list it is on *Edit*. */
+function follow(card: Element | undefined, tool: RuleTool): void {
+  const button = (one: RuleTool) => card?.querySelector<HTMLElement>(`[data-tool=${one}]:enabled`);
+  (button(tool) ?? button('edit'))?.focus();
+}
+
 export function BookCards({ book, problems, onChange }: BookCardsProps) {
   const { t } = useTranslation();
   const [open, setOpen] = useState<number | null>(null);
+  const list = useRef<HTMLOListElement>(null);
   const { rules } = book;
   const said = useMemo(() => problemsByRule(problems), [problems]);
   // The same function each time: a key typed into one rule must not draw a thousand others again.
   const use = useCallback(
     (tool: RuleTool, index: number): void => {
-      if (tool !== 'edit') onChange((now) => ({ ...now, rules: toolUsed(now, tool, index) }));
-      setOpen(tool === 'edit' ? index : tool === 'copy' ? index + 1 : null);
+      flushSync(() => {
+        if (tool !== 'edit') onChange((now) => ({ ...now, rules: toolUsed(now, tool, index) }));
+        setOpen(tool === 'edit' ? index : tool === 'copy' ? index + 1 : null);
+      });
+      if (tool === 'up' || tool === 'down')
+        follow(list.current?.children[index + (tool === 'up' ? -1 : 1)], tool);
     },
     [onChange],
   );
@@ -121,7 +133,9 @@ export function BookCards({ book, problems, onChange }: BookCardsProps) {
   return (
     <Stack gap="md">
       <NamesOfBookProvider value={book}>
-        <ol className="sg-rules">{rules.map(card)}</ol>
+        <ol className="sg-rules" ref={list}>
+          {rules.map(card)}
+        </ol>
       </NamesOfBookProvider>
       <Group>
         {addAt(rules.length, t('rules.add'))}

@@ -25,7 +25,7 @@ export function RuleEditor({ rule, commands, problems, onChange, onDone }: RuleE
         value={rule.name}
         maxLength={200}
         onChange={(event) => onChange({ ...rule, name: event.currentTarget.value })}
-        data-autofocus
+        autoFocus
       />
       <fieldset className="sg-fieldset" aria-label={t('rules.when')}>
         <Text fw={600} size="sm" mb={6}>

@@ -25,6 +25,7 @@ export function RuleTools({ rule, disabled, onTool }: RuleToolsProps) {
             variant="subtle"
             color="gray.7"
             aria-label={t(`rules.tool.${tool}`, { rule })}
+            data-tool={tool}
             disabled={disabled.includes(tool)}
             onClick={() => onTool(tool)}
           >
