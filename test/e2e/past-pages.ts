@@ -62,6 +62,8 @@ export function pastPages(staged: () => PastStage): void {
       await open('a.sg-nav', place);
       for (const tab of await page.locator('.sg-tabs a').allTextContents()) await open('.sg-tabs a', tab);
     }
+    await go('Cluster');
+    await page.getByRole('heading', { name: 'Cluster key' }).waitFor();
     await go('People & domains');
     await page.reload();
     await page.getByRole('link', { name: 'History of carl@example.org' }).waitFor();

@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { AT } from '../../api/past.ts';
 import { PageHead } from '../../parts/page-head.tsx';
 import { Surface } from '../../parts/surface.tsx';
 import { Teaching } from '../../parts/teaching.tsx';
@@ -19,6 +20,18 @@ const REFRESH_MS = 5_000;
 const FOLLOWED_MS = 2_000; // While a member goes or is replaced.
 
 export function ClusterPage() {
+  const { t } = useTranslation();
+  if (AT === null) return <ClusterNow />;
+  // How the gateways were is not in the log; where their key lived is.
+  return (
+    <>
+      <PageHead title={t('cluster.title')} lead={t('cluster.lead')} />
+      <ClusterKeyCard />
+    </>
+  );
+}
+
+function ClusterNow() {
   const { t } = useTranslation();
   const may = useMay();
   const [dialog, setDialog] = useState<ClusterDialog | null>(null);
