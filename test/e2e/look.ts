@@ -8,6 +8,13 @@ import { until } from '../gateway/until.ts';
 const SETTLE_MS = 5_000;
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
+/** The paths in the menu and in the tabs of the page. */
+export const OFFERED = `[...document.querySelectorAll('a.sg-nav, a.sg-tab')].map((link) => new URL(link.href).pathname)`;
+/** The router has arrived, and its page is drawn with a heading and nothing that is still on its way. */
+export const IS_DRAWN = `new Promise((done) => requestAnimationFrame(() => setTimeout(() => done(
+  __TSR_ROUTER__.state.status === 'idle' && __TSR_ROUTER__.state.resolvedLocation?.pathname === location.pathname &&
+  document.querySelector('main h1') !== null && document.querySelector('main .mantine-Skeleton-root') === null))))`;
+
 interface AxeViolation {
   readonly id: string;
   readonly impact: string;
@@ -21,6 +28,15 @@ export async function accessible(page: Page, name: string): Promise<void> {
     .filter(({ impact }) => impact === 'serious' || impact === 'critical')
     .map(({ id, nodes }) => `${id}: ${nodes.map((node) => node.html).join(' | ')}`);
   assert.deepEqual(found, [], name);
+}
+
+/** Controls of less than 24 px that have a neighbour too near (WCAG 2.2, 2.5.8); axe leaves this rule out by itself. */
+export async function smallTargets(page: Page): Promise<string[]> {
+  if (await page.evaluate('!window.axe')) await page.evaluate(AXE);
+  const { violations } = await page.evaluate<{ violations: AxeViolation[] }>(
+    `axe.run({ runOnly: ['target-size'] })`,
+  );
+  return violations.flatMap(({ nodes }) => nodes.map(({ html }) => `too small: ${html}`));
 }
 
 const NAME_PX_MIN = 80;

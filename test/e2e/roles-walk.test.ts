@@ -8,14 +8,10 @@ import type { Page } from 'playwright-core';
 import { ROLES } from '#domain/operators/role.ts';
 import { PERMISSIONS } from '#node/web/api/permissions.ts';
 import { until } from '../gateway/until.ts';
+import { IS_DRAWN, OFFERED } from './look.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const PATIENCE_MS = 120_000;
-const OFFERED = `[...document.querySelectorAll('a.sg-nav, a.sg-tab')].map((link) => new URL(link.href).pathname)`;
-/** The router has arrived, and its page is drawn with a heading and nothing that is still on its way. */
-const IS_DRAWN = `new Promise((done) => requestAnimationFrame(() => setTimeout(() => done(
-  __TSR_ROUTER__.state.status === 'idle' && __TSR_ROUTER__.state.resolvedLocation?.pathname === location.pathname &&
-  document.querySelector('main h1') !== null && document.querySelector('main .mantine-Skeleton-root') === null))))`;
 
 /** The role may read these, and reaches them by a link; its menu does not have them. */
 const BY_LINK: Readonly<Record<string, string>> = {
