@@ -34,7 +34,7 @@ export const NOTE_STOPS = `window.stops = new Map();
 export const CONTROLS = `[...(document.querySelector('[role=dialog]') ?? document.querySelector('main')).querySelectorAll('*')]
   .filter((one) => {
     if (!one.checkVisibility({ visibilityProperty: true }) || one.matches(':disabled')) return false;
-    if (one.matches('[role=tab][aria-selected=false], [type=radio]:not(:checked)')) return false; // By the arrow keys.
+    if (one.matches('[role=tab][aria-selected=false], [type=radio]:not(:checked), .mantine-NumberInput-control')) return false; // By the arrow keys.
     if (one.matches('a[href], button, input, select, textarea, summary')) return !one.matches('.mantine-Pill-remove'); // By Backspace.
     if (one.closest('a, button, label, summary, [aria-hidden=true]') || one.querySelector('a, button, label, input, select, textarea')) return false;
     const { cursor, overflowX, overflowY } = getComputedStyle(one);

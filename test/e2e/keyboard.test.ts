@@ -94,8 +94,10 @@ describe('the page by keyboard alone', () => {
   });
 
   it('keeps the focus in a dialog, and gives it back on Escape', async () => {
-    await open('Keys & certificates');
-    for (const opener of [button('Import'), button('Look at the past')]) {
+    await open('Operators');
+    await keys.press(link('Roles'));
+    // The first one is longer than the window.
+    for (const opener of [button('Add a role'), button('Look at the past')]) {
       await keys.press(opener);
       await keys.rest(page.locator('[role=dialog] *'));
       assert.deepEqual(await keys.round(), []);

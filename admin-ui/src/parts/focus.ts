@@ -17,6 +17,7 @@ interface Place {
 /** The last place in the page, and in each layer over it. */
 let places: Place[] = [];
 let isDropped = false;
+let isByKey = false;
 
 const canHold = (one: Element | null | undefined): one is HTMLElement =>
   one instanceof HTMLElement && one.getClientRects().length > 0 && !one.matches(':disabled');
@@ -30,6 +31,11 @@ function give(element: HTMLElement): void {
   element.focus({ preventScroll: true });
 }
 
+/** Who uses a pointer keeps the view as it is. */
+function reveal(element: HTMLElement): void {
+  if (isByKey && element.offsetHeight < innerHeight) element.scrollIntoView({ block: 'nearest' });
+}
+
 function note({ target: element }: FocusEvent): void {
   if (!(element instanceof HTMLElement)) return;
   const way = [];
@@ -38,6 +44,7 @@ function note({ target: element }: FocusEvent): void {
   const layer = element.closest(LAYERS);
   places = [...places.filter((one) => layer !== null && one.layer !== layer), { element, layer, way }];
   isDropped = false;
+  if (layer?.role === 'dialog') reveal(element); // A long one may begin with a field at its end.
 }
 
 function heirOf({ element, way }: Place): HTMLElement | undefined {
@@ -62,13 +69,20 @@ function restore(): void {
   const heir = heirOf(place);
   if (!heir) return;
   give(heir);
-  if (heir.matches(':focus-visible') && heir.offsetHeight < innerHeight)
-    heir.scrollIntoView({ block: 'nearest' });
+  reveal(heir);
 }
 
 /** Once, at the start. */
 export function keepFocus(): void {
   document.addEventListener('focusin', note);
+  for (const type of ['keydown', 'pointerdown'])
+    addEventListener(
+      type,
+      () => {
+        isByKey = type === 'keydown';
+      },
+      true,
+    );
   new MutationObserver(restore).observe(document.body, {
     subtree: true,
     childList: true,
