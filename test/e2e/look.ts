@@ -10,10 +10,11 @@ const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.mi
 
 /** The paths in the menu and in the tabs of the page. */
 export const OFFERED = `[...document.querySelectorAll('a.sg-nav, a.sg-tab')].map((link) => new URL(link.href).pathname)`;
-/** The router has arrived, and its page is drawn with a heading and nothing that is still on its way. */
+/** The router has arrived, and its page is drawn with a heading and nothing that is still on its way. A closed tab asks for nothing. */
 export const IS_DRAWN = `new Promise((done) => requestAnimationFrame(() => setTimeout(() => done(
   __TSR_ROUTER__.state.status === 'idle' && __TSR_ROUTER__.state.resolvedLocation?.pathname === location.pathname &&
-  document.querySelector('main h1') !== null && document.querySelector('main .mantine-Skeleton-root') === null))))`;
+  document.querySelector('main h1') !== null &&
+  ![...document.querySelectorAll('main .mantine-Skeleton-root')].some((one) => one.checkVisibility())))))`;
 
 interface AxeViolation {
   readonly id: string;
