@@ -41,7 +41,12 @@ const PLACES = [
   { to: '/webmail', name: 'webmail', icon: IconMailbox, needs: ['webmail.statistics', 'webmail.servers'] },
   { to: '/approvals', name: 'approvals', icon: IconChecks, needs: 'approvals.list' },
   { to: '/log', name: 'log', icon: IconBook2, needs: 'audit.events' },
-  { to: '/cluster', name: 'cluster', icon: IconServer2, needs: ['cluster.status', 'keyHome.status'] },
+  {
+    to: '/cluster',
+    name: 'cluster',
+    icon: IconServer2,
+    needs: AT === null ? 'cluster.status' : 'keyHome.status',
+  },
   { to: '/system', name: 'system', icon: IconSettings, needs: SYSTEM_TABS.map(({ needs }) => needs) },
   { to: '/operators', name: 'operators', icon: IconShieldCheck, needs: 'operators.list' },
   { to: '/mailbox', name: 'mailbox', icon: IconInbox, needs: 'mailbox.list' },
