@@ -23,7 +23,7 @@ delete process.env.SUDO_USER; // Commands would write it beside their reasons.
 process.env.NODE_COMPILE_CACHE ??= join(process.cwd(), '.build', 'compile-cache'); // For each file and what it starts.
 
 /**
- * Minutes each, most on several gateways. The whole run has one of each row, by its commit, so that it ends in time on two cores
+ * A minute or more each, most on several gateways. The whole run has one of each row, by its commit, so that it ends in time on two cores
  * and each commit always has the same. With a path they all run: do that for what a change touches.
  * `npm run fault` makes those of test/fault longer.
  */
@@ -50,6 +50,13 @@ const LONG = [
     'test/fault/cluster-partition',
     'test/fault/cluster-return',
     'test/deploy/package-from-git',
+  ],
+  ['test/e2e/cluster-page', 'test/deploy/package', 'test/e2e/first-run', 'test/e2e/keyboard'],
+  [
+    'test/gateway/acme-authority',
+    'test/gateway/webmail-two-servers',
+    'test/e2e/replacement-page',
+    'test/e2e/people-lists-page',
   ],
 ];
 
