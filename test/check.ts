@@ -80,7 +80,7 @@ async function typesFailed(): Promise<number> {
     ['types of the page', 'admin-ui'],
   ] as const) {
     const kept = ['--incremental', '--tsBuildInfoFile', `.build/${name.replaceAll(' ', '-')}.tsbuildinfo`];
-    const done = await step(name, ['node_modules/typescript/bin/tsc', '-p', project, ...kept]);
+    const done = await step(name, ['node_modules/typescript-7/bin/tsc', '-p', project, ...kept]);
     if (!isWell(done)) failed += 1;
   }
   return failed;
