@@ -22,10 +22,8 @@ import {
   certsDistrust,
   certsExport,
   certsList,
-  certsProfile,
   certsRevoke,
   certsShow,
-  certsTags,
   certsTrust,
   certsUnassign,
   keysCreate,
@@ -98,6 +96,7 @@ import {
   organisationsOperator,
   organisationsRemove,
 } from './organisation-commands.ts';
+import { certsProfile, certsTags } from './partner-choice-commands.ts';
 import {
   pdfHistory,
   pdfNotice,
