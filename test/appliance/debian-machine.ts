@@ -1,16 +1,30 @@
 /** A Debian of its own, started by its own systemd in a container without a network (systemd-nspawn). Needs root. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { until } from '../gateway/until.ts';
 
-const BASE = '.build/debian.tar';
-const PACKAGES = 'systemd,systemd-sysv,dbus,adduser,init-system-helpers,debconf,libstdc++6,curl,iproute2';
+/** What the package needs and recommends, and what the tests use. */
+const PACKAGES = [
+  ...['systemd', 'systemd-sysv', 'dbus', 'adduser', 'init-system-helpers', 'debconf', 'libstdc++6', 'acl'],
+  ...['etcd-server', 'iproute2', 'curl', 'openssl', 'softhsm2'],
+].join(',');
+const BASE = `.build/debian-${createHash('sha256').update(PACKAGES).digest('hex').slice(0, 8)}.tar`;
 const START_MS = 120_000;
 /** Not that of the tests: what it names lies on this machine. */
 const env = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' };
+
+/** Machines that begin in one control group would share those of their services, and end each other's processes. */
+const groupsOf = (folder: string): string[] =>
+  ['', 'systemd', 'unified']
+    .map((name) => join('/sys/fs/cgroup', name))
+    .filter((tree) => existsSync(join(tree, 'cgroup.procs')))
+    .map((tree) => join(tree, basename(folder)));
+const IN_GROUPS =
+  'for group in $GROUPS_OF_IT; do mkdir -p $group && echo $$ >$group/cgroup.procs; done; exec "$@"';
 
 export interface DebianMachine {
   readonly folder: string;
@@ -25,21 +39,31 @@ export interface DebianMachine {
 /** Made once from Debian's packages, then unpacked for each run. */
 function baseSystem(): string {
   if (!existsSync(BASE)) {
-    const words = ['--variant=minbase', '--mode=root', `--include=${PACKAGES}`, 'bookworm', BASE];
+    const words = [
+      '--variant=minbase',
+      '--mode=root',
+      `--include=${PACKAGES}`,
+      'bookworm',
+      `${BASE}.new.tar`,
+    ];
     execFileSync('mmdebstrap', words, { stdio: ['ignore', 'ignore', 'inherit'] });
+    renameSync(`${BASE}.new.tar`, BASE);
   }
   return BASE;
 }
 
-export async function debianMachine(): Promise<DebianMachine> {
+/** `network`: a namespace that it shares with other machines, as `/run/netns/NAME`. */
+export async function debianMachine({ network }: { network?: string } = {}): Promise<DebianMachine> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-debian-'));
   execFileSync('tar', ['-xf', baseSystem(), '-C', folder]);
-  let { container, init } = await boot(folder);
+  execFileSync('systemctl', ['--quiet', '--root', folder, 'disable', 'etcd.service'], { stdio: 'ignore' });
+  let { container, init } = await boot(folder, network);
   const inside = (command: string): string[] => ['-t', init, '-a', 'sh', '-c', command];
   const stop = async (): Promise<void> => {
     const gone = once(container, 'exit');
     spawnSync('nsenter', inside('systemctl poweroff'));
     await gone;
+    spawnSync('find', [...groupsOf(folder), '-depth', '-type', 'd', '-delete']);
   };
   return {
     folder,
@@ -56,7 +80,7 @@ export async function debianMachine(): Promise<DebianMachine> {
     },
     async reboot() {
       await stop();
-      ({ container, init } = await boot(folder));
+      ({ container, init } = await boot(folder, network));
     },
     async remove() {
       await stop();
@@ -65,17 +89,20 @@ export async function debianMachine(): Promise<DebianMachine> {
   };
 }
 
-async function boot(folder: string) {
+async function boot(folder: string, network: string | undefined) {
   const words = [
     '-D',
     folder,
     '--register=no',
     '--keep-unit',
-    '--private-network',
+    network === undefined ? '--private-network' : `--network-namespace-path=${network}`,
     '--console=pipe',
     '--boot',
   ];
-  const container = spawn('systemd-nspawn', words, { stdio: 'ignore' });
+  const container = spawn('sh', ['-c', IN_GROUPS, 'sh', 'systemd-nspawn', ...words], {
+    stdio: 'ignore',
+    env: { ...env, GROUPS_OF_IT: groupsOf(folder).join(' ') },
+  });
   let init = '';
   await until(
     () => {
