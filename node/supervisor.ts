@@ -8,6 +8,7 @@ import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { bracketed } from '#node/config/bracketed.ts';
 import type { Settings } from '#node/config/settings.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { keptProcess } from '#node/owner/kept-process.ts';
 import { ownFolder } from '#node/owner/own-part.ts';
 import { isWanted, PROCESS_NAMES } from '#node/owner/process-table.ts';
@@ -27,7 +28,7 @@ export async function superviseGateway(
 ): Promise<RunningProcess> {
   const { layout } = context;
   let { settings } = context;
-  mkdirSync(layout.root, { recursive: true, mode: 0o700 });
+  mkdirSync(layout.root, { recursive: true, mode: FOLDER_MODE });
   // A webmail server of its own shares nothing with the gateway of a try-out but the folder.
   await ownFolder(
     context,

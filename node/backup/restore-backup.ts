@@ -4,12 +4,14 @@
  * All is unpacked and proved in a folder of its own first. Only then is anything put in place, so a backup that is refused
  * leaves nothing behind.
  */
+
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { BackupProof } from '#domain/backup/backup-run.ts';
 import { BackupError } from '#node/backup/format/backup-error.ts';
 import { type Manifest, signerFingerprint } from '#node/backup/format/manifest.ts';
 import type { Layout } from '#node/config/layout.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { syncFolder } from '#node/files/sync-folder.ts';
 import { writeDurable } from '#node/files/write-durable.ts';
 import { isLocked, takeLock } from '#node/owner/process-lock.ts';
@@ -85,7 +87,7 @@ function takeEmptyFolder({ root, owners, unpacked }: Layout): void {
     `Sealgate runs on the data folder ${root}. Stop it, or name an empty folder: --data`,
   );
   if (isLocked(root, 'start') || isLocked(root, 'ledger')) throw inUse;
-  mkdirSync(root, { recursive: true, mode: 0o700 });
+  mkdirSync(root, { recursive: true, mode: FOLDER_MODE });
   const harmless = [basename(owners), basename(unpacked), 'lost+found'];
   const [found] = readdirSync(root).filter((name) => !harmless.includes(name));
   if (found !== undefined) {

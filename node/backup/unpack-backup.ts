@@ -3,6 +3,7 @@
  *
  * Until the manifest at its end is checked, the content is a stranger's: it is only written, and only below that folder.
  */
+
 import { createWriteStream, mkdirSync, rmSync, utimesSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -13,6 +14,7 @@ import { damagedBackup } from '#node/backup/format/backup-error.ts';
 import { checkedManifest, ENTRY, type Manifest } from '#node/backup/format/manifest.ts';
 import { type TarEntry, TarReader } from '#node/backup/format/tar.ts';
 import { type Layout, layoutOf } from '#node/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
 const WHOLE_BYTES_MAX = 64 * 1024 * 1024; // Of what is read into memory. A piece of the log has little more than a megabyte.
 const FILE_ENTRY = /^(data\/(?!ledger\/log\/)|settings\/)/;
@@ -66,8 +68,11 @@ async function unpackEntries(
     if (entry.name.startsWith(ENTRY.log)) await log.add(await whole(entry));
     else {
       const path = pathOf(folder, entry.name);
-      mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-      await pipeline(tar.content(entry.sizeBytes), createWriteStream(path, { mode: 0o600, flush: durable }));
+      mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
+      await pipeline(
+        tar.content(entry.sizeBytes),
+        createWriteStream(path, { mode: FILE_MODE, flush: durable }),
+      );
       utimesSync(path, new Date(entry.changedAtMs), new Date(entry.changedAtMs));
     }
   }

@@ -5,11 +5,13 @@
  * What a certificate says is ours to decide, never the request's. Whoever took over a process could only ask again and
  * again, so a folder gets ISSUED_PER_DAY_MAX answers a day.
  */
+
 import { createPublicKey, X509Certificate as NodeCertificate } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { certificateDecider, certificateStream } from '#domain/certificates/certificate.ts';
 import { readCertificate, type X509Certificate } from '#node/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/crypto/x509/certificate-facts.ts';
+import { SHOWN_MODE } from '#node/files/modes.ts';
 import { readIfThere } from '#node/files/read-if-there.ts';
 import { execute } from '#node/ledger/execute.ts';
 import type { Log } from '#node/process/log.ts';
@@ -126,7 +128,7 @@ async function answer(
   writeWhole(
     certificatePath(folder),
     all.map(({ der }) => new NodeCertificate(der).toString()).join(''),
-    0o644,
+    SHOWN_MODE,
   );
   return true;
 }

@@ -7,9 +7,11 @@
  * Bounds: a file is ended after FILE_BYTES_MAX or FILE_SPAN_MS, and removed as a whole when its first record has reached the
  *         age that is set, or when all together are larger than ALL_BYTES_MAX.
  */
+
 import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 import { newRecordFileName, RecordSealer, recordFilesIn } from './record-file.ts';
 
 const GATHER_MS = 100; // One piece for what happens together; an operator who looks at once sees no delay.
@@ -77,8 +79,8 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
     if (file !== null && !isFull) return file;
     await endFile();
     const key = readFileSync(options.publicKey); // Looked at for each file: it is another one when a gateway was removed.
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    const handle = await open(join(folder, newRecordFileName(beginsMs)), 'ax', 0o600);
+    mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+    const handle = await open(join(folder, newRecordFileName(beginsMs)), 'ax', FILE_MODE);
     const sealer = new RecordSealer();
     const front = sealer.front(key);
     file = { handle, sealer, beginsMs, sizeBytes: front.length }; // Closed also when its first octets cannot be written.

@@ -6,8 +6,10 @@
  * Loss:   never synced. A line that was cut by a crash is ended before the next one.
  * Errors: throws what the file system throws; the next append tries again.
  */
+
 import { closeSync, fstatSync, mkdirSync, openSync, readSync, renameSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { FILE_MODE, FOLDER_MODE } from './modes.ts';
 
 const FILE_BYTES_MAX = 32 * 1024 * 1024; // About 80,000 mails a file.
 const OLD_FILES_MAX = 7; // With the current one a quarter of a gigabyte a process.
@@ -31,11 +33,11 @@ export function rotatedFile(folder: string, name: string, options: RotatedFileOp
 
   function open(): void {
     try {
-      fd = openSync(pathOf(0), 'a+', 0o600);
+      fd = openSync(pathOf(0), 'a+', FILE_MODE);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-      mkdirSync(folder, { recursive: true, mode: 0o700 });
-      fd = openSync(pathOf(0), 'a+', 0o600);
+      mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+      fd = openSync(pathOf(0), 'a+', FILE_MODE);
     }
     sizeBytes = fstatSync(fd).size;
     if (sizeBytes > 0 && lastByteOf(fd, sizeBytes) !== 0x0a) sizeBytes += writeSync(fd, '\n'); // Cut by a crash.

@@ -5,9 +5,11 @@
  * Errors: an append rejects with the error of the system; the next one tries again, as when a full disk has room. Only
  *         after a failed sync all later ones reject, too: nothing that succeeds then proves anything.
  */
+
 import { readFileSync } from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { FILE_MODE } from './modes.ts';
 import { syncFolder } from './sync-folder.ts';
 
 export class SyncedLines {
@@ -74,7 +76,7 @@ export class SyncedLines {
 
   /** A line that was cut off by a crash must not swallow the next one. */
   async #open(): Promise<FileHandle> {
-    const file = await open(this.#path, 'a+', 0o600);
+    const file = await open(this.#path, 'a+', FILE_MODE);
     const { size } = await file.stat();
     if (size > 0) {
       const last = Buffer.alloc(1);
@@ -93,7 +95,7 @@ export class SyncedLines {
       return;
     }
     const draft = `${this.#path}.new`;
-    const file = await open(draft, 'w', 0o600);
+    const file = await open(draft, 'w', FILE_MODE);
     await file.writeFile(values.map((value) => `${JSON.stringify(value)}\n`).join(''));
     await file.datasync();
     await file.close();

@@ -5,13 +5,14 @@
  * is there again within LOOK_MS, and connections under way go on. The socket is bound under a draft name and renamed,
  * because Node removes the name that it has bound when it closes, whoever's file that is by then.
  */
+
 import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { dirname, join } from 'node:path';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
 const LOOK_MS = 1000;
-const SOCKET_MODE = 0o600;
 
 export class SocketInUse extends Error {}
 
@@ -48,7 +49,7 @@ export async function ownSocket(path: string, owner: SocketOwner): Promise<OwnSo
       next.once('error', reject);
       next.listen(draft, resolve);
     });
-    const { mode = SOCKET_MODE } = owner;
+    const { mode = FILE_MODE } = owner;
     chmodSync(draft, mode);
     if (owner.beside) writeFileSync(owner.beside.path, owner.beside.text, { mode });
     inode = statSync(draft, { bigint: true }).ino;
@@ -68,7 +69,7 @@ export async function ownSocket(path: string, owner: SocketOwner): Promise<OwnSo
     }
   }
 
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
   await open();
   let told = '';
   let mending: Promise<void> | null = null;

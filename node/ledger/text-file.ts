@@ -8,9 +8,11 @@
  *
  * Reading is synchronous: some microseconds. What cannot be written, as on a full disk, stays in memory.
  */
+
 import { createHash, type Hash } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readSync, rmSync, unlinkSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 import type { TextStore } from '#projections/text-store.ts';
 
 const PIECE_BYTES = 64 * 1024; // Written at once; so much is in memory at least.
@@ -32,10 +34,10 @@ const NOTHING: SavedTexts = { bytes: 0, sha256: createHash('sha256').digest('hex
 /** `keeps`: this process, and no other, writes the file. */
 export function textFile(path: string, { keeps }: { keeps: boolean }): TextStore {
   const made = (): number => {
-    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
     const own = keeps ? path : `${path}-${process.pid}`;
     rmSync(own, { force: true }); // Whoever reads the one before goes on with it.
-    const file = openSync(own, 'wx+', 0o600);
+    const file = openSync(own, 'wx+', FILE_MODE);
     if (!keeps) unlinkSync(own);
     return file;
   };

@@ -4,6 +4,7 @@
  *
  * Made at the first start of the mailbox, and again when the certificate comes to its end.
  */
+
 import { createPrivateKey, createPublicKey, generateKeyPair, type KeyObject } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ import type { Layout } from '#node/config/layout.ts';
 import { readCertificate, type X509Certificate } from '#node/crypto/x509/certificate.ts';
 import { issueRoot } from '#node/crypto/x509/issue-authority.ts';
 import { issueMailCertificate } from '#node/crypto/x509/issue-certificate.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { makeOpenPgpKey, readOpenPgpSecret } from '#node/keys/process/openpgp-make.ts';
 import { signWith } from '#node/keys/process/private-operations.ts';
 import { writeDurably } from '#node/queue/durable-file.ts';
@@ -36,7 +38,7 @@ export interface DemoPartner {
 }
 
 export async function demoPartner(layout: Layout, atMs: number): Promise<DemoPartner> {
-  mkdirSync(layout.mailbox, { recursive: true, mode: 0o700 });
+  mkdirSync(layout.mailbox, { recursive: true, mode: FOLDER_MODE });
   if (!isGood(demoCertificateFile(layout), atMs)) await makePartner(layout, atMs);
   const openPgp = await readOpenPgpSecret(readFileSync(openPgpSecretFile(layout)));
   return {

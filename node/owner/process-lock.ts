@@ -6,10 +6,12 @@
  * find out a copied folder: it says who holds the lock, since when, and where the folder lay then. Of a folder and its copy
  * each names whichever of the two was at work last.
  */
+
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
 const SQLITE_BUSY = 5;
 const LOOKED_AT_MS = 200; // Whoever only looks whether it is held keeps others out for a millisecond.
@@ -33,7 +35,7 @@ const ownersOf = (root: string): string => join(root, 'owners');
 /** True: it is this process's own until it ends. False: another process has it. */
 export function takeLock(root: string, name: string, supervised: boolean): boolean {
   // Under the permission model the folder is there already, and may not be made (node/config/permission-arguments.ts).
-  if (process.permission === undefined) mkdirSync(ownersOf(root), { recursive: true, mode: 0o700 });
+  if (process.permission === undefined) mkdirSync(ownersOf(root), { recursive: true, mode: FOLDER_MODE });
   const lock = new DatabaseSync(lockFileOf(root, name), { timeout: LOOKED_AT_MS });
   // Nothing is ever written, and no second file lies about.
   if (!isDone(lock, 'PRAGMA journal_mode=MEMORY; BEGIN EXCLUSIVE')) return false;
@@ -58,7 +60,7 @@ function tellCopied(root: string, name: string, holder: Holder): void {
 
 function writeRecord(path: string, holder: Holder): void {
   try {
-    writeFileSync(`${path}.tmp`, JSON.stringify(holder), { mode: 0o600 });
+    writeFileSync(`${path}.tmp`, JSON.stringify(holder), { mode: FILE_MODE });
     renameSync(`${path}.tmp`, path);
   } catch (error) {
     // A unit whose permissions were written down for an earlier version: the lock holds without the record.

@@ -2,7 +2,9 @@
  * The `portal` process: pages for partners who got a PDF. It holds no key; it seals what partners write to the public
  * spool key, so it cannot even read back an answer, and asks the desk in `protect` for every decision.
  */
+
 import { mkdirSync } from 'node:fs';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import type { StartProcess } from '#node/process/running-process.ts';
 import { spoolPublicKey } from '#node/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/spool/spool-writer.ts';
@@ -14,7 +16,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   if (!settings.portal) throw new Error('there is no `portal` in the settings');
   if (!process.permission) {
     for (const folder of [layout.portalIncoming, layout.portalReady, layout.portalSpare]) {
-      mkdirSync(folder, { recursive: true, mode: 0o700 });
+      mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     }
   }
   const desk = deskClient(layout.portalSocket);

@@ -4,10 +4,12 @@
  * On a gateway of its own its file ends. In a cluster the sealed original is kept until everything that was made of the
  * mail has left, so that another copy can be made of it when its holder is lost, and `peer` is told what to wait for.
  */
+
 import { existsSync, mkdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Layout } from '#node/config/layout.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import type { Log } from '#node/process/log.ts';
 import type { SpooledJob } from '#node/protect/line/line.ts';
 import type { MailReport } from '#node/protect/line/report.ts';
@@ -34,7 +36,7 @@ export function endMail(layout: Layout, spares: SpareKeeper, log: Log): EndMail 
     const kept = join(layout.spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
     // One is there when a held part was released: that is the whole mail, this one has fewer recipients.
     if (existsSync(kept)) return spares.end(path);
-    mkdirSync(layout.spoolKept, { recursive: true, mode: 0o700 });
+    mkdirSync(layout.spoolKept, { recursive: true, mode: FOLDER_MODE });
     await rename(path, kept).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
     });

@@ -2,10 +2,12 @@
  * What waits in the mail line, told to `web` by a small file, since it cannot be seen from outside: mails that something
  * else than themselves keeps from going on, by reason, and facts that wait for the log.
  */
+
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
 const REASON_CHARS_MAX = 200;
 
@@ -33,8 +35,8 @@ export function lineStateTeller({ lineState: path }: Pick<Layout, 'lineState'>):
     const waits = Object.entries(byReason).map(([reason, all = []]) => ({ reason, mails: all.length }));
     const text = JSON.stringify({ v: 1, facts, waits });
     if (text === told) return;
-    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    writeFileSync(`${path}.new`, text, { mode: 0o600 });
+    mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
+    writeFileSync(`${path}.new`, text, { mode: FILE_MODE });
     renameSync(`${path}.new`, path);
     told = text;
   }

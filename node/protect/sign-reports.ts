@@ -1,8 +1,10 @@
 /** Signs the reports that `send` writes to somebody outside (node/queue/reports-to-sign.ts), and puts them into the queue. */
+
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/config/layout.ts';
 import { partsOf } from '#node/dkim/mail-parts.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import type { KeysPort } from '#node/keys/port.ts';
 import type { Log } from '#node/process/log.ts';
 import { type QueueHeader, queueIdOfFile } from '#node/queue/queue-header.ts';
@@ -22,7 +24,7 @@ interface Ports {
 
 /** Gives the function that stops it; it resolves when none is under way. */
 export function signReports({ layout, keys, finish, log }: Ports): () => Promise<void> {
-  mkdirSync(layout.queueReports, { recursive: true, mode: 0o700 });
+  mkdirSync(layout.queueReports, { recursive: true, mode: FOLDER_MODE });
   let queue: QueueWriter | null = null; // Made at need: `send` may still be making the queue's key.
   let running: Promise<void> | null = null;
 

@@ -14,6 +14,7 @@ import { keepServerCertificates } from '#node/ca/server-certificates.ts';
 import { keepRecords } from '#node/decisions/keep-records.ts';
 import { loadExtensions } from '#node/extensions/load-extensions.ts';
 import { fetchClient } from '#node/fetch/client.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { importDemoPartner } from '#node/first-start/demo-partner.ts';
 import { ensureFoundations } from '#node/first-start/foundations.ts';
 import { keysClient } from '#node/keys/client.ts';
@@ -83,7 +84,7 @@ const MAILS_PER_WORKER = 8; // Enough to keep both cores busy while others wait 
 export const start: StartProcess = async (context) => {
   const { settings, layout, log } = context;
   await loadExtensions(settings.extensions);
-  mkdirSync(layout.spoolHold, { recursive: true, mode: 0o700 });
+  mkdirSync(layout.spoolHold, { recursive: true, mode: FOLDER_MODE });
   const ledger = ledgerClient(layout.ledgerSocket);
   const keys = keysClient(layout);
   const fetch = fetchClient(layout);

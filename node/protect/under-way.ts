@@ -4,7 +4,9 @@
  * One line a place, written over in the page cache (a few microseconds) and never synced: it has to survive the process,
  * not the machine; after a power cut nobody is suspected, and the attempt marks of the dispatcher still count.
  */
+
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
+import { FILE_MODE } from '#node/files/modes.ts';
 
 const LINE_OCTETS = 128; // A spool id has at most 80 octets of node name and 43 more.
 
@@ -20,7 +22,7 @@ export interface UnderWay {
 export function openUnderWay(path: string): UnderWay {
   const before = existsSync(path) ? readFileSync(path, 'latin1').split('\n') : [];
   const suspects = new Set(before.map((line) => line.trim()).filter((line) => line !== ''));
-  const fd = openSync(path, 'w', 0o600);
+  const fd = openSync(path, 'w', FILE_MODE);
   const free: number[] = [];
   let places = 0;
   const write = (place: number, text: string): void => {

@@ -5,10 +5,10 @@
  * `fs.fdatasync` (node/config/permission-arguments.ts), so there it must be a handle.
  * Errors: of the system, as they are; the file is removed then.
  */
+
 import { closeSync, fdatasync, openSync, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-
-const FILE_MODE = 0o600;
+import { FILE_MODE } from '#node/files/modes.ts';
 
 /** `write` gets the descriptor and must not keep it. */
 export async function writeDurably(path: string, write: (fd: number) => void): Promise<void> {

@@ -4,11 +4,13 @@
  * The file is complete when it has its name. The sender obeys in the order of the names and removes each file when
  * its effect is durable; a command for a mail that has left meanwhile does nothing.
  */
+
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 import { isQueueId } from './queue-header.ts';
 
 const DOMAIN_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
@@ -55,9 +57,9 @@ export const COMMAND_SUFFIX = '.json';
 /** Leaves a command for the sender. It is obeyed within a moment while the sender runs, else at its start. */
 export function dropQueueCommand(layout: Layout, command: QueueCommand, nowMs: number): void {
   const checked = queueCommandSchema.parse(command);
-  mkdirSync(layout.queueCommands, { recursive: true, mode: 0o700 });
+  mkdirSync(layout.queueCommands, { recursive: true, mode: FOLDER_MODE });
   const name = `${nowMs.toString().padStart(15, '0')}-${randomBytes(6).toString('hex')}`;
   const draft = join(layout.queueCommands, `${name}.tmp`);
-  writeFileSync(draft, JSON.stringify(checked), { mode: 0o600 });
+  writeFileSync(draft, JSON.stringify(checked), { mode: FILE_MODE });
   renameSync(draft, join(layout.queueCommands, `${name}${COMMAND_SUFFIX}`));
 }

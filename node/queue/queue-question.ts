@@ -2,11 +2,13 @@
  * What `receive` may ask the sending process: to try the mails for a domain now. A question and its answer are small files in a
  * folder that holds nothing else; whoever reads one removes it.
  */
+
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { z } from 'zod';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
 const DOMAIN_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
 const ANSWER_MS_MAX = 3000; // The client waits for it. With 100,000 waiting mails it takes a tenth of a second.
@@ -21,13 +23,13 @@ export const questionSchema = z.strictObject({ domain: z.string().min(1).max(DOM
 const answerSchema = z.strictObject({ waiting: z.number().int().nonnegative() });
 
 function put(path: string, value: object): void {
-  writeFileSync(`${path}.tmp`, JSON.stringify(value), { mode: 0o600 });
+  writeFileSync(`${path}.tmp`, JSON.stringify(value), { mode: FILE_MODE });
   renameSync(`${path}.tmp`, path);
 }
 
 /** How many mails are tried now; null: the sender has not said it in time, and does it when it runs. Rejects when the disk does. */
 export async function askQueue(folder: string, domain: string): Promise<number | null> {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   const name = `${randomBytes(8).toString('hex')}${QUESTION_SUFFIX}`;
   const answer = join(folder, `${name}${ANSWER_SUFFIX}`);
   put(join(folder, name), questionSchema.parse({ domain }));

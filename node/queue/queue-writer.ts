@@ -8,9 +8,11 @@
  * Errors: `QueueWriteError`, `queue-full` (may be tried again later) or `queue-broken` (a failed sync: an operator is
  * needed). Some of the copies may be queued then; writing all of them again is safe.
  */
+
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/config/layout.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { FolderSync } from '#node/spool/folder-sync.ts';
 import { randomOctets } from '#node/spool/random-octets.ts';
 import { Sealer } from '#node/spool/sealed-file.ts';
@@ -53,7 +55,7 @@ export interface QueueWriter {
 export function queueWriter(layout: Layout): QueueWriter {
   const publicKey = readFileSync(layout.queuePublicKey);
   if (publicKey.length !== PUBLIC_KEY_BYTES) throw new Error(`${layout.queuePublicKey} is not a public key`);
-  mkdirSync(layout.queueIncoming, { recursive: true, mode: 0o700 });
+  mkdirSync(layout.queueIncoming, { recursive: true, mode: FOLDER_MODE });
   const spares = new SpareFiles(layout.queueSpare);
   let ready: Promise<FolderSync> | null = null;
 

@@ -9,6 +9,7 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { followRunLevel } from '#node/levels/run-level.ts';
 import type { Log } from '#node/process/log.ts';
 import type { StartProcess } from '#node/process/running-process.ts';
@@ -41,7 +42,7 @@ const CHECK_MS = 20;
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const publicKey = await spoolPublicKey(layout.spoolPublicKey);
   for (const folder of [layout.spoolIncoming, layout.spoolReady, layout.spoolSpare]) {
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   }
   const tellState = stateTeller(layout.trace, log);
   const spool = await SpoolWriter.open({
@@ -134,7 +135,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
 /** For the health page: `receive.state.json` beside the trace. Under the permission model the folder is there. */
 function stateTeller(folder: string, log: Log): (state: 'ready' | 'broken' | 'stopped') => void {
   const path = join(folder, 'receive.state.json');
-  if (!process.permission) mkdirSync(folder, { recursive: true, mode: 0o700 });
+  if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   return (state) => {
     try {
       writeFileSync(path, JSON.stringify({ v: 1, state, atMs: Date.now() }));

@@ -1,6 +1,7 @@
 /**
  * The queue's own key: made at the first start, the private half readable by the sending process only.
  */
+
 import {
   closeSync,
   constants,
@@ -13,6 +14,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE, SHOWN_MODE } from '#node/files/modes.ts';
 import { boxPrivateKey, newBoxKey, openWithPrivateKey, rawPublicKey } from '#node/spool/sealed-box.ts';
 
 /** Recovers a mail's key from its box. Rejects when the box is not for this queue. */
@@ -34,14 +36,14 @@ function writeOnce(path: string, bytes: Uint8Array, mode: number): void {
 
 /** Makes what is missing. The public half always follows from the private one, never the other way. */
 export function openQueueKey(layout: Layout): OpenBox {
-  mkdirSync(layout.send, { recursive: true, mode: 0o700 });
-  mkdirSync(layout.queueReady, { recursive: true, mode: 0o700 });
+  mkdirSync(layout.send, { recursive: true, mode: FOLDER_MODE });
+  mkdirSync(layout.queueReady, { recursive: true, mode: FOLDER_MODE });
   const path = join(layout.send, 'queue.key');
-  if (!existsSync(path)) writeOnce(path, newBoxKey().privateKey, 0o600);
+  if (!existsSync(path)) writeOnce(path, newBoxKey().privateKey, FILE_MODE);
   const privateKey = boxPrivateKey(readFileSync(path));
   const publicKey = rawPublicKey(privateKey);
   if (!existsSync(layout.queuePublicKey) || !readFileSync(layout.queuePublicKey).equals(publicKey)) {
-    writeOnce(layout.queuePublicKey, publicKey, 0o644);
+    writeOnce(layout.queuePublicKey, publicKey, SHOWN_MODE);
   }
   return async (box) => openWithPrivateKey(privateKey, box);
 }

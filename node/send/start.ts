@@ -8,6 +8,7 @@
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { followRunLevel } from '#node/levels/run-level.ts';
 import { keepAliveMark } from '#node/process/alive-mark.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/process/running-process.ts';
@@ -66,7 +67,7 @@ export async function startSending(
   const openBox = openQueueKey(layout);
   await syncNamesIn(layout.send); // No mail may be sealed to a key that a power cut takes away.
   for (const folder of [layout.queueCommands, layout.queueQuestions])
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   removeLeftDrafts(layout.queueIncoming, now());
   const onBroken = (error: Error): void => {
     log.fatal({ error: error.message }, 'the queue journal cannot be written, nothing more is sent');

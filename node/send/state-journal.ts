@@ -10,9 +10,11 @@
  * or sync is final: `onBroken` is called once, waiting promises never settle, and nothing must be sent any more,
  * since it could not be marked. The process ends and starts again from what is really on disk.
  */
+
 import { mkdirSync } from 'node:fs';
 import { type FileHandle, open, rename } from 'node:fs/promises';
 import type { Layout } from '#node/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 import type { Log } from '#node/process/log.ts';
 import { journalLines, journalPath, parseJournalLine, type QueuedState } from '#node/queue/queue-state.ts';
 import { syncNamesIn } from '#node/spool/folder-sync.ts';
@@ -95,10 +97,10 @@ export async function openStateJournal(
   onBroken: (error: Error) => void,
   lookAt: LookAt = ({ expiresAtMs }) => expiresAtMs,
 ): Promise<StateJournal> {
-  mkdirSync(layout.queueState, { recursive: true, mode: 0o700 });
+  mkdirSync(layout.queueState, { recursive: true, mode: FOLDER_MODE });
   const path = journalPath(layout);
   const { waiting, left, lines, sizeBytes } = load(path, log, lookAt);
-  let file = await open(path, 'a', 0o600);
+  let file = await open(path, 'a', FILE_MODE);
   await file.truncate(sizeBytes); // A torn last line was never promised to anyone.
   await syncNamesIn(layout.queueState);
   let fileBytes = sizeBytes;
@@ -173,7 +175,7 @@ export async function openStateJournal(
     }
     leftKept = Math.max(GONE_KEPT_MAX, left.size);
     const draft = `${path}.tmp`;
-    const next = await open(draft, 'w', 0o600);
+    const next = await open(draft, 'w', FILE_MODE);
     let written: { bytes: number; lines: number };
     try {
       written = await writeLines(next, currentLines());
@@ -187,7 +189,7 @@ export async function openStateJournal(
     await rename(draft, path);
     await syncNamesIn(layout.queueState);
     await file.close();
-    file = await open(path, 'a', 0o600);
+    file = await open(path, 'a', FILE_MODE);
     fileBytes = written.bytes;
     fileLines = written.lines;
   }

@@ -6,9 +6,11 @@
  * between is harmless: noted mails still lie among the copies and are moved by the next look; a moved one is a spooled
  * mail like any other.
  */
+
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/config/layout.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import type { Log } from '#node/process/log.ts';
 import { FolderSync } from '#node/spool/folder-sync.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/spool/spool-id.ts';
@@ -57,7 +59,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
 
   async function move(owner: string, epoch: number, ids: readonly string[], claim: number): Promise<void> {
     const notes = notesOf(owner);
-    mkdirSync(layout.spoolReady, { recursive: true, mode: 0o700 });
+    mkdirSync(layout.spoolReady, { recursive: true, mode: FOLDER_MODE });
     ready ??= FolderSync.open(layout.spoolReady);
     for (let at = 0; at < ids.length; at += AT_ONCE) {
       const batch = ids.slice(at, at + AT_ONCE);

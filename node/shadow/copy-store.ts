@@ -6,10 +6,12 @@
  * Durability: `put` resolves when octets and name are on stable storage; one folder sync serves all who wait.
  * Errors: `put` rejects with CopyError `cut-off` (fewer octets than told) or `full`, else with that of the system.
  */
+
 import { mkdirSync, readdirSync, renameSync, rmSync, statfsSync } from 'node:fs';
 import { open, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 import { syncFolder } from '#node/files/sync-folder.ts';
 import { FolderSync } from '#node/spool/folder-sync.ts';
 import { SPOOL_FILE_SUFFIX, spoolIdOfFile } from '#node/spool/spool-id.ts';
@@ -50,7 +52,7 @@ export class CopyStore {
   constructor(root: string, freeBytesMin: number) {
     this.#root = root;
     this.#freeBytesMin = freeBytesMin;
-    mkdirSync(root, { recursive: true, mode: 0o700 });
+    mkdirSync(root, { recursive: true, mode: FOLDER_MODE });
     for (const entry of readdirSync(root, { withFileTypes: true })) {
       const owner = entry.name;
       if (!entry.isDirectory() || !OWNER.test(owner)) continue; // Files of this gateway lie there, too.
@@ -136,7 +138,7 @@ export class CopyStore {
   #syncOf(owner: string, folder: string): Promise<FolderSync> {
     const known = this.#syncs.get(folder);
     if (known) return known;
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     for (const above of [this.folderOf(owner), this.#root]) syncFolder(above);
     const opening = FolderSync.open(folder);
     this.#syncs.set(folder, opening);
@@ -184,7 +186,7 @@ async function gathered(path: string, body: Readable, sizeBytes: number): Promis
 }
 
 async function streamed(path: string, body: Readable): Promise<number> {
-  const file = await open(path, 'w', 0o600);
+  const file = await open(path, 'w', FILE_MODE);
   let total = 0;
   try {
     let pieces: Buffer[] = [];

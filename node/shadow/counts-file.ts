@@ -1,6 +1,8 @@
 /** How many mails have a second copy, for the status page: `shadow/counts.json`, written by `peer` when it changes. */
+
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
+import { FILE_MODE } from '#node/files/modes.ts';
 
 const count = z.number().int().nonnegative();
 
@@ -25,7 +27,7 @@ const countsSchema = z.object({
 export type ShadowCounts = z.infer<typeof countsSchema>;
 
 export function writeCounts(path: string, counts: ShadowCounts): void {
-  writeFileSync(`${path}.new`, JSON.stringify(counts), { mode: 0o600 });
+  writeFileSync(`${path}.new`, JSON.stringify(counts), { mode: FILE_MODE });
   renameSync(`${path}.new`, path);
 }
 

@@ -4,10 +4,12 @@
  * `spool/done/<spoolId>.json`. Recipients in it need nothing more and are left out before the rules are asked; queued
  * copies in it have left and are not queued again. A lost file costs doubles, never a mail, so it is not synced.
  */
+
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
 const doneSchema = z.object({
   v: z.literal(1),
@@ -27,9 +29,9 @@ export function writeDone(
   layout: Layout,
   { spoolId, recipients, left }: { spoolId: string; recipients: readonly string[]; left: readonly string[] },
 ): void {
-  mkdirSync(layout.spoolDone, { recursive: true, mode: 0o700 });
+  mkdirSync(layout.spoolDone, { recursive: true, mode: FOLDER_MODE });
   const path = pathOf(layout, spoolId);
-  writeFileSync(`${path}.new`, JSON.stringify({ v: 1, recipients, left }), { mode: 0o600 });
+  writeFileSync(`${path}.new`, JSON.stringify({ v: 1, recipients, left }), { mode: FILE_MODE });
   renameSync(`${path}.new`, path);
 }
 

@@ -9,11 +9,13 @@
  * what is here goes. Which mails were asked to be taken is on disk before they are: a restart asks again, and the answer
  * is the same. Ended before its end, everything left goes on here.
  */
+
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { z } from 'zod';
 import type { Layout } from '#node/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 import { followRunLevel } from '#node/levels/run-level.ts';
 import type { Log } from '#node/process/log.ts';
 import { listQueue } from '#node/queue/queue-tools.ts';
@@ -90,8 +92,8 @@ export class Drain {
 
   begin(): void {
     if (this.#draining) return;
-    mkdirSync(this.#ports.layout.shadow, { recursive: true, mode: 0o700 });
-    writeFileSync(this.#marker, '', { mode: 0o600 });
+    mkdirSync(this.#ports.layout.shadow, { recursive: true, mode: FOLDER_MODE });
+    writeFileSync(this.#marker, '', { mode: FILE_MODE });
     this.#draining = true;
     this.#sinceMs = performance.now();
     this.#handedOver = 0;
@@ -218,7 +220,7 @@ export class Drain {
 }
 
 function writeHanding(path: string, handing: Handing): void {
-  writeFileSync(`${path}.new`, JSON.stringify({ v: 1, ...handing }), { mode: 0o600, flush: true });
+  writeFileSync(`${path}.new`, JSON.stringify({ v: 1, ...handing }), { mode: FILE_MODE, flush: true });
   renameSync(`${path}.new`, path);
 }
 

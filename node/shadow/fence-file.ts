@@ -4,8 +4,10 @@
  * Times are of this machine's monotonic clock (`process.hrtime.bigint()`), which begins anew at each boot: the file
  * names the boot it was written in, and of another boot it says nothing but that one has to ask.
  */
+
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
+import { SHOWN_MODE } from '#node/files/modes.ts';
 
 /** Of the kernel: a new value at each boot. */
 export const BOOT_ID_FILE = '/proc/sys/kernel/random/boot_id';
@@ -36,7 +38,7 @@ export function writeFence(
   { openUntilNs, askUnless, graceMs }: FenceState,
 ): void {
   const told = { v: 1, bootId: boot, openUntilNs: String(openUntilNs), askUnless, graceMs };
-  writeFileSync(`${path}.new`, JSON.stringify(told), { mode: 0o600 });
+  writeFileSync(`${path}.new`, JSON.stringify(told), { mode: SHOWN_MODE });
   renameSync(`${path}.new`, path);
 }
 

@@ -6,9 +6,11 @@
  * - `adopted.jsonl`: adoptions by this gateway, those it granted to other holders while it had the owner's spool, and
  *   whose claim it followed. From it an owner that returns learns what is not its own any more.
  */
+
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { SyncedLines } from '#node/files/synced-lines.ts';
 import { type Progress, progressSchema } from './shadow-protocol.ts';
 
@@ -32,7 +34,7 @@ export class OwnerNotes {
   #tidying: Promise<void> = Promise.resolve();
 
   constructor(folder: string) {
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     this.#progressFile = new SyncedLines(join(folder, 'progress.jsonl'));
     this.#adoptedFile = new SyncedLines(join(folder, 'adopted.jsonl'));
     for (const line of this.#progressFile.read()) {

@@ -5,8 +5,10 @@
  * Looked at again at most every CHECK_MS. A file that cannot be read is no answer: the last one stands. After a power cut
  * it can be empty; then nothing is accepted until `peer` has told anew.
  */
+
 import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
+import { SHOWN_MODE } from '#node/files/modes.ts';
 
 const CHECK_MS = 250; // A mail named by an epoch that is over is still found: names are unique, epochs only sort them.
 
@@ -72,6 +74,6 @@ export function writeSpoolPolicy(path: string, policy: SpoolPolicy | null): void
     rmSync(path, { force: true });
     return;
   }
-  writeFileSync(`${path}.new`, JSON.stringify(policy), { mode: 0o600 });
+  writeFileSync(`${path}.new`, JSON.stringify(policy), { mode: SHOWN_MODE });
   renameSync(`${path}.new`, path);
 }

@@ -4,7 +4,9 @@
  * What it tells: `spool/shadow.json` to `receive` and `protect`, `spool/fence.json` to `send`, counts to who asks. What it
  * is told: news over two sockets (mail-news.ts), requests of other gateways by its routes.
  */
+
 import { mkdirSync } from 'node:fs';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import type { ClusterView } from '#node/ledger/cluster-port.ts';
 import type { PeerRoute } from '#node/peer/link/peer-route.ts';
 import { keepLooking } from '#node/process/keep-looking.ts';
@@ -29,7 +31,7 @@ export interface Shadow {
 
 export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   const { layout, log, cluster } = ports;
-  mkdirSync(layout.shadow, { recursive: true, mode: 0o700 });
+  mkdirSync(layout.shadow, { recursive: true, mode: FOLDER_MODE });
   let view: ClusterView | null = null;
   let adopted = 0;
   let possibleDoubles = 0;

@@ -6,6 +6,7 @@
  * mail released asks for it. A released mail is spooled again under its own spool id and decided anew. Parts of one mail
  * that are held apart share that id and go one after the other.
  */
+
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ import type { PdfWait } from '#domain/mail/line.ts';
 import type { Method } from '#domain/policy/facts.ts';
 import type { SpoolHeader } from '#domain/smtp/envelope.ts';
 import type { Layout } from '#node/config/layout.ts';
+import { FILE_MODE } from '#node/files/modes.ts';
 import { syncFolder } from '#node/files/sync-folder.ts';
 import { SPOOL_FILE_SUFFIX, spoolIdOfFile } from './spool-id.ts';
 
@@ -106,7 +108,7 @@ export function askedReleases(layout: HoldFolder): string[] {
 export function askRelease(layout: HoldFolder, holdId: string, wish: ReleaseWish): boolean {
   if (!isHeld(layout, holdId)) return false;
   const path = join(layout.spoolHold, `${holdId}${RELEASE_SUFFIX}`);
-  writeFileSync(`${path}.tmp`, JSON.stringify(wish), { mode: 0o600 });
+  writeFileSync(`${path}.tmp`, JSON.stringify(wish), { mode: FILE_MODE });
   renameSync(`${path}.tmp`, path);
   return true;
 }
@@ -196,6 +198,6 @@ function sidecar(layout: HoldFolder, holdId: string): HeldMail | null {
 /** Renamed, so that nobody who lists held mails reads half of it. */
 export function writeSidecar(layout: HoldFolder, held: HeldMail): void {
   const path = sidecarOf(layout, held.holdId);
-  writeFileSync(`${path}.tmp`, JSON.stringify(held), { mode: 0o600 });
+  writeFileSync(`${path}.tmp`, JSON.stringify(held), { mode: FILE_MODE });
   renameSync(`${path}.tmp`, path);
 }

@@ -5,12 +5,14 @@
  * with its header put in front last. `commit` resolves when the mail would survive a power cut: data synced, renamed
  * from `incoming` into `ready`, folder synced. Until then nothing has the name of a spooled mail.
  */
+
 import { renameSync, rmSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/smtp/envelope.ts';
 import type { LetterHeader } from '#domain/webmail/letter.ts';
 import type { WrittenHeader } from '#domain/webmail/written.ts';
+import { FILE_MODE } from '#node/files/modes.ts';
 import type { FolderSync } from './folder-sync.ts';
 import { Sealer } from './sealed-file.ts';
 import type { SpareFiles } from './spare-files.ts';
@@ -77,7 +79,7 @@ export class IncomingMail {
     this.#heldBytes += bytes.length;
     if (this.#heldBytes <= MEMORY_BYTES_MAX) return undefined;
     this.#position = this.#sealer.beginLate(this.#headerBytesMax);
-    this.#file = open(this.#path, 'wx', 0o600);
+    this.#file = open(this.#path, 'wx', FILE_MODE);
     this.#file.catch((error) => this.#fail(error));
     const sealed = this.#held.flatMap((piece) => this.#sealer.push(piece));
     this.#held = [];

@@ -5,10 +5,12 @@
  * only this object has. CTR without a tag: whoever can write to an unlinked file of this process is this process.
  * Synchronous, for the worker threads of the mail line. Closed by `close`, or with the object.
  */
+
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Octets, octetsOf } from '#domain/mime/octets.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
 const MEMORY_BYTES_MAX = 1024 * 1024; // Most mails; eight of them at once are nothing.
 const READ_BYTES = 64 * 1024;
@@ -62,9 +64,9 @@ class ScratchFile {
   readonly #writer = createCipheriv('aes-256-ctr', this.#key, Buffer.alloc(BLOCK_BYTES));
 
   constructor(folder: string) {
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     const path = join(folder, randomBytes(16).toString('hex'));
-    this.fd = openSync(path, 'wx+', 0o600);
+    this.fd = openSync(path, 'wx+', FILE_MODE);
     unlinkSync(path);
     forgotten.register(this, this.fd, this);
   }

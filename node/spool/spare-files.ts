@@ -11,6 +11,7 @@
  *         before a sync of `ready` began are taken after it.
  * Rest:   the sealed octets of an ended mail stay until they are written over, REST_MS at most twice.
  */
+
 import {
   closeSync,
   constants,
@@ -25,6 +26,7 @@ import {
 } from 'node:fs';
 import { unlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { FILE_STEP_BYTES } from './sealed-file.ts';
 
 const SPARE_BYTES_MAX = 128 * 1024; // Most mails. With SPARES_MAX of them at most 128 MB, usually some 16 MB.
@@ -46,7 +48,7 @@ export interface SpareKeeper {
 
 /** What an earlier run kept is removed. */
 export function keepSpares(folder: string): SpareKeeper {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   for (const name of readdirSync(folder)) rmSync(join(folder, name), { force: true });
   const run = Date.now().toString(36);
   let serial = 0;

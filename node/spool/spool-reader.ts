@@ -4,10 +4,12 @@
  * `fs.watch` rings the door; a scan at the start and every SCAN_MS finds what it missed (its queue may overflow). The
  * same mail is told again by each scan until it is removed: the dispatcher knows what is under way.
  */
+
 import { existsSync, mkdirSync, watch } from 'node:fs';
 import { opendir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Layout } from '#node/config/layout.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { spoolIdOfFile } from './spool-id.ts';
 
 const SCAN_MS = 2000; // What the door bell missed waits this long at most.
@@ -30,7 +32,7 @@ export function spoolReader(
   isHalted: () => boolean = () => false,
 ): SpoolReader {
   const folder = layout.spoolReady;
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   let stopped = false;
   let timer: NodeJS.Timeout | null = null;
 

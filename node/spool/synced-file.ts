@@ -5,14 +5,16 @@
  * `FileHandle` are three (and `fs.fdatasync` is refused, see permission-arguments.ts).
  * Errors: of the system, as they are; the file is removed then.
  */
+
 import { closeSync, constants, openSync, rmSync, write } from 'node:fs';
+import { FILE_MODE } from '#node/files/modes.ts';
 import type { SpareFiles } from './spare-files.ts';
 
 const NEW_SYNCED = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_DSYNC;
 
 /** `path` must not exist. Its name is not synced. Without `spares` always a new file. */
 export async function writeSynced(path: string, bytes: Buffer, spares?: SpareFiles): Promise<void> {
-  const fd = spares?.take(path, bytes.length) ?? openSync(path, NEW_SYNCED, 0o600);
+  const fd = spares?.take(path, bytes.length) ?? openSync(path, NEW_SYNCED, FILE_MODE);
   try {
     await writeWhole(fd, bytes);
   } catch (error) {

@@ -2,11 +2,13 @@
  * The supervisor copies its own log lines and those of its processes to the syslog server of the settings. No other process connects
  * to that server for its log, or has to read a file for it.
  */
+
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { Layout } from '#node/config/layout.ts';
 import { syslogAddress } from '#node/config/syslog-address.ts';
+import { FILE_MODE } from '#node/files/modes.ts';
 import { readTextIfThere } from '#node/files/read-if-there.ts';
 import { copyLogLines, severityOf, writeLogLine } from '#node/process/log.ts';
 import type { ProcessContext } from '#node/process/running-process.ts';
@@ -32,7 +34,7 @@ export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
   const note = (problem: string | null): void => {
     try {
       if (problem === null) rmSync(problemFile(layout), { force: true });
-      else writeFileSync(problemFile(layout), problem, { mode: 0o600 });
+      else writeFileSync(problemFile(layout), problem, { mode: FILE_MODE });
     } catch (error) {
       log.error({ error: (error as Error).message }, 'state of syslog not written');
     }

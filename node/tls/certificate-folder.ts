@@ -6,9 +6,11 @@
  * a new key is wanted: before the end of the certificate, or when it was revoked. A certificate that does not fit the
  * key is none.
  */
+
 import { createPublicKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { FILE_MODE, FOLDER_MODE, SHOWN_MODE } from '#node/files/modes.ts';
 import { readIfThere } from '#node/files/read-if-there.ts';
 import type { Log } from '#node/process/log.ts';
 
@@ -40,9 +42,9 @@ export function writeWhole(path: string, content: string, mode: number): void {
 /** P-256: every TLS 1.2 implementation has it, and a key is made in no time. */
 function makeKey(folder: string): void {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  writeWhole(keyPath(folder), privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(), 0o600);
+  writeWhole(keyPath(folder), privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(), FILE_MODE);
   // Last: whoever finds it finds the key that it belongs to.
-  writeWhole(publicKeyPath(folder), publicKey.export({ type: 'spki', format: 'pem' }).toString(), 0o644);
+  writeWhole(publicKeyPath(folder), publicKey.export({ type: 'spki', format: 'pem' }).toString(), SHOWN_MODE);
 }
 
 function certificateOf(folder: string): ServerCertificate | null {
@@ -60,7 +62,7 @@ export function followCertificate(
   log: Log,
   on: (certificate: ServerCertificate) => void,
 ): () => void {
-  if (!process.permission) mkdirSync(folder, { recursive: true, mode: 0o700 });
+  if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   let told: Buffer | null = null;
   const look = (): void => {
     try {

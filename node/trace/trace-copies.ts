@@ -7,9 +7,11 @@
  * nothing is known), the owner goes on from it. A crash can repeat lines, which does no harm to who reads them.
  * A copy of a gateway that is gone is removed when its last line is older than what is kept of a trace.
  */
+
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KEPT_DAYS_MAX } from '#node/config/kept-days.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 import { type RotatedFile, rotatedFile } from '#node/files/rotated-file.ts';
 import {
   jsonAnswer,
@@ -72,11 +74,11 @@ export function traceCopies(root: string): TraceCopies {
     const lines = await wholeBody(body, PIECE_BYTES_MAX);
     if (lines === null) return { status: 413 };
     const folder = join(root, owner);
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     copy.file.append(lines);
     copy.at = at;
     const state = join(folder, `${journal}.at`);
-    writeFileSync(`${state}.new`, at, { mode: 0o600 });
+    writeFileSync(`${state}.new`, at, { mode: FILE_MODE });
     renameSync(`${state}.new`, state);
     return { status: 204 };
   }
@@ -100,7 +102,7 @@ function placeIn(path: string): string | null {
 }
 
 function prune(root: string, beforeMs: number, forget: (owner: string) => void): void {
-  mkdirSync(root, { recursive: true, mode: 0o700 });
+  mkdirSync(root, { recursive: true, mode: FOLDER_MODE });
   for (const owner of readdirSync(root)) {
     const folder = join(root, owner);
     const newestMs = Math.max(0, ...readdirSync(folder).map((name) => statSync(join(folder, name)).mtimeMs));

@@ -2,9 +2,11 @@
  * Fetched revocation lists on disk. After a restart, or when memory was needed for others, they serve while the servers of
  * authorities are away. One file for each address; what was fetched longest ago goes first.
  */
+
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
 const BYTES_MAX = 512 * 1024 * 1024;
 
@@ -46,8 +48,8 @@ export function listFolder(
   }
 
   async function store(path: string, octets: Uint8Array): Promise<void> {
-    await mkdir(folder, { recursive: true, mode: 0o700 });
-    await writeFile(`${path}.tmp`, octets, { mode: 0o600 });
+    await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
+    await writeFile(`${path}.tmp`, octets, { mode: FILE_MODE });
     await rename(`${path}.tmp`, path);
     await makeRoom();
   }

@@ -2,12 +2,14 @@
  * A process for a session, started ahead of it: it has loaded its code and waits, since that takes longer than everything else about a
  * sign-in. It may read and write below one folder, where links lead to the files of its mailbox once it has one.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { permissionArguments } from '#node/config/permission-arguments.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { serveChild } from '#node/process/parent-calls.ts';
 import type { ProcessContext } from '#node/process/running-process.ts';
 import type { SessionCalls, SessionStart } from './session/session-calls.ts';
@@ -61,7 +63,7 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
     socket,
     written,
     begin(start, folder, calls) {
-      mkdirSync(folder, { recursive: true, mode: 0o700 });
+      mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
       symlinkSync(folder, letters);
       Object.assign(served, calls);
       begun.resolve({ ...start, id, socket, written, folder: letters });

@@ -2,9 +2,11 @@
  * The sessions of a webmail server: for each partner who signs in a process of its own, which has the key of one mailbox for as long as
  * it lives, and may read that mailbox's files and nothing else.
  */
+
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import type { BegunSession, DoorCalls } from './door/door-calls.ts';
 import type { Session, SessionParts } from './known-session.ts';
 import { mailboxCalls } from './mailbox-calls.ts';
@@ -37,7 +39,7 @@ export function sessionsOf(parts: SessionParts): Sessions {
   let stopping = false;
   rmSync(layout.webmailSessions, { recursive: true, force: true });
   rmSync(layout.webmailWritten, { recursive: true, force: true });
-  mkdirSync(layout.webmailSessions, { recursive: true, mode: 0o700 });
+  mkdirSync(layout.webmailSessions, { recursive: true, mode: FOLDER_MODE });
   const startSpare = (): SessionChild => startSessionChild(context);
   let spare = startSpare();
 

@@ -3,10 +3,12 @@
  * trusts nothing newer, so that one that was removed while it was away learns from us, and from nobody else, that it
  * was. Nobody is let in by it: what a retired CA has issued to a client counts nowhere.
  */
+
 import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/config/layout.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { readTextIfThere } from '#node/files/read-if-there.ts';
 import { writeDurable } from '#node/files/write-durable.ts';
 import { authoritiesIn, issuerAmong, nameOfAuthority } from '#node/peer/link/trusted-authorities.ts';
@@ -22,7 +24,7 @@ export function keepFormer(cluster: string, issuer: X509Certificate): void {
   const trusted = readTextIfThere(authorityFile(cluster, 'gateway')) ?? '';
   const former = pem === null ? null : issuerAmong(trusted, new X509Certificate(pem));
   if (pem === null || former === null || former.raw.equals(issuer.raw)) return;
-  mkdirSync(folderOf(cluster), { recursive: true, mode: 0o700 });
+  mkdirSync(folderOf(cluster), { recursive: true, mode: FOLDER_MODE });
   writeDurable(join(folderOf(cluster), `${nameOfAuthority(former)}${END}`), pem + former.toString());
 }
 

@@ -5,6 +5,7 @@
  * In the folder given: `etcd.pid` (process id and the kernel's start time, so that a reused id is nobody) and
  * `etcd.log`, what etcd writes to stderr. Under systemd the gateway's unit must let it live (`KillMode=process`).
  */
+
 import { spawn } from 'node:child_process';
 import {
   closeSync,
@@ -18,6 +19,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
 const PID_FILE = 'etcd.pid';
 const LOG_FILE = 'etcd.log';
@@ -48,7 +50,7 @@ export async function ensureEtcd(command: EtcdCommand): Promise<EtcdProcess> {
   const running = runningEtcd(command.folder);
   if (running !== null) return { pid: running, adopted: true };
   const { folder, binary, line, environment } = command;
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   const log = openLog(join(folder, LOG_FILE));
   try {
     const child = spawn(binary, line, {
@@ -136,11 +138,11 @@ function openLog(path: string): number {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   }
-  return openSync(path, 'a', 0o600);
+  return openSync(path, 'a', FILE_MODE);
 }
 
 function writeWhole(path: string, content: string): void {
-  writeFileSync(`${path}.tmp`, content, { mode: 0o600 });
+  writeFileSync(`${path}.tmp`, content, { mode: FILE_MODE });
   renameSync(`${path}.tmp`, path);
 }
 

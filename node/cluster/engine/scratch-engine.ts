@@ -5,6 +5,7 @@
  *
  *   data set aside ─▶ copy, all of it counted as committed ─▶ etcd --force-new-cluster on it ─▶ read ─▶ ended, copy deleted
  */
+
 import { constants } from 'node:fs';
 import { appendFile, cp, mkdir, readdir, readFile, rm, stat, statfs, truncate } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -24,6 +25,7 @@ import {
 } from '#node/cluster/authorities/node-certificates.ts';
 import { NODE_CERTIFICATES } from '#node/cluster/certificate-names.ts';
 import type { ClusterFile } from '#node/cluster/cluster-file.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { administrationAccess, quorumAccess } from './engine-access.ts';
 import { engineProgram } from './engine-program.ts';
 import { ensureEtcd, lastWords, stopEtcd } from './etcd-process.ts';
@@ -67,7 +69,7 @@ async function discard(folder: string): Promise<void> {
 
 async function copyData(engine: string, folder: string): Promise<void> {
   const from = join(engine, 'data');
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+  await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
   const { bavail, bsize } = await statfs(folder);
   const bytes = await bytesOf(from);
   if (bavail * bsize < bytes + FREE_BYTES)

@@ -4,6 +4,7 @@
  *
  * Who was removed with the new generation is refused, and stays as it is until an operator lets it join anew.
  */
+
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -20,6 +21,7 @@ import { engineFolder } from '#node/cluster/engine/own-engine.ts';
 import { fromText, joinAnswerSchema, toText } from '#node/cluster/join-protocol.ts';
 import { READMITTED, type ReadmitRequest } from '#node/cluster/readmit-protocol.ts';
 import type { Layout } from '#node/config/layout.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { syncFolder } from '#node/files/sync-folder.ts';
 import type { PeerClient } from '#node/peer/link/peer-client.ts';
 import type { NewerGeneration } from './newer-generation.ts';
@@ -77,7 +79,7 @@ export async function adoptGeneration(
 export function moveLogAside({ ledger }: Layout, { aside }: ClusterFile): void {
   if (!aside || existsSync(aside.folder)) return;
   const made = `${aside.folder}.part`;
-  mkdirSync(made, { recursive: true, mode: 0o700 });
+  mkdirSync(made, { recursive: true, mode: FOLDER_MODE });
   for (const name of ['log', 'head', 'open', 'snapshots']) {
     const path = join(ledger, name);
     if (existsSync(path)) renameSync(path, join(made, name));

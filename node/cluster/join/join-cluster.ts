@@ -6,6 +6,7 @@
  * Everything is kept in `cluster/` as it comes; asked again with the same token it goes on where it broke off. A log that
  * the folder holds already is moved aside with its keys, never deleted. The gateway catches up when it is started.
  */
+
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -28,6 +29,7 @@ import { fromText, type JoinAnswer, type JoinRequest, toText } from '#node/clust
 import { ownAddresses } from '#node/cluster/own-addresses.ts';
 import type { Layout } from '#node/config/layout.ts';
 import type { Settings } from '#node/config/settings.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { readTextIfThere } from '#node/files/read-if-there.ts';
 import { syncFolder } from '#node/files/sync-folder.ts';
 import { writeDurable } from '#node/files/write-durable.ts';
@@ -163,7 +165,7 @@ function moveOldAside(layout: Layout, begun: Begun, atMs: number): string | null
     movedTo = join(layout.root, `before-join-${new Date(atMs).toISOString().replaceAll(/[:.]/g, '-')}`);
     writeDurable(begunFile(layout), JSON.stringify({ ...begun, movedTo }));
   }
-  mkdirSync(movedTo, { recursive: true, mode: 0o700 });
+  mkdirSync(movedTo, { recursive: true, mode: FOLDER_MODE });
   for (const path of old) {
     const target = join(movedTo, basename(path));
     if (!existsSync(target)) renameSync(path, target); // Otherwise it is the new one, of an attempt that broke off.
@@ -182,7 +184,7 @@ function formerHistory({ former }: Begun, movedTo: string | null, clusterId: str
 /** Keys to the places where they are used; those that are there already were installed before the attempt broke off. */
 function installKeys(layout: Layout): void {
   const from = joiningFolder(layout);
-  mkdirSync(layout.keys, { recursive: true, mode: 0o700 });
+  mkdirSync(layout.keys, { recursive: true, mode: FOLDER_MODE });
   const moves = [
     [nodeKeyFile(from), nodeKeyFile(layout.keys)],
     ...JOINER_CERTIFICATES.map((name) => [keyFile(from, name), keyFile(layout.cluster, name)]),

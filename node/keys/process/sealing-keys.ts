@@ -5,7 +5,9 @@
  * A removed gateway knows it, so another series is begun then: the newest one seals, the older ones still open what was
  * sealed to them.
  */
+
 import type { KeyObject } from 'node:crypto';
+import { SHOWN_MODE } from '#node/files/modes.ts';
 import { readIfThere } from '#node/files/read-if-there.ts';
 import { writeDurable } from '#node/files/write-durable.ts';
 import { KeysError } from '#node/keys/keys-error.ts';
@@ -76,7 +78,7 @@ export class SealingKeys {
     const key = this.#keys.get(this.#newest());
     if (!key) return;
     const raw = rawPublicKey(key);
-    if (!readIfThere(path)?.equals(raw)) writeDurable(path, raw, 0o644);
+    if (!readIfThere(path)?.equals(raw)) writeDurable(path, raw, SHOWN_MODE);
   }
 
   #newest(): number {

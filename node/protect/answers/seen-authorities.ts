@@ -5,6 +5,7 @@
  * Strangers write this, so that it is a small file of this gateway and not the log: one entry for an authority, AUTHORITIES_MAX
  * of them, and those that nobody uses any more are dropped.
  */
+
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
@@ -13,6 +14,7 @@ import type { Verdict } from '#domain/mail/verdict.ts';
 import type { Layout } from '#node/config/layout.ts';
 import type { X509Certificate } from '#node/crypto/x509/certificate.ts';
 import { isCa } from '#node/crypto/x509/mail-usage.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
 export const AUTHORITIES_MAX = 50; // More than anybody reads; each is some KB with its certificate.
 const CERTIFICATE_BYTES_MAX = 4096; // Those of public authorities have below 2 KB.
@@ -56,9 +58,9 @@ export function watchAuthorities(
     writing = null;
     const path = layout.seenAuthorities;
     try {
-      mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+      mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
       writeFileSync(`${path}.new`, JSON.stringify({ v: 1, authorities: [...seen.values()] }), {
-        mode: 0o600,
+        mode: FILE_MODE,
       });
       renameSync(`${path}.new`, path);
     } catch {

@@ -2,10 +2,12 @@
  * Tells `receive` which mail servers in clouds are ours, and `send` how mail goes back to them: two files, written anew when
  * something of it changes. `receive` learns digests of secret words only; the file for `send` is sealed to the queue's key.
  */
+
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { CLOUD_ADDRESSES } from '#domain/cloud/cloud-addresses.ts';
 import type { CloudWords } from '#domain/cloud/cloud-server.ts';
 import type { Layout } from '#node/config/layout.ts';
+import { FILE_MODE } from '#node/files/modes.ts';
 import type { KeysPort } from '#node/keys/port.ts';
 import type { Log } from '#node/process/log.ts';
 import { type CloudFile, type CloudWay, wayDigest } from '#node/queue/cloud-file.ts';
@@ -38,7 +40,7 @@ export function publishCloudServers({ layout, models, keys, log }: Ports): () =>
     if (state === published) return;
     const ways = await Promise.all(servers.map((server) => wayOf(server, keys)));
     const file: CloudFile = { v: 1, servers: ways };
-    writeWhole(layout.queueCloud, Buffer.concat(new Sealer(sealedTo).whole(file, [])), 0o600);
+    writeWhole(layout.queueCloud, Buffer.concat(new Sealer(sealedTo).whole(file, [])), FILE_MODE);
     // Last: what comes in can go out again.
     writeWhole(
       layout.receiveCloud,

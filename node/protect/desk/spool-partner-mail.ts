@@ -1,7 +1,9 @@
 /** Puts a mail that a partner has written in a browser into the spool, under a header that is made here. */
+
 import { mkdirSync } from 'node:fs';
 import type { Octets } from '#domain/mime/octets.ts';
 import type { SpoolHeader } from '#domain/smtp/envelope.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import type { ProcessContext } from '#node/process/running-process.ts';
 import type { SecondCopy } from '#node/shadow/second-copy.ts';
 import type { WhileSpooling } from '#node/spool/incoming-mail.ts';
@@ -31,7 +33,7 @@ export async function partnerSpool(
   { incoming, spare, lost }: { readonly incoming: string; readonly spare: string; readonly lost: string },
 ): Promise<SpoolWriter> {
   const { spoolReady: ready } = layout;
-  for (const folder of [incoming, ready, spare]) mkdirSync(folder, { recursive: true, mode: 0o700 });
+  for (const folder of [incoming, ready, spare]) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   return SpoolWriter.open({
     ...{ incoming, ready, spare, freeBytesMin: settings.receive.freeBytesMin },
     publicKey: await spoolPublicKey(layout.spoolPublicKey),

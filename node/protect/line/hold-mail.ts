@@ -4,6 +4,7 @@
  * The same hold twice is one file. Errors: those of the file system, and `SealedFileError` of the octets; the mail is
  * then still spooled.
  */
+
 import { closeSync, fdatasync, mkdirSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { PdfWait } from '#domain/mail/line.ts';
@@ -11,6 +12,7 @@ import type { Octets } from '#domain/mime/octets.ts';
 import type { Method } from '#domain/policy/facts.ts';
 import type { EnvelopeRecipient, SpoolHeader } from '#domain/smtp/envelope.ts';
 import type { Layout } from '#node/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 import { syncFolder } from '#node/files/sync-folder.ts';
 import { type HeldMail, holdIdOf, sealedOf, writeSidecar } from '#node/spool/hold-folder.ts';
 import { Sealer } from '#node/spool/sealed-file.ts';
@@ -34,12 +36,12 @@ export async function holdMail(
   recipients: readonly EnvelopeRecipient[],
   { reason, waitsFor, pdfWait, rule, organisation }: HoldReason,
 ): Promise<HeldMail> {
-  mkdirSync(layout.spoolHold, { recursive: true, mode: 0o700 });
+  mkdirSync(layout.spoolHold, { recursive: true, mode: FOLDER_MODE });
   const addresses = recipients.map((r) => r.address);
   const holdId = holdIdOf(header.spoolId, addresses);
   const path = sealedOf(layout, holdId);
   const sealer = new Sealer(readFileSync(layout.spoolPublicKey));
-  const fd = openSync(`${path}.tmp`, 'w', 0o600);
+  const fd = openSync(`${path}.tmp`, 'w', FILE_MODE);
   try {
     const envelope = { ...header.envelope, recipients };
     const write = (pieces: readonly Buffer[]): void => {

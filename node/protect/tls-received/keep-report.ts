@@ -3,6 +3,7 @@
  *
  * Where DKIM is checked, a report without a good signature is ignored (§3); elsewhere it is marked as unproven.
  */
+
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,6 +12,7 @@ import { gather } from '#domain/mime/text.ts';
 import { decodedBody } from '#domain/mime/transfer.ts';
 import { entitiesOf } from '#domain/mime/tree.ts';
 import type { Layout } from '#node/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 import { readTlsReport, type TlsReport } from './read-report.ts';
 
 const PART = /^application\/tlsrpt\+(?:gzip|json)$/;
@@ -47,10 +49,10 @@ function reportIn({ entity, octets, checked }: ClassifiedMail): TlsReport | null
 function write(report: KeptReport, folder: string): void {
   // The same report that comes twice counts once.
   const id = createHash('sha256').update(`${report.organisation}\n${report.id}`).digest('hex').slice(0, 32);
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   // The day in front, so that the oldest are the first.
   const day = new Date(report.toMs).toISOString().slice(0, 10);
-  writeFileSync(join(folder, `${day}.${id}.json`), JSON.stringify(report), { mode: 0o600 });
+  writeFileSync(join(folder, `${day}.${id}.json`), JSON.stringify(report), { mode: FILE_MODE });
   for (const old of readdirSync(folder).sort().slice(0, -KEPT_MAX))
     rmSync(join(folder, old), { force: true });
 }

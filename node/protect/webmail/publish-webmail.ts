@@ -1,7 +1,9 @@
 /** Tells `send` the webmail servers, who the gateways are there, and what the servers are to know: a file sealed to the queue's key. */
+
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { toBase64Url } from '#domain/canonical-json.ts';
 import type { Layout } from '#node/config/layout.ts';
+import { FILE_MODE } from '#node/files/modes.ts';
 import { readIfThere } from '#node/files/read-if-there.ts';
 import type { PdfKeysPort } from '#node/keys/pdf-port.ts';
 import type { KeysPort } from '#node/keys/port.ts';
@@ -49,7 +51,7 @@ export function publishWebmail({ layout, models, keys, pdfKeys, log }: Ports): (
     const state = `${keysNow}${JSON.stringify(file)}`;
     if (state !== published) {
       writeFileSync(`${layout.queueWebmail}.tmp`, Buffer.concat(new Sealer(sealedTo).whole(file, [])), {
-        mode: 0o600,
+        mode: FILE_MODE,
       });
       renameSync(`${layout.queueWebmail}.tmp`, layout.queueWebmail);
     }

@@ -5,12 +5,14 @@
  * Nothing that a server says is believed but whose mailbox it was: sender, session and id are made here, and mail goes to our own
  * domains only. A post that is taken is marked, and removed when its server has removed its own; one that cannot be read is put aside.
  */
+
 import { mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/smtp/envelope.ts';
 import type { WebmailAccount } from '#domain/webmail/webmail-account.ts';
 import { isWrittenBy, readWrittenName, type WrittenHeader } from '#domain/webmail/written.ts';
 import type { Layout } from '#node/config/layout.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { syncFolder } from '#node/files/sync-folder.ts';
 import type { KeysPort } from '#node/keys/port.ts';
 import { isLogAway } from '#node/ledger/log-away.ts';
@@ -56,7 +58,7 @@ export interface PostPorts {
 /** Gives the function that stops it. */
 export function takePosts(ports: PostPorts): () => Promise<void> {
   const folder = ports.layout.webmailPosts;
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   let lastFault = '';
 
   /** What was seen to need the log while that takes no changes. */

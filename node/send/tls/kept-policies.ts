@@ -1,6 +1,8 @@
 /** MTA-STS policies on disk: they hold over restarts, until each one's time is over. */
+
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
+import { FILE_MODE } from '#node/files/modes.ts';
 import type { Log } from '#node/process/log.ts';
 
 const KEPT_MAX = 20_000; // Some MB.
@@ -46,7 +48,7 @@ export function keptPolicies(path: string, now: () => number, log: Log): KeptPol
       kept.delete(old);
     }
     try {
-      writeFileSync(`${path}.tmp`, JSON.stringify(Object.fromEntries(kept)), { mode: 0o600 });
+      writeFileSync(`${path}.tmp`, JSON.stringify(Object.fromEntries(kept)), { mode: FILE_MODE });
       renameSync(`${path}.tmp`, path);
     } catch (error) {
       log.warn({ error: (error as Error).message }, 'MTA-STS policies are kept in memory only');

@@ -2,9 +2,11 @@
  * Counts how TLS with other domains' mail servers goes, for reports to them (RFC 8460) and for the page: one entry a
  * connection, in memory, on disk now and then. What a crash takes along are the counts of a minute.
  */
+
 import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import type { Layout } from '#node/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 import type { Log } from '#node/process/log.ts';
 import {
   dayOf,
@@ -56,8 +58,8 @@ export function tlsTally(layout: Layout, now: () => number, log: Log): TlsTally 
     isChanged = false;
     const path = tlsResultsFile(layout, day);
     try {
-      mkdirSync(tlsResultsFolder(layout), { recursive: true, mode: 0o700 });
-      await writeFile(`${path}.tmp`, JSON.stringify(Object.fromEntries(results)), { mode: 0o600 });
+      mkdirSync(tlsResultsFolder(layout), { recursive: true, mode: FOLDER_MODE });
+      await writeFile(`${path}.tmp`, JSON.stringify(Object.fromEntries(results)), { mode: FILE_MODE });
       renameSync(`${path}.tmp`, path);
     } catch (error) {
       log.warn({ error: (error as Error).message }, 'results of TLS are not written');

@@ -5,8 +5,10 @@
  * A post goes through `waits` → `taken` on this gateway and stays at its server until then, so that a crash at any moment repeats a step
  * and loses nothing.
  */
+
 import { renameSync, writeFileSync } from 'node:fs';
 import type { Layout } from '#node/config/layout.ts';
+import { FILE_MODE } from '#node/files/modes.ts';
 import { readTextIfThere } from '#node/files/read-if-there.ts';
 import type { Log } from '#node/process/log.ts';
 import type { WebmailFile, WebmailWay } from '#node/queue/webmail-file.ts';
@@ -67,7 +69,7 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
     };
     const text = JSON.stringify(state);
     if (text === written || (written === '' && rows.length === 0)) return;
-    writeFileSync(`${layout.webmailState}.tmp`, text, { mode: 0o600 });
+    writeFileSync(`${layout.webmailState}.tmp`, text, { mode: FILE_MODE });
     renameSync(`${layout.webmailState}.tmp`, layout.webmailState);
     written = text;
   }

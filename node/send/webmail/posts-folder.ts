@@ -5,10 +5,12 @@
  *   <name>.sgf.taken      is in it: its server may remove its own
  *   <name>.sgf.refused    cannot be taken: its octets stay here for an operator
  */
+
 import { mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 import { FolderSync } from '#node/spool/folder-sync.ts';
 
 const SUFFIX = '.sgf';
@@ -33,7 +35,7 @@ export interface PostsFolder {
 export const endedPost = (file: string): string | null => ENDED.exec(file)?.[1] ?? null;
 
 export async function openPostsFolder(folder: string): Promise<PostsFolder> {
-  if (!process.permission) mkdirSync(folder, { recursive: true, mode: 0o700 });
+  if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   for (const file of readdirSync(folder))
     if (file.endsWith('.tmp')) rmSync(join(folder, file), { force: true });
   const sync = await FolderSync.open(folder);
@@ -47,7 +49,7 @@ export async function openPostsFolder(folder: string): Promise<PostsFolder> {
     },
     async save(name, octets) {
       const draft = at(name, '.tmp');
-      const file = await open(draft, 'w', 0o600);
+      const file = await open(draft, 'w', FILE_MODE);
       try {
         for await (const piece of octets as AsyncIterable<Buffer>) await file.writeFile(piece);
         await file.datasync();

@@ -5,10 +5,12 @@
  * Shape:  `<folder>/<SHA-256 of the file>.jsonl`: a line about the import, then one for each file that is through. A line that
  *         a crash has cut off counts for nothing: its file is imported once more, and found as known.
  */
+
 import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 import type { JobEntry } from './imports-port.ts';
 
 const JOURNALS_MAX = 10; // Of imports that nobody has gone on with; the latest ones.
@@ -62,8 +64,9 @@ export function openJournal(
   const file = createHash('sha256').update(bytes).digest('hex');
   const path = join(folder, `${file}.jsonl`);
   const files = new Map(readJournal(path)?.files.map(({ at, entries }) => [at, entries]));
-  const append = (line: object): void => appendFileSync(path, `${JSON.stringify(line)}\n`, { mode: 0o600 });
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const append = (line: object): void =>
+    appendFileSync(path, `${JSON.stringify(line)}\n`, { mode: FILE_MODE });
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   if (files.size === 0) {
     rmSync(path, { force: true });
     append(head);

@@ -7,9 +7,11 @@
  * Keys: `mail!<id>` → parts; `time!<moment>`; `term!<field>!<value>` NUL `<moment>` for each term of trace-terms.ts;
  * `tail!<journal>` → checkpoint, written in one batch with what was read up to it.
  */
+
 import { mkdirSync } from 'node:fs';
 import { ClassicLevel } from 'classic-level';
 import { KEPT_DAYS_MAX } from '#node/config/kept-days.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import type { Log } from '#node/process/log.ts';
 import { JOURNALS } from '#node/trace/journal.ts';
 import { newLines, type TailCheckpoint } from '#node/trace/journal-tail.ts';
@@ -56,7 +58,7 @@ export async function openTraceIndex(
   log: Log,
   keptDays = KEPT_DAYS_MAX,
 ): Promise<TraceIndex> {
-  mkdirSync(folders.index, { recursive: true, mode: 0o700 });
+  mkdirSync(folders.index, { recursive: true, mode: FOLDER_MODE });
   const store: Store = new ClassicLevel(folders.index);
   await store.open();
   if ((await store.get('format')) !== FORMAT) {

@@ -1,8 +1,10 @@
 /** The sealed files of a webmail server: one folder a mailbox, since a session may read its own one and no other. */
+
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 import { FolderSync } from '#node/spool/folder-sync.ts';
 import { ITEM_NAME } from '#node/webmail/protocol/delivery.ts';
 import type { ItemRow } from './mailbox-rows.ts';
@@ -40,7 +42,7 @@ export interface ItemFiles {
 export async function openItemFiles(folder: string, freeBytesMin: number): Promise<ItemFiles> {
   const [incoming, items] = [join(folder, 'incoming'), join(folder, 'items')];
   rmSync(incoming, { recursive: true, force: true }); // Nobody was told that it is kept.
-  for (const path of [incoming, items]) mkdirSync(path, { recursive: true, mode: 0o700 });
+  for (const path of [incoming, items]) mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
   const itemsSync = await FolderSync.open(items);
   /** Mailboxes whose folder is on stable storage. */
   const known = new Set<string>();
@@ -70,7 +72,7 @@ export async function openItemFiles(folder: string, freeBytesMin: number): Promi
     async name(draft, mailbox, item) {
       const target = folderOf(mailbox);
       if (!known.has(mailbox)) {
-        mkdirSync(target, { recursive: true, mode: 0o700 });
+        mkdirSync(target, { recursive: true, mode: FOLDER_MODE });
         await itemsSync.sync();
         known.add(mailbox);
       }
@@ -98,7 +100,7 @@ export async function openItemFiles(folder: string, freeBytesMin: number): Promi
 }
 
 async function written(path: string, content: AsyncIterable<Uint8Array>): Promise<number> {
-  const file = await open(path, 'wx', 0o600);
+  const file = await open(path, 'wx', FILE_MODE);
   let held: Uint8Array[] = [];
   let heldBytes = 0;
   let sizeBytes = 0;

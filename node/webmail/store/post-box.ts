@@ -2,8 +2,10 @@
  * What partners have written, sealed to the gateways. It stays until one of them has it in its mail line; in a cluster that is the one
  * that has fetched it, so that it arrives once. Another one takes it over when that gateway has been silent for long.
  */
+
 import { mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { readTextIfThere } from '#node/files/read-if-there.ts';
 import { syncFolder } from '#node/files/sync-folder.ts';
 import { writeDurable } from '#node/files/write-durable.ts';
@@ -34,7 +36,7 @@ export interface PostBox {
 }
 
 export function openPostBox(folder: string, nowMs: () => number = () => performance.now()): PostBox {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   /** Of the same mail there are several after a double click. */
   const waiting = new Set<{ readonly name: string; readonly end: () => void }>();
   const keptOnes = new Set<string>();

@@ -2,9 +2,11 @@
  * What the partner writes, sealed in the process of the session while it comes in: to the gateways' key, and to that of the mailbox.
  * Only sealed octets reach the disk.
  */
+
 import { mkdirSync } from 'node:fs';
 import type { LetterHeader } from '#domain/webmail/letter.ts';
 import type { WrittenHeader } from '#domain/webmail/written.ts';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import type { AnswerFile } from '#node/portal/answer-upload.ts';
 import { spoolFile } from '#node/portal/spool-file.ts';
 import { SpoolWriter } from '#node/spool/spool-writer.ts';
@@ -37,7 +39,7 @@ export async function writtenFiles(
     const [incoming, ready, spare] = ['incoming', 'ready', 'spare'].map((part) =>
       sealedFolder(folder, to, part),
     ) as [string, string, string];
-    for (const path of [incoming, ready, spare]) mkdirSync(path, { recursive: true, mode: 0o700 });
+    for (const path of [incoming, ready, spare]) mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
     return SpoolWriter.open({ incoming, ready, spare, publicKey: () => key, freeBytesMin: 0, onBroken });
   };
   const [posts, own] = [await spoolOf('post', keys.gateways), await spoolOf('own', keys.mailbox)];
