@@ -32,7 +32,7 @@ import { hostsOfMember } from '#node/cluster/own-addresses.ts';
 import type { KeysPort } from '#node/keys/port.ts';
 import { errorCode, execute } from '#node/ledger/execute.ts';
 import type { LedgerPort } from '#node/ledger/port.ts';
-import { VERSION } from '#node/process/version.ts';
+import { RELEASE, VERSION } from '#node/process/version.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { claimToken } from './join-token.ts';
 
@@ -144,7 +144,7 @@ function whyNot({ atMs: theirs, version }: JoinRequest, atMs: number): Admission
   if (Math.abs(differenceMs) > CLOCK_DIFFERENCE_MS_MAX) {
     return refused('clock', `${Math.round(differenceMs / 1000)}`);
   }
-  const order = compareVersions(version, VERSION);
+  const order = compareVersions(version, RELEASE);
   if (order === 0) return null;
   return refused(order < 0 ? 'older-version' : 'newer-version', VERSION);
 }

@@ -37,7 +37,7 @@ import { loadNodeKey, nodeKeyFile } from '#node/keys/process/node-key.ts';
 import { ClusterError } from '#node/ledger/cluster-error.ts';
 import { newNodeId, writeIdentity } from '#node/ledger/log/identity.ts';
 import { readsFormat } from '#node/ledger/log/own-format.ts';
-import { VERSION } from '#node/process/version.ts';
+import { RELEASE } from '#node/process/version.ts';
 import { rawPublicKey } from '#node/spool/sealed-box.ts';
 import { askToJoin } from './ask-to-join.ts';
 import { type Begun, begunFile, begunSchema, joiningFolder } from './begun-join.ts';
@@ -136,7 +136,7 @@ function requestOf({ settings, layout, nowMs }: JoinOptions, token: JoinToken, b
     witness: false,
     node: begun.node,
     name: settings.node,
-    version: VERSION,
+    version: RELEASE,
     atMs: nowMs(),
     publicKey: rawEd25519(createPrivateKey(begun.signingKey)).toString('base64url'),
     nodeKey: rawPublicKey(nodeKey).toString('base64url'),

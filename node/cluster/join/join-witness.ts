@@ -35,7 +35,7 @@ import { writeDurable } from '#node/files/write-durable.ts';
 import { ClusterError } from '#node/ledger/cluster-error.ts';
 import { newNodeId } from '#node/ledger/log/identity.ts';
 import { readsFormat } from '#node/ledger/log/own-format.ts';
-import { VERSION } from '#node/process/version.ts';
+import { RELEASE } from '#node/process/version.ts';
 import { askToJoin } from './ask-to-join.ts';
 import type { JoinOptions } from './join-cluster.ts';
 import { type JoinToken, readToken } from './join-token.ts';
@@ -118,7 +118,7 @@ function requestOf({ settings, layout, nowMs }: JoinOptions, token: JoinToken, n
     witness: true,
     node,
     name: settings.node,
-    version: VERSION,
+    version: RELEASE,
     atMs: nowMs(),
     publicKey: rawEd25519(createPrivateKey(pem)).toString('base64url'),
     nodeKey: '',

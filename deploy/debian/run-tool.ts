@@ -1,0 +1,17 @@
+/** Runs a tool of the build, so that what it says does not depend on the language and the time zone of the machine. */
+import { execFileSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+
+/** The checkout that this script belongs to. */
+export const ROOT = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '');
+
+/** What it prints. Its errors go to ours; throws when it fails. */
+export function runTool(cwd: string, program: string, ...words: string[]): string {
+  return execFileSync(program, words, {
+    cwd,
+    env: { ...process.env, LC_ALL: 'C.UTF-8', TZ: 'UTC' },
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+    maxBuffer: 2 ** 28,
+  });
+}

@@ -1,0 +1,17 @@
+/** All files of the package that systemd reads: units, users, folders. */
+import { readFileSync } from 'node:fs';
+
+export interface SystemFile {
+  /** From the root of the machine, without the first slash. */
+  readonly path: string;
+  readonly text: string;
+  readonly mode: number;
+}
+
+export function systemFiles(): SystemFile[] {
+  return ['sealgate.service', 'sealgate-network.service'].map((name) => ({
+    path: `usr/lib/systemd/system/${name}`,
+    text: readFileSync(new URL(`../${name}`, import.meta.url), 'utf8'),
+    mode: 0o644,
+  }));
+}
