@@ -30,7 +30,7 @@ function leftOut(layout: Layout): ReadonlySet<string> {
   return new Set([
     // Of the processes that run now, and of this machine.
     ...[join(root, 'run'), join(root, 'lost+found'), layout.owners, layout.unpacked, layout.restored],
-    ...[layout.protectAlive, layout.sendAlive, layout.sendFence, layout.receivePolicyUntil],
+    ...[layout.sendFence, layout.receivePolicyUntil],
     layout.queueQuestions,
     layout.levels,
     // The log comes from `ledger`, at one position. An old copy of the engine could undo changes.

@@ -47,9 +47,10 @@ export interface Layout {
   readonly renderSocket: string;
   /** `spool.pub`: raw X25519 public key that `receive` seals to. Written by `keys`, read by `receive`. */
   readonly spoolPublicKey: string;
-  /** Signs of life (alive-mark.ts) of the processes without a socket. */
-  readonly protectAlive: string;
-  readonly sendAlive: string;
+  /** Sign of life of `protect` (node/ipc/pulse.ts), for `web`. */
+  readonly protectPulseSocket: string;
+  /** The same of `send`, in a folder of its own: the only one below `run/` that it may touch. */
+  readonly sendPulseSocket: string;
   /** Key and certificate of the listeners (node/tls/). The key is read by `receive` only; `protect` puts the certificate there. */
   readonly receiveTls: string;
   /** The same for the page. */
@@ -60,8 +61,10 @@ export interface Layout {
   readonly receivePolicy: string;
   /** Connection rules and limits for all connections, for `receive`. Written by `protect`. */
   readonly receiveDoor: string;
-  /** In a cluster: until when nothing newer can be missing there (node/protect/policy-until.ts). */
+  /** There in a cluster, where something newer can be missing in it. Written by `protect`. */
   readonly receivePolicyUntil: string;
+  /** Of `protect`, for `receive`: until when nothing is missing (node/protect/policy-until.ts). */
+  readonly policyUntilSocket: string;
   /** Mail servers in clouds, for `receive`. Written by `protect`. */
   readonly receiveCloud: string;
   /** `receive` writes here and renames into `spoolReady`. Same file system. */
@@ -202,14 +205,15 @@ export function layoutOf(root: string): Layout {
     fetchedLists: at('validate', 'lists'),
     renderSocket: at('run', 'render.sock'),
     spoolPublicKey: at('spool', 'spool.pub'),
-    protectAlive: at('spool', 'protect.alive'),
-    sendAlive: at('queue', 'state', 'send.alive'),
+    protectPulseSocket: at('run', 'protect.sock'),
+    sendPulseSocket: at('run', 'send', 'pulse.sock'),
     receiveTls: at('receive', 'tls'),
     webTls: at('web', 'tls'),
     publishTls: at('publish', 'tls'),
     receivePolicy: at('spool', 'receive-policy.json'),
     receiveDoor: at('spool', 'receive-door.json'),
     receivePolicyUntil: at('spool', 'receive-policy-until'),
+    policyUntilSocket: at('run', 'policy-until.sock'),
     receiveDevices: at('spool', 'receive-devices.json'),
     receiveCloud: at('spool', 'receive-cloud.json'),
     spoolIncoming: at('spool', 'incoming'),

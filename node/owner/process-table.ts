@@ -8,8 +8,8 @@ import { existsSync } from 'node:fs';
 import type { Layout } from '#node/config/layout.ts';
 import type { Settings } from '#node/config/settings.ts';
 import { answers } from '#node/ipc/answers.ts';
+import { lives } from '#node/ipc/pulse.ts';
 import { portalPermissions } from '#node/portal/permissions.ts';
-import { lives } from '#node/process/alive-mark.ts';
 import { publishPermissions } from '#node/publish/permissions.ts';
 import { receivePermissions } from '#node/receive/permissions.ts';
 import { sendPermissions } from '#node/send/permissions.ts';
@@ -64,9 +64,14 @@ const TABLE = {
     need: 'deliver',
     isWanted: always,
     permissions: sendPermissions,
-    answers: (_, l) => lives(l.sendAlive),
+    answers: (_, l) => lives(l.sendPulseSocket),
   },
-  protect: { need: 'accept', isWanted: always, permissions: null, answers: (_, l) => lives(l.protectAlive) },
+  protect: {
+    need: 'accept',
+    isWanted: always,
+    permissions: null,
+    answers: (_, l) => lives(l.protectPulseSocket),
+  },
   fetch: {
     need: 'beside',
     isWanted: always,

@@ -3,11 +3,13 @@
  *
  * A mail domain can be added on another gateway while this one is off, behind, or cut off. Until it has heard of that, its
  * "no such domain" would send a mail back that the others take; so whom it does not know then is asked to try again later.
- * A gateway on its own has no such file: nobody else can add anything.
+ * The time is told on a socket, and a file says that it has to be asked for. A gateway on its own has no such file: nobody else can
+ * add anything.
  */
-import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { LogStatus } from '#consensus/event-log.ts';
 import type { Layout } from '#node/config/layout.ts';
+import { serveWord } from '#node/ipc/told-word.ts';
 import type { Log } from '#node/process/log.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
@@ -15,38 +17,32 @@ const LOOK_MS = 1000;
 const LASTS_MS = 5000; // Some looks; a restart takes about as long.
 
 /** Gives the function that stops it; from then on nothing is refused for good. */
-export function tellPolicyUntil(
-  { receivePolicyUntil: path }: Pick<Layout, 'receivePolicyUntil'>,
+export async function tellPolicyUntil(
+  { receivePolicyUntil: path, policyUntilSocket }: Pick<Layout, 'receivePolicyUntil' | 'policyUntilSocket'>,
   models: Pick<ReadModels, 'position'>,
   statusOf: () => Promise<LogStatus>,
   log: Log,
-): () => void {
+): Promise<() => Promise<void>> {
   let stopped = false;
-  let inCluster = false;
-  const tell = (untilMs: number): void => {
-    writeFileSync(`${path}.tmp`, String(untilMs), { mode: 0o640 });
-    renameSync(`${path}.tmp`, path);
-  };
+  let untilMs = 0;
+  const complain = (error: Error): void =>
+    log.error({ error: error.message }, 'recipients cannot be refused for good');
   const look = async (): Promise<void> => {
     const atMs = Date.now();
     const status = await statusOf().catch(() => null);
-    if (stopped) return;
-    try {
-      if (status?.mode === 'single') return rmSync(path, { force: true });
-      inCluster ||= status !== null;
-      if (status === null) return;
-      if (isAllHere(status, models.position)) tell(atMs + LASTS_MS);
-      else if (!existsSync(path)) tell(0); // A member since its last start, or since an upgrade.
-    } catch (error) {
-      log.error({ error: (error as Error).message }, 'recipients cannot be refused for good');
-    }
+    if (stopped || status === null) return;
+    if (status.mode === 'single') return rmSync(path, { force: true });
+    // Earlier versions read the time in it.
+    if (!existsSync(path)) writeFileSync(path, '0', { mode: 0o640 });
+    if (isAllHere(status, models.position)) untilMs = atMs + LASTS_MS;
   };
-  void look();
-  const timer = setInterval(() => void look(), LOOK_MS);
+  void look().catch(complain);
+  const socket = await serveWord(policyUntilSocket, () => String(untilMs), complain);
+  const timer = setInterval(() => void look().catch(complain), LOOK_MS);
   return () => {
     stopped = true;
     clearInterval(timer);
-    if (inCluster) tell(0);
+    return socket.close();
   };
 }
 

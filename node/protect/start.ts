@@ -17,6 +17,7 @@ import { fetchClient } from '#node/fetch/client.ts';
 import { FOLDER_MODE } from '#node/files/modes.ts';
 import { importDemoPartner } from '#node/first-start/demo-partner.ts';
 import { ensureFoundations } from '#node/first-start/foundations.ts';
+import { servePulse } from '#node/ipc/pulse.ts';
 import { keysClient } from '#node/keys/client.ts';
 import { pdfKeysClient } from '#node/keys/pdf-client.ts';
 import { ledgerClient } from '#node/ledger/client.ts';
@@ -24,7 +25,6 @@ import { clusterClient } from '#node/ledger/cluster-client.ts';
 import { feedModels } from '#node/ledger/models-feed.ts';
 import { textFile } from '#node/ledger/text-file.ts';
 import { followRunLevel } from '#node/levels/run-level.ts';
-import { keepAliveMark } from '#node/process/alive-mark.ts';
 import type { StartProcess } from '#node/process/running-process.ts';
 import { answersTo } from '#node/protect/answers/answer.ts';
 import { askedPeople } from '#node/protect/answers/asked-people.ts';
@@ -142,7 +142,7 @@ export const start: StartProcess = async (context) => {
   const stopTellingDevices = tellDevices(layout, models, log);
   const stopTellingDoor = tellDoor(layout, models, log);
   const stopClouds = publishCloudServers({ layout, models, keys, log });
-  const stopTelling = tellPolicyUntil(layout, models, () => ledger.status(), log);
+  const stopTelling = await tellPolicyUntil(layout, models, () => ledger.status(), log);
   const cluster = clusterClient(layout.ledgerSocket);
   const requestPorts = { ports: { ledger, keys }, models, node, log, nowMs };
   const stopChores = keepCertificates({
@@ -244,7 +244,9 @@ export const start: StartProcess = async (context) => {
     ? await startDesk(context, { models, ledger, keys, outbox, nowMs, finish })
     : null;
   const webmail = await startWebmail(context, { models, ledger, keys, pdfKeys, journal, finish, nowMs });
-  const removeMark = keepAliveMark(layout.protectAlive);
+  const pulse = await servePulse(layout.protectPulseSocket, (error) =>
+    log.error({ error: error.message }, 'fault'),
+  );
   const stopPdfWaits = watchPdfWaits({
     ...pdfPorts,
     handMailboxOver: (account, sender) => isHandedOver(pdfPorts, account, sender),
@@ -272,12 +274,12 @@ export const start: StartProcess = async (context) => {
       spares.stop();
       seen.stop();
       await ending.close();
-      removeMark();
+      await pulse.close();
       stopPublishing();
       stopTellingDevices();
       stopTellingDoor();
       stopClouds();
-      stopTelling();
+      await stopTelling();
       stopServers();
       stopResponder();
       stopExternal();

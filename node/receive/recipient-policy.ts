@@ -12,6 +12,7 @@ import { ruledRecipientMatcher } from '#domain/policy/ruled-recipients.ts';
 import type { Layout } from '#node/config/layout.ts';
 import { readTextIfThere } from '#node/files/read-if-there.ts';
 import { toldFile } from '#node/files/told-file.ts';
+import { askWord } from '#node/ipc/told-word.ts';
 import type { Log } from '#node/process/log.ts';
 
 const policyFile = z.object({
@@ -41,18 +42,23 @@ export interface RecipientPolicy {
   /** What is to be asked about a recipient in a domain of ours; `known` and `unknown` are answers. */
   judge(address: string): 'known' | 'unknown' | 'ask';
   /** False: somebody may be known to the cluster already whom this gateway does not know yet. */
-  isAllKnown(): boolean;
+  isAllKnown(): Promise<boolean>;
 }
 
 export function recipientPolicyFrom(
-  { receivePolicy: path, receivePolicyUntil }: Pick<Layout, 'receivePolicy' | 'receivePolicyUntil'>,
+  layout: Pick<Layout, 'receivePolicy' | 'receivePolicyUntil' | 'policyUntilSocket'>,
   log: Log,
 ): RecipientPolicy {
-  const current = toldFile(path, toldBy, log);
+  const current = toldFile(layout.receivePolicy, toldBy, log);
+  let asking: Promise<string | null> | null = null; // One question for all who wait.
   return {
-    isAllKnown() {
-      const until = readTextIfThere(receivePolicyUntil);
-      return until === null || Date.now() < Number(until);
+    async isAllKnown() {
+      if (readTextIfThere(layout.receivePolicyUntil) === null) return true;
+      asking ??= askWord(layout.policyUntilSocket).finally(() => {
+        asking = null;
+      });
+      const untilMs = Number(await asking);
+      return Date.now() < untilMs;
     },
     isOurs: (domain) => current()?.checks.has(domain) ?? null,
     homeDomain(hostname) {

@@ -147,7 +147,7 @@ export class Transaction {
   }
 
   /** What must be refused now would otherwise come back as a report to a sender who may be forged. */
-  async #refusalOf(address: string): Promise<Reply | null> {
+  async #refusalOf(address: string, isAllKnown = false): Promise<Reply | null> {
     const { recipients, mailServer } = this.#context;
     const isOurs = recipients.isOurs(address.slice(address.lastIndexOf('@') + 1));
     if (isOurs === null) return REPLIES.localError;
@@ -156,7 +156,9 @@ export class Transaction {
       this.#isProvisional = true; // Whose mail it is stands in its header.
       return null;
     }
-    if (known === 'unknown' && !recipients.isAllKnown()) return REPLIES.notKnownYet;
+    // Judged again after the answer: he may have become known while it was on its way.
+    if (known === 'unknown' && !isAllKnown)
+      return (await recipients.isAllKnown()) ? this.#refusalOf(address, true) : REPLIES.notKnownYet;
     if (!isOurs) return REPLIES.relayDenied;
     if (known === 'unknown') return REPLIES.noSuchRecipient;
     if (known === 'ask' && (await mailServer.ask(address)) === 'refused') return REPLIES.noSuchRecipient;

@@ -2,7 +2,7 @@
  * What the sending process may read and write: its queue, its own key, its trace. No mail of the spool, no key of a
  * person, one socket of another process, on which it tells what it has done.
  */
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Layout } from '#node/config/layout.ts';
 import { permissionArguments } from '#node/config/permission-arguments.ts';
 import type { Settings } from '#node/config/settings.ts';
@@ -38,6 +38,7 @@ export function sendPermissions(settings: Settings, layout: Layout): string[] {
       layout.queueCommands,
       layout.queueQuestions,
       layout.webmailPosts,
+      dirname(layout.sendPulseSocket),
     ],
     present: [layout.trace, layout.owners],
   });

@@ -1,16 +1,17 @@
 /**
  * The sending process: takes sealed mails from the queue on disk and hands them over by SMTP.
  *
- * It holds the queue's key and nothing else; nobody can connect to it. It is told of new mails by the folder itself,
+ * It holds the queue's key and nothing else; it takes no calls. It is told of new mails by the folder itself,
  * and takes commands as files. In a cluster it tells `peer` what became of mails, and begins deliveries only as long as
  * the fence is open (node/shadow/delivery-fence.ts).
  */
 
 import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { FOLDER_MODE } from '#node/files/modes.ts';
+import type { OwnSocket } from '#node/ipc/own-socket.ts';
+import { servePulse } from '#node/ipc/pulse.ts';
 import { followRunLevel } from '#node/levels/run-level.ts';
-import { keepAliveMark } from '#node/process/alive-mark.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/process/running-process.ts';
 import { queueFileOf, queueIdOfFile } from '#node/queue/queue-header.ts';
 import { type QueueWriter, queueWriter } from '#node/queue/queue-writer.ts';
@@ -124,7 +125,7 @@ export async function startSending(
   const answer = questionsAnswered(layout.queueQuestions, running, log);
   const questions = await watchedFolder(layout.queueQuestions, answer, log);
   const tick = setInterval(() => running.tick(), TICK_MS);
-  const removeMark = keepAliveMark(layout.sendAlive);
+  const pulse = await pulseOf(context);
   log.info({ deferred: journal.waiting.size }, 'sending');
   return {
     async stop() {
@@ -134,9 +135,8 @@ export async function startSending(
       clearInterval(tick);
       clouds.stop();
       webmail.stop();
-      removeMark();
       // Together: nothing more begins from here on, while the last one ends.
-      await Promise.all([running.stop(STOP_WITHIN_MS), courier.stop()]);
+      await Promise.all([running.stop(STOP_WITHIN_MS), courier.stop(), pulse?.close()]);
       outside.stop();
       await tally.stop();
       spares.stop();
@@ -146,6 +146,16 @@ export async function startSending(
       traceJournal.close();
     },
   };
+}
+
+/** Null in a unit whose permissions were written down for an earlier version: mail leaves all the same. */
+async function pulseOf({ layout, log }: ProcessContext): Promise<OwnSocket | null> {
+  const folder = dirname(layout.sendPulseSocket);
+  if (process.permission?.has('fs.write', layout.sendPulseSocket) === false) {
+    log.error({ folder }, 'the status shows send as down until it may read and write this folder');
+    return null;
+  }
+  return servePulse(layout.sendPulseSocket, (error) => log.error({ error: error.message }, 'fault'));
 }
 
 interface Parts {

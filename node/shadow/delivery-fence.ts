@@ -7,7 +7,7 @@
  * On a gateway of its own there is no file, and the gate is open.
  */
 import type { Log } from '#node/process/log.ts';
-import { bootId, type FenceState, readFence } from './fence-file.ts';
+import { bootId, type Extension, readFence, type WrittenFence } from './fence-file.ts';
 import type { Verdict } from './local-wire.ts';
 import type { NewsClient } from './news-client.ts';
 
@@ -32,7 +32,7 @@ export interface DeliveryFence {
 
 export interface DeliveryFencePorts {
   readonly path: string;
-  readonly news: Pick<NewsClient, 'verdicts' | 'tellDoubtful'>;
+  readonly news: Pick<NewsClient, 'verdicts' | 'extension' | 'tellDoubtful'>;
   readonly nowNs: () => bigint;
   readonly log: Log;
 }
@@ -44,7 +44,9 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
     knownBoot ??= bootId();
     return knownBoot;
   };
-  let fence: FenceState | null = null;
+  let fence: WrittenFence | null = null;
+  let extension: Extension | null = null;
+  let extending = false;
   let lookedMs = Number.NEGATIVE_INFINITY;
   let failing = false;
   const answers = new Map<string, { verdict: Verdict; atMs: number }>();
@@ -53,14 +55,25 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
   let closedMs = 0;
   let tickedMs = performance.now();
 
+  function isInTime(): boolean {
+    if (fence === null || nowNs() < fence.openUntilNs) return true;
+    return extension?.edition === fence.edition && nowNs() < extension.openUntilNs;
+  }
+
+  async function extend(): Promise<void> {
+    extending = true;
+    extension = (await news.extension()) ?? extension;
+    extending = false;
+  }
+
   function look(): void {
     const nowMs = performance.now();
-    const isOpen = fence === null || nowNs() < fence.openUntilNs;
-    if (nowMs - lookedMs < (isOpen ? LOOK_MS : LOOK_CLOSED_MS)) return;
+    if (nowMs - lookedMs < (isInTime() ? LOOK_MS : LOOK_CLOSED_MS)) return;
     lookedMs = nowMs;
     try {
       fence = readFence(path, boot);
       failing = false;
+      if (fence !== null && !extending) void extend();
     } catch (error) {
       if (!failing) log.error({ error: (error as Error).message }, 'fence cannot be read, mails wait');
       failing = true;
@@ -86,13 +99,14 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
     asking = false;
   }
 
+  look(); // The first extension is there before the first mail.
   return {
     verdict(spoolId) {
       look();
       if (failing) return 'wait';
       if (fence === null) return 'go';
       if (fence.askUnless !== '' && !spoolId.startsWith(fence.askUnless)) return asked(spoolId);
-      if (nowNs() < fence.openUntilNs) return 'go';
+      if (isInTime()) return 'go';
       const verdict = asked(spoolId);
       return verdict === 'wait' && closedMs >= fence.graceMs ? 'doubtful' : verdict;
     },
@@ -102,7 +116,7 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
       const nowMs = performance.now();
       const stepMs = Math.min(nowMs - tickedMs, STEP_MS_MAX);
       tickedMs = nowMs;
-      const isOpen = !failing && (fence === null || nowNs() < fence.openUntilNs);
+      const isOpen = !failing && isInTime();
       closedMs = isOpen ? 0 : closedMs + stepMs;
       if (isOpen && (fence === null || fence.askUnless === '')) answers.clear();
       if (wanted.size > 0 && !asking) void ask();

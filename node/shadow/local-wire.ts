@@ -50,6 +50,8 @@ export interface ProgressCalls {
   /** Mails that went out although it was not sure that no other gateway sends them. */
   doubtful: { count: number };
   verdicts: { ids: readonly string[] };
+  /** Of the fence (fence-file.ts). */
+  extension: null;
 }
 
 /** `drop`: another gateway has it; `wait`: not known yet. */

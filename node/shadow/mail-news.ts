@@ -9,6 +9,7 @@ import type { Log } from '#node/process/log.ts';
 import { isSpoolId } from '#node/spool/spool-id.ts';
 import type { CopyMaker } from './copy-maker.ts';
 import type { Drain } from './drain.ts';
+import type { FenceTeller } from './fence-file.ts';
 import type { HolderNews } from './holder-news.ts';
 import type { CopyAnswer, ProgressCalls, ShadowCalls, VerdictsAnswer } from './local-wire.ts';
 import type { MailRegistry } from './mail-registry.ts';
@@ -24,6 +25,7 @@ export interface MailNewsPorts {
   readonly copies: CopyMaker;
   readonly news: HolderNews;
   readonly ownSpool: OwnSpool;
+  readonly fence: Pick<FenceTeller, 'extension'>;
   readonly reconcile: Reconcile;
   readonly drain: Pick<Drain, 'isHanding'>;
   /** Whether 250 waits for a copy. */
@@ -84,6 +86,7 @@ export async function serveMailNews(ports: MailNewsPorts): Promise<MailNewsServe
     await ipcServer(layout.progressSocket, {
       calls: {
         news: take,
+        extension: ports.fence.extension,
         doubtful: ({ count }: ProgressCalls['doubtful']) => ports.onDoubtful(count),
         verdicts: ({ ids }: ProgressCalls['verdicts']): VerdictsAnswer => ({
           verdicts: ids.map((id) => (ports.drain.isHanding(id) ? 'wait' : ownSpool.verdict(id))),

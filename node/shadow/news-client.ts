@@ -7,6 +7,7 @@
 import type { Layout } from '#node/config/layout.ts';
 import { ipcClient } from '#node/ipc/client.ts';
 import { tokenFileOf } from '#node/ipc/server.ts';
+import type { Extension } from './fence-file.ts';
 import {
   type MailNews,
   NEWS_MAX,
@@ -23,6 +24,8 @@ export interface NewsClient {
   tellDoubtful(count: number): void;
   /** null: not answered. */
   verdicts(ids: readonly string[]): Promise<readonly Verdict[] | null>;
+  /** null: not answered, or there is none. */
+  extension(): Promise<Extension | null>;
   /** Tells what is left. */
   close(): Promise<void>;
 }
@@ -71,6 +74,8 @@ export function newsClient(layout: Layout, isInCluster: () => boolean): NewsClie
         return null;
       }
     },
+    extension: () =>
+      ipc.call<Extension | null>('extension', null satisfies ProgressCalls['extension']).catch(() => null),
     async close() {
       if (timer) clearTimeout(timer);
       await flush();

@@ -3,7 +3,7 @@
  * gateway has taken over.
  *
  * - Deliveries of copied mail may begin until shortly before the own lease ends, or while every holder has promised not
- *   to take over. `send` gets the time in a file and asks beyond it.
+ *   to take over. `send` is told the time (fence-file.ts) and asks beyond it.
  * - An epoch that has moved means that mails on this disk may be others' now. Nothing old leaves then until each gateway
  *   that had the spool has said which ones were adopted: those are dropped here, the rest goes on under a new epoch.
  *   A claimant that stays silent is waited for; when it is gone, too, for the time of grace (late is worse than twice).

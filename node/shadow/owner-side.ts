@@ -7,7 +7,7 @@ import { ask, askInPieces } from './ask-gateway.ts';
 import { type CopyMaker, copyMaker } from './copy-maker.ts';
 import { Drain } from './drain.ts';
 import { dropMails } from './drop-mails.ts';
-import { writeFence } from './fence-file.ts';
+import { type FenceTeller, fenceTeller } from './fence-file.ts';
 import { GrantNews } from './grant-news.ts';
 import { shadowModeOf } from './holder-choice.ts';
 import { type HolderNews, holderNews } from './holder-news.ts';
@@ -32,6 +32,7 @@ export interface OwnerSide {
   readonly copies: CopyMaker;
   readonly reconcile: Reconcile;
   readonly ownSpool: OwnSpool;
+  readonly fence: FenceTeller;
   readonly drain: Drain;
   /** Whether 250 waits for a copy; before anything is known it does. */
   readonly mode: () => 'require' | 'prefer' | 'off';
@@ -78,7 +79,9 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     writeSpoolPolicy(layout.spoolPolicy, policy);
     told = JSON.stringify(policy);
   };
+  const fence = fenceTeller(layout.sendFence, ports.bootId);
   const ownSpool = ownSpoolOf(ports, {
+    fence,
     news,
     registry,
     reconcile,
@@ -103,7 +106,7 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     onChange: publishPolicy,
     log,
   });
-  return { registry, news, copies, reconcile, ownSpool, drain, mode, publishPolicy };
+  return { registry, news, copies, reconcile, ownSpool, fence, drain, mode, publishPolicy };
 }
 
 async function askTake(
@@ -139,14 +142,14 @@ async function askAdopted(
 
 function ownSpoolOf(
   side: SidePorts,
-  parts: Pick<OwnerSide, 'news' | 'registry' | 'reconcile' | 'mode' | 'publishPolicy'> &
+  parts: Pick<OwnerSide, 'news' | 'registry' | 'reconcile' | 'fence' | 'mode' | 'publishPolicy'> &
     OfHolder & {
       onDeposed: (epoch: number, owner: string) => void;
       grants: GrantNews;
       isMember: (node: string) => boolean;
     },
 ): OwnSpool {
-  const { settings, layout, client, cluster, nowNs, bootId, log } = side;
+  const { settings, layout, client, cluster, nowNs, log } = side;
   const statePath = join(layout.shadow, 'own.json');
   const { leaseTtlMs } = settings.cluster;
   return new OwnSpool({
@@ -163,7 +166,7 @@ function ownSpoolOf(
     graceMs: settings.spool.selfFenceGraceMs,
     load: () => readOwnState(statePath),
     save: (state) => writeOwnState(statePath, state),
-    publishFence: (fence) => writeFence(layout.sendFence, bootId, fence),
+    publishFence: parts.fence.publish,
     askPromise: async (node, epoch, forMs) => {
       const question = { epoch, forMs };
       const answer = await ask(

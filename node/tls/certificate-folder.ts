@@ -47,9 +47,12 @@ function makeKey(folder: string): void {
   writeWhole(publicKeyPath(folder), publicKey.export({ type: 'spki', format: 'pem' }).toString(), SHOWN_MODE);
 }
 
-function certificateOf(folder: string): ServerCertificate | null {
-  const [cert, key] = [readIfThere(certificatePath(folder)), readIfThere(keyPath(folder))];
-  if (!cert || !key) return null;
+/** Null also for the one that was `told`: parsing it twice a second would be most of what an idle process does. */
+function certificateOf(folder: string, told: Buffer | null): ServerCertificate | null {
+  const cert = readIfThere(certificatePath(folder));
+  if (!cert || told?.equals(cert)) return null;
+  const key = readIfThere(keyPath(folder));
+  if (!key) return null;
   return new X509Certificate(cert).publicKey.equals(createPublicKey(key)) ? { cert, key } : null;
 }
 
@@ -67,8 +70,8 @@ export function followCertificate(
   const look = (): void => {
     try {
       if (readIfThere(publicKeyPath(folder)) === null) makeKey(folder);
-      const found = certificateOf(folder);
-      if (!found || told?.equals(found.cert)) return;
+      const found = certificateOf(folder, told);
+      if (!found) return;
       told = found.cert;
       on(found);
     } catch (error) {

@@ -6,10 +6,11 @@ import type { Settings } from '#node/config/settings.ts';
 import { settingPlace } from '#node/config/start-problem.ts';
 import type { ServerCertificate } from './certificate-folder.ts';
 
-/** Null when the part names no files. Throws SettingsError. */
+/** Null when the part names no files. `known` is not examined again when the files still hold it. Throws SettingsError. */
 export function givenCertificate(
   settings: Settings,
   part: 'receive' | 'web' | 'portal' | 'publish' | 'webmail',
+  known?: ServerCertificate,
 ): ServerCertificate | null {
   const { tlsCertificate, tlsKey } = settings[part] ?? {};
   if (!tlsCertificate || !tlsKey) return null;
@@ -28,6 +29,7 @@ export function givenCertificate(
   };
   const cert = read('tlsCertificate', tlsCertificate);
   const key = read('tlsKey', tlsKey);
+  if (known?.cert.toString() === cert && known.key.toString() === key) return known;
   if (!/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----/.test(cert))
     refuse(
       'tlsCertificate',

@@ -27,7 +27,7 @@ export async function listenerCertificate(
   lookMs: number = LOOK_MS,
 ): Promise<ListenerCertificate> {
   const given = givenCertificate(settings, part);
-  if (given) return ofFiles(given, () => givenCertificate(settings, part), log, lookMs);
+  if (given) return ofFiles(given, (known) => givenCertificate(settings, part, known), log, lookMs);
   // `receive` does not wait for the own authority: mail is accepted without STARTTLS meanwhile.
   if ((part === 'web' || part === 'publish') && settings[part]?.tls === 'own-ca')
     return ofOwnAuthority({ web: layout.webTls, publish: layout.publishTls }[part], log);
@@ -36,7 +36,7 @@ export async function listenerCertificate(
 
 function ofFiles(
   first: ServerCertificate,
-  read: () => ServerCertificate | null,
+  read: (known: ServerCertificate) => ServerCertificate | null,
   log: Log,
   lookMs: number,
 ): ListenerCertificate {
@@ -45,7 +45,7 @@ function ofFiles(
   let use: (certificate: ServerCertificate) => void = () => {};
   const look = (): void => {
     try {
-      const found = read();
+      const found = read(known);
       if (found === null || (found.cert.equals(known.cert) && found.key.equals(known.key))) return;
       use(found);
       known = found;

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { DkimKeysRow } from '#node/web/dkim/dkim-port.ts';
+import { comesToRest } from '../gateway/disk-changes.ts';
 import { publishRules, selectorsIn } from '../gateway/dkim-stage.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import { submit } from '../gateway/submit.ts';
@@ -40,6 +41,10 @@ async function selectorsOf(on: Gateway): Promise<string[]> {
 }
 
 describe('a cluster of two', () => {
+  it('writes nothing while nothing happens, though leases are renewed each second', async () => {
+    await Promise.all([first, second].map(({ layout }) => comesToRest(layout, 2200)));
+  });
+
   it('signs on both with the DKIM keys that were made on one, and stops on both', async () => {
     const { name } = await first.admin.change<DkimKeysRow>('dkim.make', { domain: OURS, reason });
     await succeeds(cli(first.settingsFile, 'dkim', 'use', OURS, name, '--unchecked', '--reason', reason));

@@ -10,6 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import { loadSettings } from '#node/config/load-settings.ts';
 import { encodeFrame } from '#node/ipc/frame.ts';
 import { permissionsOf } from '#node/owner/process-table.ts';
+import { comesToRest } from './disk-changes.ts';
 import { bob, type ThreatStage, threatStage } from './threat-stage.ts';
 
 let stage: ThreatStage;
@@ -97,6 +98,8 @@ for (const name of ['receive', 'send', 'publish'] as const) {
     });
   });
 }
+
+it('an idle gateway writes nothing to its disk', () => comesToRest(stage.gateway.layout, 2200));
 
 it('and the gateway goes on', async () => {
   await stage.incoming({

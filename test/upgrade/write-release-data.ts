@@ -46,7 +46,7 @@ try {
     20_000,
     () => 'protect still runs',
   );
-  for (const part of ['run', 'web', 'trace', 'ledger/log/LOG', 'ledger/log/LOCK', 'spool/protect.alive'])
+  for (const part of ['run', 'web', 'trace', 'ledger/log/LOG', 'ledger/log/LOCK'])
     rmSync(join(gateway.layout.root, part), { recursive: true, force: true });
   cpSync(gateway.layout.root, `${target}.new`, { recursive: true });
   renameSync(`${target}.new`, target);

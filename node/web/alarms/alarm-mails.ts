@@ -3,10 +3,10 @@
  * another gateway. It goes there through `peer`, by the way that questions about waiting mails take.
  */
 import { z } from 'zod';
+import { lives } from '#node/ipc/pulse.ts';
 import { readRunLevel } from '#node/levels/run-level.ts';
 import type { OthersClient } from '#node/peer/others-client.ts';
 import { ASK_OTHERS_MS } from '#node/peer/others-wire.ts';
-import { lives } from '#node/process/alive-mark.ts';
 import { type EndingMail, sendEndingMail } from '#node/protect/answers/ending-mail.ts';
 import type { OtherGateways } from '#node/web/api/other-gateways.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
@@ -57,5 +57,5 @@ async function take(parts: MailParts, mail: EndingMail): Promise<Answer> {
 /** Why nothing leaves this gateway's queue. */
 async function haltOf({ layout }: MailParts): Promise<string | null> {
   if (readRunLevel(layout)?.level === 'stopped') return 'this gateway is stopped';
-  return (await lives(layout.sendAlive)) ? null : 'the process send is down';
+  return (await lives(layout.sendPulseSocket)) ? null : 'the process send is down';
 }

@@ -58,6 +58,7 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
   const tellsFromMs = saved ? 0 : performance.timeOrigin; // The log is no place for the last 90 days.
   let savedAtMs = performance.now();
   let isChanged = false;
+  let hasIdleHours = false;
   let turn: Promise<void> = Promise.resolve();
 
   async function takeIn(journal: CountedJournal): Promise<void> {
@@ -111,9 +112,14 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
       const hour = hourOf(tally, atMs);
       if (hour.queueAgeMs !== null && hour.queueAgeMs >= ageMs) return;
       hour.queueAgeMs = ageMs;
-      isChanged = true;
+      // That the queue was empty for one more hour is saved with the next mail, or at the end: an idle gateway writes nothing.
+      if (ageMs > 0) isChanged = true;
+      else hasIdleHours = true;
     },
-    close: () => stop().then(catchUp).then(save).catch(complain),
+    close() {
+      isChanged ||= hasIdleHours;
+      return stop().then(catchUp).then(save).catch(complain);
+    },
   };
 }
 

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import type { LogStatus } from '#consensus/event-log.ts';
+import { askWord } from '#node/ipc/told-word.ts';
 import { processLog } from '#node/process/log.ts';
 import { tellPolicyUntil } from '#node/protect/policy-until.ts';
 import { until } from '../../gateway/until.ts';
@@ -12,6 +13,7 @@ import { until } from '../../gateway/until.ts';
 process.env.SEALGATE_LOG_LEVEL = 'silent';
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-policy-until-'));
 const path = join(folder, 'until');
+const layout = { receivePolicyUntil: path, policyUntilSocket: join(folder, 'until.sock') };
 after(() => rmSync(folder, { recursive: true }));
 
 const MEMBER: LogStatus = {
@@ -32,21 +34,21 @@ async function toldFor(status: LogStatus, position: bigint): Promise<boolean> {
     asked += 1;
     return status;
   };
-  const stop = tellPolicyUntil({ receivePolicyUntil: path }, { position }, ask, processLog('test'));
+  const stop = await tellPolicyUntil(layout, { position }, ask, processLog('test'));
   await until(
     () => asked > 1,
     20_000,
     () => 'no second look',
   );
-  const isTold = existsSync(path) && Number(readFileSync(path, 'utf8')) > Date.now();
-  stop();
+  const isTold = Number(await askWord(layout.policyUntilSocket)) > Date.now();
+  await stop();
   return isTold;
 }
 
 describe('a gateway of a cluster', () => {
   it('may refuse for good while it has all that the quorum has', async () => {
     assert.equal(await toldFor(MEMBER, 7n), true);
-    assert.equal(readFileSync(path, 'utf8'), '0', 'after its end it may not');
+    assert.equal(await askWord(layout.policyUntilSocket), null, 'after its end it may not');
   });
 
   it('may not while it lacks events, or nobody can tell it whether it does', async () => {

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { after, before, it, type TestContext } from 'node:test';
 import type { RunLevel } from '#domain/system/machine-acts.ts';
 import { layoutOf } from '#node/config/layout.ts';
+import { servePulse } from '#node/ipc/pulse.ts';
 import { writeRunLevel } from '#node/levels/run-level.ts';
-import { keepAliveMark } from '#node/process/alive-mark.ts';
 import { openQueueKey } from '#node/send/queue-key.ts';
 import { answerAlarmMail } from '#node/web/alarms/alarm-mails.ts';
 import { alarmWatch, type WatchParts } from '#node/web/alarms/alarm-watch.ts';
@@ -29,10 +29,10 @@ after(() => real?.stop());
 
 /** It has the turn for the alarms of the cluster, and there is a channel by mail. */
 async function gatewayWith(t: TestContext, ...others: { parts: WatchParts }[]) {
-  const layout = layoutOf(join(real.parts.layout.root, randomUUID()));
+  const layout = layoutOf(join(real.parts.layout.root, randomUUID().slice(0, 8)));
   mkdirSync(layout.root);
   openQueueKey(layout);
-  const endSend = keepAliveMark(layout.sendAlive);
+  const { close: endSend } = await servePulse(layout.sendPulseSocket, assert.ifError);
   t.after(endSend);
   const parts: WatchParts = {
     ...{ ...real.parts, layout, leads: async () => true },
@@ -63,7 +63,7 @@ it('leave once, from a gateway that is neither stopped nor without its process s
   const others = [await gatewayWith(t), await gatewayWith(t), await gatewayWith(t), await gatewayWith(t)];
   const stopped = await gatewayWith(t, ...others);
   for (const one of [stopped, others[0]]) one?.setLevel('stopped');
-  others[1]?.endSend();
+  await others[1]?.endSend();
   others[2]?.setLevel('draining');
   await stopped.look();
   await stopped.look();
