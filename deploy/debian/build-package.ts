@@ -3,15 +3,28 @@
  *
  *   built program + packages of the lockfile ─▶ /usr/lib/sealgate ─▶ OUT/sealgate_VERSION_ARCHITECTURE.deb
  *
- * Needs git, npm, `dpkg-deb` and a C++ compiler. Times in the package are those of the commit.
+ * Needs git, npm, `dpkg-dev` and a C++ compiler. Times in the package are those of the commit.
  */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { createHash } from 'node:crypto';
+import {
+  copyFileSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+} from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { BILL_PATH } from './bill-of-materials.ts';
 import { putControl } from './control.ts';
-import { putPapers } from './papers.ts';
-import { putBuiltProgram, putEarlierProgram, putPackages, putVersion } from './program.ts';
-import { ROOT, runTool } from './run-tool.ts';
+import { putNpmPackages } from './npm-packages.ts';
+import { putCommandPapers, putPapers } from './papers.ts';
+import { builtCheckout, builtCopy, putProgram } from './program.ts';
+import { type Build, putProvenance, statementFileOf, statementOf, toolVersions } from './provenance.ts';
+import { ROOT } from './run-tool.ts';
 import { type Source, sourceOf } from './source.ts';
 import { putFile, straighten } from './tree.ts';
 import { type SystemFile, systemFiles } from './units/system-files.ts';
@@ -40,25 +53,47 @@ function fileOf({ out, quick }: PackageOptions, { version }: Source): string {
   return join(folder, `sealgate_${version}_${architecture()}.deb`);
 }
 
-/** The path of the package. One that was built of the same commit, without changes beside it, is not built again. */
+/** All that decides what the package of this source is. An earlier program is packed by today's scripts. */
+function buildOf(options: PackageOptions, source: Source): Build {
+  const scripts = globSync(['*.ts', 'preinst', 'lintian-overrides', '{one-service,licences}/*'], {
+    cwd: HERE,
+  }).sort();
+  const recipe = createHash('sha256');
+  for (const name of scripts) recipe.update(`${name}\0`).update(readFileSync(join(HERE, name)));
+  const earlier = options.commit !== undefined && { scriptsSha256: recipe.digest('hex') };
+  const tools = toolVersions('npm', 'c++', 'ld', 'dpkg-deb');
+  return { kind: 'debian-package', source, parameters: { quick: options.quick ?? false, ...earlier }, tools };
+}
+
+/** The path of the package. One that is there is not built again if its provenance is true of it and of this clean commit. */
 export function debianPackage(options: PackageOptions = {}): string {
   const source = sourceOf(options);
   const file = fileOf(options, source);
-  const isPlain = !source.dirty && options.version === undefined && options.out === undefined;
-  return isPlain && existsSync(file) ? file : buildPackage(options);
+  const files = [file, billFileOf(file)];
+  const isBuilt =
+    !source.dirty &&
+    [...files, statementFileOf(file)].every((path) => existsSync(path)) &&
+    readFileSync(statementFileOf(file), 'utf8') === statementOf(files, buildOf(options, source));
+  return isBuilt ? file : buildPackage(options);
 }
+
+/** Beside the package lies a copy of its bill of materials. */
+const billFileOf = (file: string): string => `${file}.cdx.json`;
 
 /** Builds it in any case, and answers with its path. */
 export function buildPackage(options: PackageOptions): string {
   const source = sourceOf(options);
   const file = fileOf(options, source);
+  const build = buildOf(options, source);
   mkdirSync(join(ROOT, '.build'), { recursive: true });
-  mkdirSync(join(file, '..'), { recursive: true });
+  mkdirSync(dirname(file), { recursive: true });
   const scratch = mkdtempSync(join(ROOT, '.build/package-'));
   try {
     const tree = join(scratch, 'tree');
-    const sources = options.commit === undefined ? ROOT : unpack(source.commit, join(scratch, 'sources'));
-    fill(tree, sources, source, options.quick ?? false);
+    const isEarlier = options.commit !== undefined;
+    const sources =
+      options.quick && !isEarlier ? builtCheckout() : builtCopy(source, isEarlier, join(scratch, 'sources'));
+    fill(tree, sources, source, isEarlier);
     straighten(tree, source.seconds);
     const packed = join(scratch, 'package.deb');
     execFileSync(
@@ -71,31 +106,22 @@ export function buildPackage(options: PackageOptions): string {
     );
     copyFileSync(packed, `${file}.${process.pid}`);
     renameSync(`${file}.${process.pid}`, file); // Nobody finds half a package.
+    copyFileSync(join(tree, BILL_PATH), billFileOf(file));
+    putProvenance([file, billFileOf(file)], build);
     return file;
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
 }
 
-function unpack(commit: string, folder: string): string {
-  mkdirSync(folder);
-  runTool(ROOT, 'git', 'archive', '--output', `${folder}.tar`, commit);
-  runTool(folder, 'tar', '-xf', `${folder}.tar`);
-  if (existsSync(join(folder, 'deploy/debian/units')))
-    throw new Error(`${commit} has units of its own: check it out, and run its own \`npm run package\``);
-  return folder;
-}
-
-function fill(tree: string, sources: string, source: Source, quick: boolean): void {
+function fill(tree: string, sources: string, source: Source, isEarlier: boolean): void {
   const program = join(tree, 'usr/lib/sealgate');
-  const isEarlier = sources !== ROOT;
   const own = isEarlier ? join(HERE, 'one-service') : HERE;
   const text = (name: string): string => readFileSync(join(own, name), 'utf8');
-  if (isEarlier) putEarlierProgram(sources, program);
-  else putBuiltProgram(program);
-  putPackages(sources, program, quick);
-  putVersion(program, source.version);
+  putProgram(sources, program, source.version, isEarlier);
+  putNpmPackages(sources, program);
   putPapers(tree, sources, source);
+  if (!isEarlier) putCommandPapers(tree, source);
   const oneService = (): SystemFile[] => [
     { path: 'usr/lib/systemd/system/sealgate.service', text: text('sealgate.service'), mode: 0o644 },
   ];

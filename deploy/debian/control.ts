@@ -1,13 +1,15 @@
 /** The folder DEBIAN: what dpkg knows of the package, and the scripts that it runs. */
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { globSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { MAINTAINER } from './papers.ts';
+import { runTool } from './run-tool.ts';
 import { filesOf, putFile } from './tree.ts';
 
 const DEPENDS = ['adduser', 'init-system-helpers (>= 1.54)', 'debconf | debconf-2.0', 'systemd', 'acl'];
-const LIBRARIES = ['libc6 (>= 2.28)', 'libstdc++6 (>= 8)'];
 const RECOMMENDS = ['etcd-server', 'iproute2'];
-export const MAINTAINER = 'Sealgate developers <sealgate@users.noreply.example>';
+/** They write no data: the manual, the admin page, and the file that has the version. */
+const BESIDE_PROGRAM = /^usr\/(share\/|lib\/sealgate\/(admin-ui\/|package\.json$|CHANGELOG\.md$))/;
 
 interface Control {
   /** The folder that has postinst, prerm, postrm and the templates. */
@@ -16,23 +18,48 @@ interface Control {
   readonly architecture: string;
 }
 
+/** By the symbols that the binaries use. The add-on is compiled here, so it asks for the libraries of this Debian. */
+function librariesFor(tree: string): string {
+  const binaries = globSync('usr/lib/sealgate/node_modules/{node-linux-*/bin/node,**/*.node}', { cwd: tree });
+  mkdirSync(join(tree, 'DEBIAN'), { recursive: true });
+  putFile(tree, '../debian/control', 'Source: sealgate\n\nPackage: sealgate\nArchitecture: any\n');
+  const said = runTool(
+    join(tree, '..'),
+    'dpkg-shlibdeps',
+    '-O',
+    '--warnings=0',
+    ...binaries.map((b) => join(tree, b)),
+  );
+  rmSync(join(tree, '../debian'), { recursive: true });
+  return said.trim().replace('shlibs:Depends=', '');
+}
+
 /** Comes last: it describes all that is in the tree. */
 export function putControl(tree: string, { scripts, version, architecture }: Control): void {
+  const script = (name: string): string => readFileSync(join(scripts, name), 'utf8');
   const files = filesOf(tree);
   const settings = files.filter((path) => path.startsWith('etc/'));
+  const program = createHash('sha256').update(script('postinst'));
   let kilobytes = 0;
   let sums = '';
-  for (const path of files) {
-    const content = readFileSync(join(tree, path));
+  const count = (path: string, content: Buffer): void => {
     kilobytes += Math.ceil(content.length / 1024); // Not by du, which depends on the file system.
     if (!settings.includes(path)) sums += `${createHash('md5').update(content).digest('hex')}  ${path}\n`;
+  };
+  for (const path of files) {
+    const content = readFileSync(join(tree, path));
+    count(path, content);
+    if (!BESIDE_PROGRAM.test(path)) program.update(`${path}\0${content.length}\0`).update(content);
   }
+  const programHash = program.digest('hex'); // preinst compares it.
+  putFile(tree, 'usr/lib/sealgate/program.sha256', `${programHash}\n`);
+  count('usr/lib/sealgate/program.sha256', Buffer.from(`${programHash}\n`));
   const control = `Package: sealgate
 Version: ${version}
 Architecture: ${architecture}
 Maintainer: ${MAINTAINER}
 Installed-Size: ${kilobytes}
-Depends: ${[...DEPENDS, ...LIBRARIES].join(', ')}
+Depends: ${[librariesFor(tree), ...DEPENDS].join(', ')}
 Recommends: ${RECOMMENDS.join(', ')}
 Suggests: chromium
 Section: mail
@@ -48,6 +75,11 @@ Description: e-mail encryption gateway for S/MIME, OpenPGP, PDF and webmail
   putFile(tree, 'DEBIAN/templates', readFileSync(join(scripts, 'templates')));
   for (const name of ['preinst', 'postinst', 'prerm', 'postrm']) {
     const text = readFileSync(join(name === 'preinst' ? import.meta.dirname : scripts, name), 'utf8');
-    putFile(tree, `DEBIAN/${name}`, text.replaceAll('@VERSION@', version), 0o755);
+    putFile(
+      tree,
+      `DEBIAN/${name}`,
+      text.replaceAll('@VERSION@', version).replaceAll('@PROGRAM@', programHash),
+      0o755,
+    );
   }
 }

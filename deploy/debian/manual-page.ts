@@ -1,44 +1,76 @@
-/** `man sealgate`, made of what `sealgate help` says. */
-import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
+/** `man sealgate`, made of the table of commands. */
+import { COMMANDS } from '#node/cli/commands.ts';
+import { COMMON_HELP, OTHER_COMMANDS } from '#node/cli/help.ts';
+import type { Source } from './source.ts';
 
+/** In ASCII: `man` reads a page by the locale of its reader. */
 const escaped = (text: string): string =>
   text
     .replaceAll('\\', '\\e')
     .replaceAll('-', '\\-')
-    .replace(/^([.'])/, '\\&$1');
+    .replaceAll('…', '...')
+    .replace(/`([^`]+)`/g, '\\fB$1\\fR')
+    .replaceAll("'", '\\(aq')
+    .replace(
+      /[^\n -~]/gu,
+      (sign) => `\\[u${sign.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}]`,
+    )
+    .replace(/^\./gm, '\\&.');
 
-/** A command stands at the beginning of its line; what it does is indented, or behind several blanks. */
-function entryOf(line: string): string {
-  const [usage = '', does] = line.split(/ {2,}/);
-  if (usage === '') return escaped(does ?? '');
-  return [`.TP`, `.B ${escaped(usage)}`, ...(does ? [escaped(does)] : [])].join('\n');
-}
+/** What is typed as it stands is bold, what stands for something is italic. A line may break after a bar. */
+const usageOf = (usage: string): string =>
+  usage
+    .replace(/\s+/g, ' ')
+    .split(/([A-Z][A-Z0-9_]*|[a-z-][a-z0-9.-]*)/)
+    .map((piece, index) =>
+      index % 2 === 0
+        ? escaped(piece).replace(/[|,]/g, '$&\\:')
+        : `\\f${/^[A-Z]/.test(piece) ? 'I' : 'B'}${escaped(piece)}\\fR`,
+    )
+    .join('');
 
-export function manualPage(root: string, seconds: number): string {
-  const help = execFileSync(process.execPath, [join(root, 'dist/main.js'), 'help'], { encoding: 'utf8' });
-  const [commands = '', options = ''] = help.split(/\n\nWith every command:\n/);
+const entryOf = ({ usage, does }: { usage: string; does: string }): string =>
+  `.TP 4\n${usageOf(usage)}\n${escaped(does.replace(/\s+/g, ' '))}`;
+
+export function manualPage({ seconds, version }: Pick<Source, 'seconds' | 'version'>): string {
   const day = new Date(seconds * 1000).toISOString().slice(0, 10);
-  return `.TH SEALGATE 1 ${day} Sealgate
+  const commands = [...OTHER_COMMANDS, ...new Set(Object.values(COMMANDS))];
+  const topics = Map.groupBy(commands, ({ usage }) => usage.split(' ')[0]!);
+  const sections = [...topics.keys()]
+    .sort()
+    .map((topic) => `.SS ${escaped(topic)}\n${topics.get(topic)!.map(entryOf).join('\n')}`);
+  return `.TH SEALGATE 1 ${day} "Sealgate ${version}" "Sealgate manual"
+.nh
+.ad l
 .SH NAME
 sealgate \\- e\\-mail encryption gateway
 .SH SYNOPSIS
 .B sealgate
 .I COMMAND
 [\\fIOPTION\\fR]...
+.br
+.B sealgate
+[\\fICOMMAND\\fR]
+.B \\-\\-help
+.br
+.B sealgate \\-\\-version
 .SH DESCRIPTION
-The commands work on this machine's gateway, as the user of the gateway or as root. The manual is in
-.IR /usr/share/doc/sealgate .
-.SH COMMANDS
-${commands.split('\n').map(entryOf).join('\n')}
+Sealgate signs and encrypts mail that leaves a company, and decrypts and checks mail that comes in.
+The commands work on this machine's gateway; run them as root.
+Start and stop the gateway with
+.BR "systemctl start sealgate" " and " "systemctl stop sealgate" .
 .SH OPTIONS
-${options
-  .trimEnd()
-  .split('\n')
-  .map((line) => entryOf(line.replace(/^ {2}(?=\S)/, '')))
-  .join('\n')}
+${COMMON_HELP.map(entryOf).join('\n')}
+.SH COMMANDS
+${sections.join('\n')}
 .SH EXIT STATUS
 0 done, 1 refused or something is wrong, 2 wrong use.
+.SH ENVIRONMENT
+.TP
+.B SEALGATE_CONFIG
+the file of settings, where
+.B \\-\\-config
+names none
 .SH FILES
 .TP
 .I /etc/sealgate/sealgate.yaml
@@ -46,5 +78,9 @@ settings of this machine
 .TP
 .I /var/lib/sealgate
 keys, event log, waiting mails
+.SH SEE ALSO
+.BR systemctl (1),
+.BR journalctl (1),
+.I /usr/share/doc/sealgate/README.md
 `;
 }

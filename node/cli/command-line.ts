@@ -14,24 +14,17 @@ import { adminClient, CommandFailed, type OperatorPassword } from './admin-clien
 import { type Command, printable, UsageError } from './command.ts';
 import { COMMANDS } from './commands.ts';
 import { fileErrorText } from './file-error.ts';
+import { COMMON_HELP, COMMON_OPTIONS, COMMON_SWITCHES, OTHER_COMMANDS } from './help.ts';
 import { COMMANDS_AT, momentOf, reachMoment } from './past-moment.ts';
 
 const HELP = [
-  'sealgate start                     runs the gateway',
-  'sealgate run PROCESS               runs only one process of the gateway: receive, protect, send, …',
-  'sealgate webmail                   runs a webmail server for partners, on a machine of its own',
-  'sealgate network serve --root / --socket PATH\n    runs the part that changes the network of an appliance, as root',
-  ...[...new Set(Object.values(COMMANDS))].map((c) => `sealgate ${c.usage}\n    ${c.does}`),
+  ...[...OTHER_COMMANDS, ...new Set(Object.values(COMMANDS))].map(
+    (c) => `sealgate ${c.usage}\n    ${c.does}`,
+  ),
   'sealgate --version',
   '',
   'With every command:',
-  '  --data FOLDER   where the gateway keeps its data',
-  '  --config FILE   its settings (default: sealgate.yaml in this folder)',
-  '  --json          the answer for programs',
-  '  --at TIME|POSITION',
-  '                  lists and settings as they were then; refused by commands that cannot tell',
-  '  --operator NAME --operator-password-file FILE [--operator-code CODE]',
-  '                  acts as this operator, where two persons have to agree',
+  ...COMMON_HELP.map(({ usage, does }) => `  ${usage}\n    ${does}`),
 ];
 
 /** What begins with the words that were typed: `sealgate webmail --help`. All of it when nothing does. */
@@ -90,9 +83,8 @@ export async function commandLine(words: readonly string[]): Promise<number> {
 }
 
 async function perform(command: Command, name: string, args: readonly string[]): Promise<boolean> {
-  const asOperator = ['operator', 'operator-password-file', 'operator-code'];
-  const strings = ['config', 'data', ...asOperator, 'at', ...(command.options ?? [])];
-  const switches = ['json', ...(command.switches ?? [])];
+  const strings = [...COMMON_OPTIONS, ...(command.options ?? [])];
+  const switches = [...COMMON_SWITCHES, ...(command.switches ?? [])];
   const { values: given, positionals } = parseArgs({
     args: [...args],
     allowPositionals: true,

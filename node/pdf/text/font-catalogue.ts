@@ -65,6 +65,7 @@ export function hasItalic(slice: FontSlice): boolean {
   return slice.family === 'noto-sans' && slice.slice !== 'devanagari';
 }
 
+/** The Debian package has only the files that are read here (`deploy/debian/npm-packages.ts`). */
 export function readSlice(slice: FontSlice, bold: boolean, italic: boolean): Buffer {
   const folder = dirname(require.resolve(`@fontsource/${slice.family}/unicode.json`));
   const style = italic ? 'italic' : 'normal';

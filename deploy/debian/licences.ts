@@ -1,0 +1,72 @@
+/** Which licences a part may have, and the file `copyright` with all their texts. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Part } from './bill-of-materials.ts';
+
+/** They ask for no more than that their text goes along. */
+const PERMISSIVE =
+  `0BSD Apache-2.0 BlueOak-1.0.0 BSD-2-Clause BSD-3-Clause ISC MIT MIT-0 MIT-Modern-Variant OFL-1.1 Unicode-3.0 Zlib
+  blessing LicenseRef-public-domain LicenseRef-RSA-Cryptoki`.split(/\s+/);
+
+/** Copyleft is allowed part by part. Each of these is shipped unchanged, in a folder of its own, where it can be replaced. */
+const COPYLEFT: Readonly<Record<string, string>> = {
+  openpgp: 'LGPL-3.0+',
+  'mx-connect': 'EUPL-1.1+',
+  'ical.js': 'MPL-2.0',
+};
+
+function isAllowed({ name, licence, paths }: Part): boolean {
+  if (COPYLEFT[name] === licence) return paths.every((path) => path.startsWith('node_modules/'));
+  const expression = licence.replace(/^\(([^()]*)\)$/, '$1');
+  if (/[()]/.test(expression)) return false;
+  return expression
+    .split(' OR ')
+    .some((choice) => choice.split(' AND ').every((id) => PERMISSIVE.includes(id)));
+}
+
+/** Throws with every part whose licence is unknown, is not allowed, or has no text. */
+export function checkLicences(parts: readonly Part[]): void {
+  const problems = parts.flatMap((part) => {
+    if (part.licence === '') return [`${part.name}: its licence is not known`];
+    if (!isAllowed(part)) return [`${part.name}: ${part.licence} is not allowed`];
+    return part.text.trim() === '' ? [`${part.name}: the text of ${part.licence} is missing`] : [];
+  });
+  if (problems.length > 0) throw new Error(`licences (deploy/debian/licences.ts):\n${problems.join('\n')}`);
+}
+
+/** The licences and notices of the npm package in this folder. One that only names its licence gets the standard text. */
+export function licenceTextOf(folder: string, licence: string): string {
+  const texts = readdirSync(folder, { withFileTypes: true })
+    .filter(
+      (entry) =>
+        entry.isFile() && /^(third.party.)?(licen[cs]e|copying|notice)(?!.*\.json$)/i.test(entry.name),
+    )
+    .map(({ name }) => name)
+    .sort()
+    .map((name) => readFileSync(join(folder, name), 'utf8').trim());
+  if (texts.length > 0) return texts.join('\n\n');
+  const standard = join(import.meta.dirname, 'licences', `${licence}.txt`);
+  if (!existsSync(standard)) return '';
+  const { author = 'its authors' } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+  const notice = `By ${author.name ?? author}. The package names its licence and has no text of it; this is the standard text.`;
+  return `${notice}\n\n${readFileSync(standard, 'utf8').trim()}`;
+}
+
+/** Parts with the same text stand together. */
+export function copyrightText(parts: readonly Part[]): string {
+  const own = `Sealgate
+Copyright the Sealgate developers. Licensed under the Apache License, Version 2.0: /usr/share/common-licenses/Apache-2.0
+
+The package also has the parts of others that follow; sbom.cdx.json in this folder says where each is.
+Texts that they refer to: /usr/share/common-licenses/GPL-2, /usr/share/common-licenses/GPL-3, /usr/share/common-licenses/LGPL-3.
+`;
+  const sections = [...Map.groupBy(parts, ({ text }) => text.replaceAll('\r\n', '\n').trim())].map(
+    ([text, same]) => {
+      const names = same.map(
+        ({ name, version, licence }) => `${[name, version].join(' ').trim()} (${licence})`,
+      );
+      return `${names.join('\n')}\n\n${text}\n`;
+    },
+  );
+  return [own, ...sections].join(`\n${'-'.repeat(80)}\n`);
+}

@@ -1,0 +1,53 @@
+/** Which npm packages the program needs, by its lockfile. A package is known by its folder, as `node_modules/a/node_modules/b`. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+interface Locked {
+  readonly version: string;
+  readonly license?: string;
+  readonly integrity?: string;
+  readonly dependencies?: Readonly<Record<string, string>>;
+  readonly optionalDependencies?: Readonly<Record<string, string>>;
+  readonly peerDependencies?: Readonly<Record<string, string>>;
+  readonly peerDependenciesMeta?: Readonly<Record<string, { optional?: boolean }>>;
+}
+
+export type Lockfile = Readonly<Record<string, Locked>>;
+
+/** A peer of `@trpc/server` for its types alone. */
+const NEVER_RUNS = ['typescript'];
+
+export const lockfileOf = (sources: string): Lockfile =>
+  JSON.parse(readFileSync(join(sources, 'package-lock.json'), 'utf8')).packages;
+
+export const nameAt = (folder: string): string => folder.split('node_modules/').at(-1)!;
+
+/** The folders of what the package in `folder` needs, where Node finds them. An optional one counts if it is installed in `root`. */
+export function neededBy(lockfile: Lockfile, folder: string, root: string): string[] {
+  const {
+    dependencies,
+    optionalDependencies = {},
+    peerDependencies = {},
+    peerDependenciesMeta,
+  } = lockfile[folder]!;
+  const peers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta?.[name]?.optional);
+  const names = new Set([...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers]);
+  return [...names]
+    .filter((name) => !NEVER_RUNS.includes(name))
+    .flatMap((name) => {
+      for (let from = folder; ; from = from.slice(0, Math.max(0, from.lastIndexOf('/node_modules/')))) {
+        const place = join(from, 'node_modules', name);
+        if (lockfile[place] && existsSync(join(root, place))) return [place];
+        if (from !== '') continue;
+        if (name in optionalDependencies) return [];
+        throw new Error(`${name}, which ${folder || 'the program'} needs, is not installed`);
+      }
+    });
+}
+
+/** All that the program can reach. npm installs more: what the build of the page shares with it, and optional peers. */
+export function neededPackages(lockfile: Lockfile, root: string): Set<string> {
+  const needed = new Set(neededBy(lockfile, '', root));
+  for (const folder of needed) for (const next of neededBy(lockfile, folder, root)) needed.add(next);
+  return needed;
+}

@@ -1,0 +1,79 @@
+/**
+ * How a file was made: an in-toto statement with SLSA provenance v1 beside it, and its line in SHA256SUMS. Nothing is signed. The
+ * statement has no time and no name of a machine, so that a second build gives the same one.
+ */
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { ROOT, runTool } from './run-tool.ts';
+import type { Source } from './source.ts';
+
+export interface Build {
+  /** `debian-package`, `container-image`, `disk-image`. */
+  readonly kind: string;
+  readonly source: Source;
+  /** What was asked for beside the source. */
+  readonly parameters?: Readonly<Record<string, string | boolean>>;
+  /** Files that went into it, such as the package for an image. */
+  readonly inputs?: readonly string[];
+  /** By name, as `toolVersions` gives them. */
+  readonly tools: Readonly<Record<string, string>>;
+}
+
+export const sha256Of = (file: string): string =>
+  runTool(ROOT, 'sha256sum', '--zero', '--', file).slice(0, 64);
+
+export const statementFileOf = (file: string): string => `${file}.intoto.json`;
+
+/** The first line that each says to `--version`, and the Node that runs the build. */
+export function toolVersions(...programs: string[]): Record<string, string> {
+  const said = programs.map((name) => [name, runTool(ROOT, name, '--version').trim().split('\n')[0]!]);
+  return { node: process.versions.node, ...Object.fromEntries(said) };
+}
+
+const described = (file: string) => ({ name: basename(file), digest: { sha256: sha256Of(file) } });
+
+/** `files` lie in one folder; the first is the product, the others go with it, as its bill of materials does. */
+export function statementOf(
+  files: readonly string[],
+  { kind, source, parameters, inputs = [], tools }: Build,
+): string {
+  const lockfile = source.dirty
+    ? readFileSync(join(ROOT, 'package-lock.json'))
+    : runTool(ROOT, 'git', 'show', `${source.commit}:package-lock.json`);
+  const statement = {
+    _type: 'https://in-toto.io/Statement/v1',
+    subject: files.map(described),
+    predicateType: 'https://slsa.dev/provenance/v1',
+    predicate: {
+      buildDefinition: {
+        buildType: `urn:sealgate:build:${kind}:1`,
+        externalParameters: { version: source.version, uncommittedChanges: source.dirty, ...parameters },
+        internalParameters: { sourceDateEpoch: source.seconds, architecture: process.arch },
+        resolvedDependencies: [
+          { name: 'sealgate', digest: { gitCommit: source.commit } },
+          {
+            name: 'package-lock.json',
+            digest: { sha256: createHash('sha256').update(lockfile).digest('hex') },
+          },
+          ...inputs.map(described),
+        ],
+      },
+      runDetails: { builder: { id: 'urn:sealgate:builder:local', version: tools } },
+    },
+  };
+  return `${JSON.stringify(statement, null, 2)}\n`;
+}
+
+/** Writes the statement beside the first file. In SHA256SUMS the lines of other files stay, as long as these are there. */
+export function putProvenance(files: readonly string[], build: Build): void {
+  const statement = statementFileOf(files[0]!);
+  writeFileSync(statement, statementOf(files, build));
+  const folder = dirname(statement);
+  const sums = join(folder, 'SHA256SUMS');
+  const lines = existsSync(sums) ? readFileSync(sums, 'utf8').trim().split('\n') : [];
+  const hashes = new Map(lines.map((line) => [line.slice(66), line.slice(0, 64)]));
+  for (const file of [...files, statement]) hashes.set(basename(file), sha256Of(file));
+  const names = [...hashes.keys()].filter((name) => name !== '' && existsSync(join(folder, name))).sort();
+  writeFileSync(sums, names.map((name) => `${hashes.get(name)}  ${name}\n`).join(''));
+}
