@@ -70,6 +70,12 @@ const FORMATS: readonly ReadonlySet<string>[] = [
     DepartureBegun
     DepartureCalledOff
     DepartureGivenUp
+    UpgradeBegun
+    UpgradeStepBegun
+    GatewayUpgraded
+    UpgradeStopped
+    UpgradeResumed
+    UpgradeEnded
     EndingsTold
     ErasureBegun
     AddressErased

@@ -36,10 +36,11 @@ import type { Projection, RecordedEvent } from './recorded-event.ts';
 import { SignInProjection } from './sign-in.ts';
 import { type TextStore, textsInMemory } from './text-store.ts';
 import { TimeStampsProjection } from './time-stamps.ts';
+import { UpgradeProjection } from './upgrade.ts';
 import { WebmailProjection } from './webmail.ts';
 
 /** Of what `save` gives: raised with every change of a projection's rows or of a state of domain/ that they hold. */
-export const READ_MODELS_FORMAT = 32;
+export const READ_MODELS_FORMAT = 33;
 
 interface SavedModels {
   readonly position: bigint;
@@ -83,6 +84,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly door = new DoorProjection();
   readonly alarmChannels = new AlarmChannelsProjection();
   readonly webmail = new WebmailProjection();
+  readonly upgrade = new UpgradeProjection();
   /** The last position that was applied; 0 before the first event. */
   position = 0n;
 
@@ -128,6 +130,7 @@ export class ReadModels implements Projection<SavedModels> {
       this.door,
       this.webmail,
       this.alarmChannels,
+      this.upgrade,
     ];
   }
 

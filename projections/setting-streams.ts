@@ -12,6 +12,7 @@ import { OWNER_NOTICE_STREAM, ownerNoticeDecider } from '#domain/certificates/ow
 import { REISSUE_STREAM, reissueDecider } from '#domain/certificates/reissue.ts';
 import { KEY_HOME_STREAM, keyHomeDecider } from '#domain/cluster/key-home.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
+import { UPGRADE_STREAM, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import { type Decider, decodeEvent } from '#domain/decider.ts';
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/keys/company-key.ts';
 import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/keys/key-residence.ts';
@@ -85,6 +86,11 @@ const SETTINGS: readonly Setting[] = [
     REPLACEMENT_STREAM,
     replacementDecider,
     (one) => one && { of: one.name, withoutDrain: one.withoutDrain },
+  ),
+  setting(
+    UPGRADE_STREAM,
+    upgradeDecider,
+    (one) => one && { version: one.version, state: one.state, upgraded: one.done, step: one.step },
   ),
   setting(
     'settings/',

@@ -56,6 +56,7 @@ const LONG = [
     'test/gateway/acme-authority',
     'test/gateway/webmail-two-servers',
     'test/e2e/replacement-page',
+    'test/e2e/upgrade-page',
     'test/e2e/people-lists-page',
   ],
 ];

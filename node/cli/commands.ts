@@ -147,6 +147,7 @@ import { TOKEN_COMMANDS } from './token-commands.ts';
 import { traceList } from './trace-command.ts';
 import { TRY_OUT_COMMANDS } from './try-out-commands.ts';
 import { UNDECIDED_COMMANDS } from './undecided-commands.ts';
+import { clusterUpgrade } from './upgrade-command.ts';
 import {
   webmailAccounts,
   webmailClose,
@@ -340,6 +341,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'cluster drain': clusterDrain,
   'cluster leave': clusterLeave,
   'cluster replace': clusterReplace,
+  'cluster upgrade': clusterUpgrade,
   'cluster recover': clusterRecover,
   'cluster stop-engine': clusterStopEngine,
   'witness join': witnessJoin,

@@ -14,6 +14,7 @@ import type { othersClient } from '#node/peer/others-client.ts';
 import { askedPeople } from '#node/protect/answers/asked-people.ts';
 import { certificateJudge } from '#node/protect/answers/certificate-judge.ts';
 import type { openJournal } from '#node/trace/journal.ts';
+import { installerAt } from '#node/upgrade/installer.ts';
 import type { validateClient } from '#node/validate/client.ts';
 import type { AlarmWatch } from '#node/web/alarms/alarm-watch.ts';
 import { alarmsPort } from '#node/web/alarms/alarms-adapter.ts';
@@ -86,6 +87,8 @@ import { systemPort } from '#node/web/system/system-adapter.ts';
 import { systemAlarms } from '#node/web/system/system-alarms.ts';
 import { timeStampsPort } from '#node/web/time-stamps/time-stamps-adapter.ts';
 import { tlsOutPort } from '#node/web/tls-out/tls-out-adapter.ts';
+import { upgrades } from '#node/web/upgrade/upgrade-adapter.ts';
+import { upgradeAlarms } from '#node/web/upgrade/upgrade-alarms.ts';
 import { webmailPort } from '#node/web/webmail/webmail-adapter.ts';
 
 /** What the ports are made of: one set of read models, one clock, and the clients that the process keeps open. */
@@ -133,9 +136,12 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     system: systemAlarms(parts),
     serverCertificates: renewalAlarms(parts),
     network: networkAlarms(applianceKeeper()),
+    upgrade: upgradeAlarms(models),
   };
+  const status = statusPort({ ...parts, cluster }, alarmSources);
+  const upgrading = upgrades(parts, status, installerAt(process.env.SEALGATE_UPGRADE_SOCKET));
   const ports: AdminPorts = {
-    status: statusPort({ ...parts, cluster }, alarmSources),
+    status,
     alarms: alarmsPort(parts),
     certificates: certificatesPort({ ...parts, judge, authority }),
     imports: importsPort(parts),
@@ -181,10 +187,17 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     cloudGuide: cloudGuidePort({ ...parts, traces: trace, wordsOf: (name) => cloud.words({ name }) }),
     devices: devicesPort(parts),
     cluster: clusterPort({ ...parts, cluster, others }),
+    upgrade: upgrading.port,
     keyHome: keyHomePort({ ...parts, cluster }),
     mailbox: settings.tryOut ? mailboxPort(parts) : null,
   };
-  return { ports, trace, within: scopedReach({ ports }, parts, askTraces), stop: () => trials.stop() };
+  return {
+    ports,
+    trace,
+    upgrading,
+    within: scopedReach({ ports }, parts, askTraces),
+    stop: () => trials.stop(),
+  };
 }
 
 /** Sessions that still wait for the log are of the present. */

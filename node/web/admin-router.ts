@@ -51,6 +51,7 @@ import { statusProcedures } from '#node/web/status/status-procedures.ts';
 import { systemProcedures } from '#node/web/system/system-procedures.ts';
 import { timeStampsProcedures } from '#node/web/time-stamps/time-stamps-procedures.ts';
 import { tlsOutProcedures } from '#node/web/tls-out/tls-out-procedures.ts';
+import { upgradeProcedures } from '#node/web/upgrade/upgrade-procedures.ts';
 import { webmailProcedures } from '#node/web/webmail/webmail-procedures.ts';
 
 export const adminRouter = router({
@@ -99,6 +100,7 @@ export const adminRouter = router({
   cloudGuide: cloudGuideProcedures,
   devices: devicesProcedures,
   cluster: clusterProcedures,
+  upgrade: upgradeProcedures,
   keyHome: keyHomeProcedures,
   mailbox: mailboxProcedures,
   webmail: webmailProcedures,

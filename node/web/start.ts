@@ -85,11 +85,15 @@ export const start: StartProcess = async (context) => {
   const reading = { ...parts, fetch, nowMs, readings: readings(), alarmWatch: watch, backups };
   const outbox = sessionOutbox(reading, shelfIn(layout));
   const sources = { ...reading, outbox, cluster, others, validate, journal, reader, askTraces, queue };
-  const { ports, trace, within, stop: stopPorts } = presentPorts(sources);
+  const { ports, trace, upgrading, within, stop: stopPorts } = presentPorts(sources);
   const traces = await serveTraces(
     layout,
     held,
-    (asked) => ports.system.answer(asked) ?? answerAlarmMail(mailing, asked) ?? answerWaiting(waiting, asked),
+    (asked) =>
+      ports.system.answer(asked) ??
+      upgrading.answer(asked) ??
+      answerAlarmMail(mailing, asked) ??
+      answerWaiting(waiting, asked),
     log,
   );
   const authorities = publishedAuthorities(models, nowMs);
@@ -112,7 +116,7 @@ export const start: StartProcess = async (context) => {
   const stopHandles = watchHandles(parts);
   const stopSchedules = watchSchedules({ ...parts, nowMs });
   const stopAuditChores = startAuditChores(sources);
-  const stopChores = keepMachineChores(sources);
+  const stopChores = keepMachineChores(sources, upgrading);
   const stopDigest = watchDigest({ ...parts, queue, nowMs });
   const stopReading = keepSynchronised({ ...reading, leads: () => cluster.leads('directories') });
   return {

@@ -1,5 +1,6 @@
 /** All files of the package that systemd reads: units, users, folders. */
 import { readFileSync } from 'node:fs';
+import { UPGRADE_FILES } from '../upgrade/upgrade-files.ts';
 
 export interface SystemFile {
   /** From the root of the machine, without the first slash. */
@@ -9,9 +10,10 @@ export interface SystemFile {
 }
 
 export function systemFiles(): SystemFile[] {
-  return ['sealgate.service', 'sealgate-network.service'].map((name) => ({
+  const units = ['sealgate.service', 'sealgate-network.service'].map((name) => ({
     path: `usr/lib/systemd/system/${name}`,
     text: readFileSync(new URL(`../${name}`, import.meta.url), 'utf8'),
     mode: 0o644,
   }));
+  return [...units, ...UPGRADE_FILES];
 }

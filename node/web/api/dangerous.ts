@@ -41,6 +41,9 @@ export const DANGEROUS: ReadonlySet<string> = new Set([
   'cluster.replace',
   'cluster.recover',
 
+  // There is no way back to the version before.
+  'upgrade.begin',
+
   // Whoever has the key of a page, or is the machine's DNS server or router, can read along.
   'serverCertificates.upload',
   'serverCertificates.order',

@@ -76,5 +76,6 @@ export const ONLY_NOW = names(`
   system.machines serverCertificates.list network.view
   timeStamps.try
   tlsOut.check tlsOut.statistics tlsOut.reported
+  upgrade.status upgrade.plan
   webmail.statistics
 `);

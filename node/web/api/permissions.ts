@@ -64,7 +64,7 @@ const AREAS = {
     reads: `directory.lists directory.names directory.about directory.person timeStamps.servers mails.list mails.get
       pdf.statistics webmail.statistics`,
   },
-  cluster: { role: 'system-operator', has: 'cluster keyHome' },
+  cluster: { role: 'system-operator', has: 'cluster keyHome upgrade' },
   system: {
     role: 'system-operator',
     has: 'system serverCertificates alarms settings setup mailbox',

@@ -350,6 +350,11 @@ export const PROCEDURE_ACCESS: Readonly<Record<string, Access>> = {
   'cluster.replace': [SYSTEM],
   'cluster.endReplacement': [SYSTEM],
   'cluster.recover': [SYSTEM],
+  'upgrade.status': [SYSTEM, NETWORK, AUDITOR],
+  'upgrade.plan': [SYSTEM, AUDITOR],
+  'upgrade.begin': [SYSTEM],
+  'upgrade.goOn': [SYSTEM],
+  'upgrade.cancel': [SYSTEM],
 
   'mailbox.list': [SYSTEM, AUDITOR],
   'mailbox.get': [SYSTEM, AUDITOR],

@@ -26,6 +26,7 @@ import { fittingRows } from '#node/web/queue/held-mails.ts';
 import type { HeldRow, QueueRow } from '#node/web/queue/queue-port.ts';
 import { queuedPlace, waitingPage } from '#node/web/queue/waiting-pages.ts';
 import type { GatewayStatus } from '#node/web/status/status-port.ts';
+import type { UpgradeRow } from '#node/web/upgrade/upgrade-port.ts';
 import { demoAlarms } from './demo-alarms.ts';
 import { type DemoApprovals, demoApprovals, demoApprovalsPort } from './demo-approvals.ts';
 import { demoAuthorities } from './demo-authorities.ts';
@@ -53,6 +54,7 @@ import { demoSignIn } from './demo-sign-in.ts';
 import { demoTimeStamps } from './demo-time-stamps.ts';
 import { demoTlsOut } from './demo-tls-out.ts';
 import { demoTokens } from './demo-tokens.ts';
+import { demoUpgrade } from './demo-upgrade.ts';
 import { demoWebmail } from './demo-webmail.ts';
 
 const NOW = Date.now();
@@ -74,6 +76,7 @@ export interface DemoState {
   readonly held: HeldRow[];
   readonly mailbox: MailboxMail[];
   cluster: ClusterStatus;
+  upgrade: UpgradeRow | null;
   keyHome: KeyHomeRow;
   replacing: (Replacement & { readonly reason: string }) | null;
   /** Instead of this gateway alone. */
@@ -325,6 +328,7 @@ export function demoState(nowMs: () => number = Date.now): DemoState {
     cluster: pairWithWitness,
     keyHome: { home: 'software', move: null, gateways: [], missing: [], surplus: [] },
     replacing: null,
+    upgrade: null,
     askTraces: null,
     drain: { draining: false, left: 5, inLine: 0, queued: 3, held: 2, handedOver: 0, waitsFor: '' },
     mailbox: [mail('m1', 'smime-encrypted', true), mail('m2', 'clear', false)],
@@ -499,6 +503,7 @@ export function demoPorts(state: DemoState): AdminPorts {
     },
     tokens: demoTokens(NOW, done),
     alarms: demoAlarms(NOW),
+    upgrade: demoUpgrade(state, done),
     ...demoMachine(NOW, done),
     timeStamps: demoTimeStamps(NOW, done),
     ...demoErasure(NOW, done),

@@ -46,6 +46,7 @@ export const GIVES_NOTHING_AWAY = names(`
   cloudGuide.get cloudGuide.usualHosts cloudGuide.find
   cluster.status cluster.plan cluster.init cluster.drain cluster.draining cluster.takeOut cluster.remove
   cluster.replacePlan cluster.replace cluster.endReplacement cluster.recover
+  upgrade.status upgrade.plan upgrade.begin upgrade.goOn upgrade.cancel
   decisions.replay decisions.compare
   deputies.list deputies.appoint deputies.dismiss
   devices.list devices.add devices.change devices.dropPasswords devices.trustCertificate devices.trustName

@@ -14,6 +14,7 @@ import { useMay } from '../../session/use-session.ts';
 import { type ClusterDialog, ClusterDialogs } from './cluster-dialogs.tsx';
 import { ClusterKeyCard } from './cluster-key-card.tsx';
 import { Members } from './members.tsx';
+import { UpgradeCard } from './upgrade-card.tsx';
 import { useOutcomes } from './use-outcomes.ts';
 
 const REFRESH_MS = 5_000;
@@ -73,6 +74,7 @@ function ClusterNow() {
             ) : (
               <OnItsOwn onForm={may('cluster.init') ? () => setDialog({ kind: 'form' }) : null} />
             )}
+            <UpgradeCard />
             <ClusterKeyCard />
             <ClusterDialogs dialog={dialog} status={status} onOpen={setDialog} />
           </>

@@ -50,6 +50,7 @@ const CALLS: Readonly<Record<string, object>> = {
   'tlsOut.check': { domain },
   'tlsOut.reported': { days: 7 },
   'tlsOut.statistics': { days: 7 },
+  'upgrade.plan': {},
   'webmail.history': { address },
 };
 

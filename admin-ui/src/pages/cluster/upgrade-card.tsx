@@ -1,0 +1,121 @@
+/** The versions of the gateways, and their upgrade: how far it is, why it has stopped, the way on and the way out. */
+import { Button, Group, Stack, Text, Timeline } from '@mantine/core';
+import { IconCheck } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { UpgradeRow, UpgradeStatus } from '../../api/types.ts';
+import { Notice } from '../../parts/notice.tsx';
+import { Surface } from '../../parts/surface.tsx';
+import { useMay } from '../../session/use-session.ts';
+import { CancelUpgradeDialog, GoOnDialog, UpgradeDialog } from './upgrade-dialogs.tsx';
+
+const REFRESH_MS = 5_000;
+const FOLLOWED_MS = 2_000;
+
+export function UpgradeCard() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const [dialog, setDialog] = useState<'begin' | 'goOn' | 'cancel' | null>(null);
+  const { data, isError } = useQuery({
+    queryKey: ['cluster', 'upgrade'],
+    queryFn: () => api.upgrade.status.query(),
+    refetchInterval: ({ state }) => (state.data?.upgrade?.state === 'running' ? FOLLOWED_MS : REFRESH_MS),
+    enabled: may('upgrade.status'),
+  });
+  if (!data) return null;
+  const { upgrade } = data;
+  const open = upgrade?.state === 'running' || upgrade?.state === 'stopped' ? upgrade : null;
+  const close = (): void => setDialog(null);
+  return (
+    <Surface title={t('upgrade.title')}>
+      <Stack>
+        {open ? <Progress upgrade={open} /> : <Versions status={data} />}
+        {open && isError && <Notice tone="calm">{t('upgrade.restarts')}</Notice>}
+        {may('upgrade.begin') && (
+          <Group gap="xs">
+            {open?.state === 'stopped' && (
+              <Button onClick={() => setDialog('goOn')}>{t('upgrade.goOn.action')}</Button>
+            )}
+            <Button variant="default" onClick={() => setDialog(open ? 'cancel' : 'begin')}>
+              {t(open ? 'upgrade.cancel.action' : 'upgrade.open')}
+            </Button>
+          </Group>
+        )}
+      </Stack>
+      {dialog === 'begin' && <UpgradeDialog onClose={close} />}
+      {dialog === 'goOn' && open && <GoOnDialog upgrade={open} onClose={close} />}
+      {dialog === 'cancel' && <CancelUpgradeDialog onClose={close} />}
+    </Surface>
+  );
+}
+
+function Versions({ status: { gateways, witnesses, upgrade } }: { status: UpgradeStatus }) {
+  const { t } = useTranslation();
+  const versions = [...new Set(gateways.map(({ version }) => version))];
+  const namesOf = (of: string): string =>
+    gateways.flatMap(({ name, version }) => (version === of ? [name] : [])).join(', ');
+  return (
+    <Stack gap="xs">
+      {versions.map((version) => (
+        <Text key={version} size="sm" className="sg-long">
+          {t('upgrade.runs', { version: version || '?', names: namesOf(version) })}
+        </Text>
+      ))}
+      {upgrade && (
+        <Text size="sm" c="dimmed" role="status">
+          {t(`upgrade.${upgrade.state}`, { version: upgrade.version })}{' '}
+          {upgrade.state === 'complete' &&
+            witnesses.map((name) => t('upgrade.witness', { name, version: upgrade.version })).join(' ')}
+        </Text>
+      )}
+    </Stack>
+  );
+}
+
+function Progress({ upgrade }: { upgrade: UpgradeRow }) {
+  const { t } = useTranslation();
+  const { version, state, gateways, done, step, byHand, detail, reason } = upgrade;
+  const facts = { version, name: gateways[done], step: t(`upgrade.step.${step}`) };
+  const standOf = (index: number): string => {
+    if (index !== done) return t(index < done ? 'upgrade.upgraded' : 'upgrade.later', { version });
+    return state === 'running' && detail !== '' ? `${facts.step} (${detail})` : facts.step;
+  };
+  return (
+    <>
+      {state === 'stopped' ? (
+        <Notice tone="bad" title={t('upgrade.stopped', facts)}>
+          {detail}
+        </Notice>
+      ) : (
+        <Text size="sm">{t('upgrade.running', { version })}</Text>
+      )}
+      {state === 'running' && step === 'install' && byHand && (
+        <Notice tone="warn" title={t('upgrade.installNow', facts)}>
+          {t('upgrade.thenGoesOn')}
+        </Notice>
+      )}
+      <Timeline active={done} bulletSize={24} lineWidth={2} role="list">
+        {gateways.map((name, index) => (
+          <Timeline.Item
+            key={name}
+            role="listitem"
+            aria-current={index === done ? 'step' : undefined}
+            bullet={index < done ? <IconCheck size={14} aria-hidden /> : index + 1}
+          >
+            <Text size="sm" fw={index === done ? 600 : 400} className="sg-long">
+              {name}
+            </Text>
+            <Text size="sm" c="dimmed" className="sg-long" aria-live="polite">
+              {standOf(index)}
+            </Text>
+          </Timeline.Item>
+        ))}
+      </Timeline>
+      <Text size="sm" className="sg-long">
+        {t('cluster.replace.why', { reason })}
+      </Text>
+    </>
+  );
+}

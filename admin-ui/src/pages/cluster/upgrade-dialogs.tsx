@@ -1,0 +1,137 @@
+/** An upgrade is begun, with what it will do; it goes on after a fault; it is called off. */
+import { Checkbox, Text, TextInput } from '@mantine/core';
+import { useDebouncedValue } from '@mantine/hooks';
+import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { UpgradePlan, UpgradeRow } from '../../api/types.ts';
+import { Notice } from '../../parts/notice.tsx';
+import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { Waiting } from '../../parts/waiting.tsx';
+import { StepList } from './step-list.tsx';
+import { useChanged } from './use-changed.ts';
+
+const TYPING_MS = 600; // Each plan asks every gateway.
+
+const usePlan = (version: string | undefined) =>
+  useQuery({
+    queryKey: ['upgradePlan', version],
+    queryFn: () => api.upgrade.plan.query({ version }),
+    gcTime: 0,
+  });
+
+export function UpgradeDialog({ onClose }: { onClose(): void }) {
+  const { t } = useTranslation();
+  const changed = useChanged();
+  const [typed, setTyped] = useState<string | null>(null);
+  const [settled] = useDebouncedValue(typed, TYPING_MS);
+  const newest = usePlan(undefined);
+  const plan = usePlan(settled?.trim() || undefined);
+  const version = typed?.trim() ?? newest.data?.version ?? '';
+  const offers = newest.data?.offers.join(', ');
+  const { data } = plan;
+  const isPossible =
+    version !== '' && data?.version === version && data.turns.length > 0 && data.obstacles.length === 0;
+  const begin = async (reason: string): Promise<void> => {
+    await api.upgrade.begin.mutate({ version, reason });
+    await changed();
+  };
+  return (
+    <ReasonDialog
+      opened
+      title={t('upgrade.begin.title')}
+      explanation={t('upgrade.begin.text')}
+      action={t('upgrade.begin.action')}
+      blocked={!isPossible}
+      onClose={onClose}
+      onConfirm={begin}
+    >
+      <TextInput
+        label={t('upgrade.version')}
+        description={newest.data && (offers ? t('upgrade.offers', { offers }) : t('upgrade.noOffer'))}
+        value={typed ?? version}
+        onChange={(event) => setTyped(event.currentTarget.value)}
+        autoComplete="off"
+        required
+      />
+      <Waiting query={plan}>{(found) => <Plan plan={found} />}</Waiting>
+    </ReasonDialog>
+  );
+}
+
+function Plan({ plan: { version, turns, witnesses, obstacles } }: { plan: UpgradePlan }) {
+  const { t } = useTranslation();
+  const steps = turns.map(({ name, drain, byHand, pausesChanges }) =>
+    [
+      t(`upgrade.drain.${drain}`, { name }),
+      t(byHand ? 'upgrade.byHand' : 'upgrade.installs', { version }),
+      ...(pausesChanges ? [t('upgrade.pausesChanges')] : []),
+    ].join(' '),
+  );
+  const after = witnesses.map((name) => t('upgrade.witness', { name, version }));
+  return (
+    <>
+      {version !== '' && turns.length > 0 && <StepList steps={[...steps, ...after]} />}
+      {turns.length === 0 && <Text size="sm">{t('upgrade.allRun', { version })}</Text>}
+      {obstacles.length > 0 && (
+        <Notice tone="warn" title={t('upgrade.obstacles')}>
+          <StepList steps={obstacles} />
+        </Notice>
+      )}
+    </>
+  );
+}
+
+export function GoOnDialog({
+  upgrade: { gateways, done, step },
+  onClose,
+}: {
+  upgrade: UpgradeRow;
+  onClose(): void;
+}) {
+  const { t } = useTranslation();
+  const changed = useChanged();
+  const [withoutDrain, setWithoutDrain] = useState(false);
+  const goOn = async (reason: string): Promise<void> => {
+    await api.upgrade.goOn.mutate({ withoutDrain, reason });
+    await changed();
+  };
+  return (
+    <ReasonDialog
+      opened
+      title={t('upgrade.goOn.action')}
+      explanation={t('upgrade.goOn.text', { name: gateways[done] })}
+      action={t('upgrade.goOn.action')}
+      onClose={onClose}
+      onConfirm={goOn}
+    >
+      {step === 'drain' && (
+        <Checkbox
+          label={t('upgrade.withoutDrain')}
+          checked={withoutDrain}
+          onChange={(event) => setWithoutDrain(event.currentTarget.checked)}
+        />
+      )}
+    </ReasonDialog>
+  );
+}
+
+export function CancelUpgradeDialog({ onClose }: { onClose(): void }) {
+  const { t } = useTranslation();
+  const changed = useChanged();
+  const cancel = async (reason: string): Promise<void> => {
+    await api.upgrade.cancel.mutate({ reason });
+    await changed();
+  };
+  return (
+    <ReasonDialog
+      opened
+      title={t('upgrade.cancel.action')}
+      explanation={t('upgrade.cancel.text')}
+      action={t('upgrade.cancel.action')}
+      onClose={onClose}
+      onConfirm={cancel}
+    />
+  );
+}

@@ -1,0 +1,75 @@
+/**
+ * What the gateway may ask of the part that installs newer versions as root (deploy/debian/upgrade/install-newer.sh), and its client.
+ *
+ * Access: the socket is open to the user of `web` alone.
+ * Errors: rejects with a sentence for the operator when it refuses, or does not answer in time.
+ */
+import { existsSync } from 'node:fs';
+import { connect } from 'node:net';
+import { createInterface } from 'node:readline';
+
+const ANSWER_MS = 60_000; // apt may have to read all its lists first.
+
+export interface Installation {
+  readonly version: string;
+  readonly begunAtMs: number;
+  readonly end: 'running' | 'done' | 'failed';
+  /** The last lines of apt when it has failed. */
+  readonly problem: string;
+}
+
+export interface Installer {
+  /** The owner of the machine has switched it on. */
+  isThere(): boolean;
+  /** Versions that are newer than the installed one, the newest last. */
+  offers(): Promise<readonly string[]>;
+  /** Null: there was none yet. */
+  last(): Promise<Installation | null>;
+  /** Resolves when it has begun. The gateway is stopped and started again by it. */
+  install(version: string): Promise<void>;
+}
+
+/** `socket` undefined: this gateway is not from the Debian package. */
+export function installerAt(socket: string | undefined): Installer {
+  return {
+    isThere: () => socket !== undefined && existsSync(socket),
+    offers: async () => behind('offer', await ask(socket, 'offers')),
+    async last() {
+      const lines = await ask(socket, 'last');
+      const [version, begun, end] = behind('last', lines)[0]?.split(' ') ?? [];
+      if (version === undefined) return null;
+      const problem = behind('said', lines).join(' / ');
+      return {
+        version,
+        begunAtMs: Number(begun),
+        end: end === 'running' || end === 'done' ? end : 'failed',
+        problem,
+      };
+    },
+    install: async (version) => void (await ask(socket, `install ${version}`)),
+  };
+}
+
+const behind = (word: string, lines: readonly string[]): string[] =>
+  lines.flatMap((line) => (line.startsWith(`${word} `) ? [line.slice(word.length + 1)] : []));
+
+function ask(path: string | undefined, request: string): Promise<string[]> {
+  return new Promise((resolve, reject) => {
+    const fail = (why: string): void => reject(new Error(`the service sealgate-upgrade ${why}`));
+    if (path === undefined) return fail('is not on this machine');
+    const socket = connect({ path, timeout: ANSWER_MS });
+    const lines: string[] = [];
+    socket.on('timeout', () => socket.destroy());
+    socket.on('close', () => fail('has not answered: journalctl -t sealgate-upgrade'));
+    const answer = createInterface({ input: socket });
+    answer.on('error', (error: Error) => fail(`cannot be reached (${error.message})`));
+    answer.on('line', (line) => {
+      if (line !== 'end') return void lines.push(line);
+      const [refusal] = behind('refused', lines);
+      if (refusal === undefined) resolve(lines);
+      else fail(`refuses: ${refusal}`);
+      socket.destroy();
+    });
+    socket.end(`${request}\n`);
+  });
+}

@@ -1,0 +1,31 @@
+/** The last upgrade of the gateways, and who has asked for it. */
+import { UPGRADE_STREAM, type Upgrade, type UpgradeEvent, upgradeDecider } from '#domain/cluster/upgrade.ts';
+import { decodeEvent } from '#domain/decider.ts';
+import type { Projection, RecordedEvent } from './recorded-event.ts';
+
+export interface AskedUpgrade extends Upgrade {
+  readonly actor: string;
+  readonly reason: string;
+  readonly begunAtMs: number;
+}
+
+export class UpgradeProjection implements Projection<AskedUpgrade | null> {
+  last: AskedUpgrade | null = null;
+
+  apply(event: RecordedEvent): void {
+    if (event.stream !== UPGRADE_STREAM) return;
+    const change = decodeEvent<UpgradeEvent>(upgradeDecider, event);
+    const upgrade = upgradeDecider.evolve(this.last, change);
+    const { actor, reason, atMs: begunAtMs } = event;
+    const asked = change.type === 'UpgradeBegun' ? { actor, reason, begunAtMs } : this.last;
+    this.last = upgrade && asked && { ...asked, ...upgrade };
+  }
+
+  save(): AskedUpgrade | null {
+    return this.last;
+  }
+
+  restore(last: AskedUpgrade | null): void {
+    this.last = last;
+  }
+}

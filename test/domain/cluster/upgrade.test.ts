@@ -1,0 +1,77 @@
+/** An upgrade of all gateways, as a specification. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { keepsDrained, type UpgradeStep, upgradeDecider } from '#domain/cluster/upgrade.ts';
+import { specification } from '../specification.ts';
+
+const { given } = specification(upgradeDecider);
+const at = 1;
+const [a, b] = [
+  { node: 'a-1', name: 'a' },
+  { node: 'b-1', name: 'b' },
+] as const;
+const wish = { version: '2.0', gateways: [a, b], patienceMs: 60_000, withoutDrain: false, at };
+const way = { drain: 'hand-over', byHand: false, from: '1.0' } as const;
+const begin = { type: 'BeginUpgrade', ...wish } as const;
+const begun = { type: 'UpgradeBegun', ...wish } as const;
+const advance = (revision: number) => ({ type: 'AdvanceUpgrade', revision, way, at }) as const;
+const inStep = (step: UpgradeStep, name = 'a') =>
+  ({ type: 'UpgradeStepBegun', name, step, way, at }) as const;
+const upgraded = (name: string) => ({ type: 'GatewayUpgraded', name, version: '2.0', at }) as const;
+const stopped = (step: UpgradeStep) =>
+  ({ type: 'UpgradeStopped', name: 'a', step, cause: 'why', at }) as const;
+const resume = (...members: string[]) =>
+  ({ type: 'ResumeUpgrade', members, withoutDrain: false, at }) as const;
+const resumed = { type: 'UpgradeResumed', gateways: [a, b], withoutDrain: false, at } as const;
+const calledOff = { type: 'UpgradeEnded', end: 'called-off', at } as const;
+
+describe('an upgrade', () => {
+  it('is recorded once', () => {
+    given().when(begin).records(begun);
+    given(begun).when(begin).recordsNothing();
+  });
+  it('is refused while another one is under way or has stopped, and when no gateway needs it', () => {
+    given(begun)
+      .when({ ...begin, version: '3.0' })
+      .refuses('another-upgrade');
+    given(begun, stopped('wait')).when(begin).refuses('another-upgrade');
+    given()
+      .when({ ...begin, gateways: [] })
+      .refuses('nothing-to-upgrade');
+  });
+  it('goes step by step, gateway by gateway, and is complete with the last', () => {
+    given(begun).when(advance(1)).records(inStep('drain'));
+    given(begun, inStep('accept')).when(advance(2)).records(upgraded('a'));
+    given(begun, upgraded('a')).when(advance(2)).records(inStep('drain', 'b'));
+    given(begun, upgraded('a'), inStep('accept', 'b'))
+      .when(advance(3))
+      .records(upgraded('b'), { type: 'UpgradeEnded', end: 'complete', at });
+  });
+  it('takes no word about a step that is over, also of an earlier upgrade', () => {
+    given(begun, inStep('drain')).when(advance(1)).recordsNothing();
+    given(begun, inStep('drain'))
+      .when({ type: 'StopUpgrade', revision: 1, cause: 'why', at })
+      .recordsNothing();
+    given(begun, calledOff, begun).when(advance(1)).recordsNothing();
+  });
+  it('stops with gateway, step and cause, and then goes no further', () => {
+    given(begun, inStep('check'))
+      .when({ type: 'StopUpgrade', revision: 2, cause: 'why', at })
+      .records(stopped('check'));
+    given(begun, stopped('wait')).when(advance(2)).recordsNothing();
+  });
+  it('goes on before the installation, so that the others are looked at again', () =>
+    given(begun, inStep('install'), stopped('install'))
+      .when(resume('a-1', 'b-1'))
+      .records({ ...resumed, step: 'drain' }));
+  it('goes on without a gateway that was removed', () =>
+    given(begun, inStep('check'), stopped('check'))
+      .when(resume('b-1'))
+      .records({ ...resumed, gateways: [b], step: 'wait' }));
+  it('cannot go on when it was called off', () =>
+    given(begun, calledOff).when(resume('a-1')).refuses('no-upgrade'));
+  it('keeps a gateway at fault drained until it is called off', () => {
+    assert.equal(keepsDrained(given(begun, inStep('check'), stopped('check')).state(), 'a-1'), true);
+    assert.equal(keepsDrained(given(begun, inStep('check'), calledOff).state(), 'a-1'), false);
+  });
+});
