@@ -15,9 +15,9 @@ import { portProblem } from '#node/config/start-problem.ts';
 import { ExtensionError } from '#node/extensions/extension-error.ts';
 import { tryExtensions } from '#node/extensions/try-extensions.ts';
 import { followLogLevel } from '#node/levels/log-level.ts';
-import type { StartNews } from '#node/owner/kept-process.ts';
 import { OwnedError, ownPart } from '#node/owner/own-part.ts';
 import type { ProcessName } from '#node/owner/process-table.ts';
+import { type SupervisorLink, supervisorLink } from '#node/owner/supervisor-link.ts';
 import { processLog } from '#node/process/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/process/running-process.ts';
 import { isAbandoned, isSupervised, isUnit, STOP_WAIT_MS } from '#node/process/started-by.ts';
@@ -64,7 +64,7 @@ function contextOf(word: string, args: string[]): ProcessContext {
   return context;
 }
 
-function stopOnSignals(running: RunningProcess, context: ProcessContext): void {
+function stopOnSignals(running: RunningProcess, context: ProcessContext): () => void {
   let stopping = false;
   const stop = (): void => {
     if (stopping) return;
@@ -79,12 +79,7 @@ function stopOnSignals(running: RunningProcess, context: ProcessContext): void {
   };
   process.on('SIGTERM', stop);
   process.on('SIGINT', stop);
-  // Under the supervisor: when it dies its processes must not go on alone, nor keep the next ones waiting.
-  if (!process.channel) return;
-  process.on('disconnect', () => {
-    stop();
-    setTimeout(() => process.exit(1), STOP_WAIT_MS).unref();
-  });
+  return stop;
 }
 
 /** The process that these words start, and the options behind them; null: they are a command. */
@@ -104,11 +99,15 @@ function processIn([word = '', ...rest]: readonly string[]): { name: ProcessName
 
 const isProcess = (word: string): word is ProcessName => Object.hasOwn(PROCESSES, word);
 
-async function runProcess(name: ProcessName, args: string[]): Promise<void> {
-  const abandoned = (): void => process.exit(1);
-  if (isAbandoned()) abandoned();
+async function runProcess(name: ProcessName, args: string[], link: SupervisorLink | null): Promise<void> {
+  if (isAbandoned()) process.exit(1);
+  // When the supervisor dies its processes must not go on alone, nor keep the next ones waiting.
+  let stop = (): void => process.exit(1);
+  void link?.lost.then(() => {
+    stop();
+    setTimeout(() => process.exit(1), STOP_WAIT_MS).unref();
+  });
   const context = contextOf(name, args);
-  if (process.channel) process.on('disconnect', abandoned);
   await ownPart(context, name, isSupervised());
   const { start } = await PROCESSES[name]();
   const running = await start(context).catch((error: Error) => {
@@ -116,18 +115,22 @@ async function runProcess(name: ProcessName, args: string[]): Promise<void> {
     const problem = portProblem(error, context.settings);
     throw problem === null ? error : new SettingsError(problem);
   });
-  process.off('disconnect', abandoned);
-  stopOnSignals(running, context);
-  process.send?.('ready' satisfies StartNews);
+  stop = stopOnSignals(running, context);
+  void link?.tell('ready');
 }
 
 async function main(): Promise<void> {
   const words = process.argv.slice(2);
   const [word = 'help', ...args] = words;
+  let link: SupervisorLink | null = null;
   try {
     const own = asksForHelp(words) ? null : processIn(words);
-    if (own) await runProcess(own.name, own.args);
-    else if (word === 'network' && args[0] === 'serve' && !asksForHelp(words)) {
+    if (own) {
+      link = await supervisorLink();
+      await runProcess(own.name, own.args, link);
+    } else if (word === 'rights' && args.length === 0) {
+      process.exitCode = await (await import('#node/units/prepare-units.ts')).prepareUnits();
+    } else if (word === 'network' && args[0] === 'serve' && !asksForHelp(words)) {
       // It runs as root, and so reads no settings.
       await (await import('#node/network/serve-network.ts')).serveNetwork(args.slice(1));
     } else if (word === 'start' && !asksForHelp(words)) {
@@ -148,8 +151,7 @@ async function main(): Promise<void> {
   } catch (error) {
     if (error instanceof SettingsError || error instanceof OwnedError) {
       console.error(error.message);
-      const news: StartNews = { problem: error.message };
-      if (isSupervised()) await new Promise((sent) => process.send?.(news, sent) ?? sent(null));
+      await link?.tell({ problem: error.message });
       process.exit(error instanceof OwnedError ? 1 : 2);
     }
     throw error;

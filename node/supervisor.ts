@@ -7,6 +7,7 @@
 import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { bracketed } from '#node/config/bracketed.ts';
+import { SettingsError } from '#node/config/load-settings.ts';
 import type { Settings } from '#node/config/settings.ts';
 import { FOLDER_MODE } from '#node/files/modes.ts';
 import { keptProcess } from '#node/owner/kept-process.ts';
@@ -14,6 +15,7 @@ import { ownFolder } from '#node/owner/own-part.ts';
 import { isWanted, PROCESS_NAMES } from '#node/owner/process-table.ts';
 import { serveRestarts } from '#node/owner/serve-restarts.ts';
 import type { ProcessContext, RunningProcess } from '#node/process/running-process.ts';
+import { isPackaged, PACKAGE_DATA } from '#node/process/unit.ts';
 import { endForwarding } from '#node/syslog/forward-log.ts';
 
 const MEMBER_LOOK_MS = 500; // After `sealgate cluster init`.
@@ -28,6 +30,10 @@ export async function superviseGateway(
 ): Promise<RunningProcess> {
   const { layout } = context;
   let { settings } = context;
+  if (isPackaged() && layout.root !== PACKAGE_DATA)
+    throw new SettingsError(
+      `data: the services of the Debian package work in ${PACKAGE_DATA}. Mount another disk there.`,
+    );
   mkdirSync(layout.root, { recursive: true, mode: FOLDER_MODE });
   // A webmail server of its own shares nothing with the gateway of a try-out but the folder.
   await ownFolder(

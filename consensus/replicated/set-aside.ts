@@ -110,9 +110,10 @@ async function hasEvent(peers: PeerLog, own: StoredEvent): Promise<boolean> {
 
 /** On stable storage, whole, before anything is taken out of the log. */
 async function keep(store: LevelStore, folder: string, divergence: Divergence): Promise<void> {
-  await mkdir(join(folder, FOLDER), { recursive: true, mode: 0o700 });
+  // The folder of the log keeps others out, or lets a backup in by its ACL.
+  await mkdir(join(folder, FOLDER), { recursive: true, mode: 0o750 });
   const path = pathOf(folder, divergence);
-  const file = await open(`${path}.new`, 'w', 0o600);
+  const file = await open(`${path}.new`, 'w', 0o640);
   try {
     for await (const events of verifiedPieces(store, divergence.first, divergence.last)) {
       for (const event of events) {

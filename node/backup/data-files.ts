@@ -34,7 +34,7 @@ function leftOut(layout: Layout): ReadonlySet<string> {
     layout.queueQuestions,
     layout.levels,
     // The log comes from `ledger`, at one position. An old copy of the engine could undo changes.
-    ...['log', 'head', 'open', 'snapshots'].map((name) => join(ledger, name)),
+    ...['log', 'head', 'open', 'snapshots', 'rebuilt'].map((name) => join(ledger, name)),
     layout.etcd,
     // Made again.
     ...[join(root, 'cache'), join(root, 'models'), join(web, 'trace-index'), join(web, 'trace-copies')],

@@ -11,6 +11,8 @@ export interface JobOrder {
 }
 
 export type JobNews =
+  /** Only of a service: it has the order. */
+  | { readonly kind: 'begun' }
   /** All of the backup is on standard output, which is closed. */
   | { readonly kind: 'written' }
   | { readonly kind: 'proved'; readonly proof: BackupProof }

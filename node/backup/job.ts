@@ -9,12 +9,16 @@
  */
 import { once } from 'node:events';
 import { rmSync, statfsSync } from 'node:fs';
+import type { Socket } from 'node:net';
+import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { newAgeKey, sealed } from '#node/backup/format/age-file.ts';
 import { BackupError } from '#node/backup/format/backup-error.ts';
 import { layoutOf } from '#node/config/layout.ts';
 import { loadSettings } from '#node/config/load-settings.ts';
 import { type Settings, settingsSchema } from '#node/config/settings.ts';
+import { encodeFrame, frameReader } from '#node/ipc/frame.ts';
+import { isStartedBySocket, unitCallers } from '#node/process/unit.ts';
 import type { JobNews, JobOrder } from './job-messages.ts';
 import { proveBackup } from './prove-backup.ts';
 import { unpackBackup, unpackedLayout } from './unpack-backup.ts';
@@ -22,9 +26,15 @@ import { writeBackup } from './write-backup.ts';
 
 const MEGABYTE = 1024 * 1024;
 
-const tell = (news: JobNews): Promise<unknown> => new Promise((told) => process.send?.(news, told));
+interface Ends {
+  readonly order: JobOrder;
+  readonly input: Readable;
+  readonly output: Writable;
+  tell(news: JobNews): Promise<unknown>;
+}
 
-async function run({ data, settingsFile, name, madeAtMs, publicKeys }: JobOrder): Promise<void> {
+async function run({ order, input, output, tell }: Ends): Promise<void> {
+  const { data, settingsFile, name, madeAtMs, publicKeys } = order;
   // As the file is now: it may have been changed since the gateway started.
   const settings =
     settingsFile === null ? { ...settingsSchema.parse({}), data } : loadSettings(settingsFile, data);
@@ -33,16 +43,12 @@ async function run({ data, settingsFile, name, madeAtMs, publicKeys }: JobOrder)
   const backup = sealed([...publicKeys, own.publicKey], async (write) => {
     plainBytes = await writeBackup({ settings, name, madeAtMs }, write);
   });
-  await pipeline(backup, process.stdout);
+  await pipeline(backup, output);
   await tell({ kind: 'written' });
-  await once(process.stdin, 'readable');
+  await once(input, 'readable');
   refuseFullDisk(settings, plainBytes);
   const { unpacked } = layoutOf(data);
-  const manifest = await unpackBackup(
-    { source: process.stdin, privateKeys: [own.privateKey] },
-    unpacked,
-    false,
-  );
+  const manifest = await unpackBackup({ source: input, privateKeys: [own.privateKey] }, unpacked, false);
   await tell({ kind: 'proved', proof: await proveBackup(unpackedLayout(unpacked), manifest) });
 }
 
@@ -55,13 +61,27 @@ function refuseFullDisk({ data, receive }: Settings, plainBytes: number): void {
   throw new BackupError(`The test needs ${megabytes} MB of free space in ${data}. Make room.`);
 }
 
-process.once('message', (order: JobOrder) => {
-  // Also when `web` has died: what is unpacked holds keys that may be erased later.
+/** What is unpacked holds keys that may be erased later: it goes also when `web` has died. */
+async function asChild(): Promise<Ends> {
+  const [order] = (await once(process, 'message')) as [JobOrder];
   process.once('disconnect', () => {
     rmSync(layoutOf(order.data).unpacked, { recursive: true, force: true, maxRetries: 3 });
     process.exit(1);
   });
-  void run(order)
-    .catch((error: Error) => tell({ kind: 'problem', problem: error.message }))
-    .finally(() => process.exit(0));
-});
+  const tell: Ends['tell'] = (news) => new Promise((told) => process.send?.(news, told));
+  return { order, input: process.stdin, output: process.stdout, tell };
+}
+
+/** systemd removes what is unpacked. */
+async function asUnit(): Promise<Ends> {
+  const [messages, octets] = (await unitCallers(2)) as [Socket, Socket];
+  messages.once('end', () => process.exit(0)).once('close', () => process.exit(0));
+  const order = await new Promise<unknown>((resolve) => messages.on('data', frameReader(resolve)));
+  const tell: Ends['tell'] = (news) => new Promise((told) => messages.write(encodeFrame(news), told));
+  await tell({ kind: 'begun' });
+  return { order: order as JobOrder, input: octets, output: octets, tell };
+}
+
+const ends = await (isStartedBySocket() ? asUnit() : asChild());
+await run(ends).catch((error: Error) => ends.tell({ kind: 'problem', problem: error.message }));
+process.exit(0);

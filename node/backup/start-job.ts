@@ -1,15 +1,9 @@
 /** Starts the process of one backup (job.ts), and passes its encrypted octets on. */
-import { spawn } from 'node:child_process';
-import { on } from 'node:events';
-import { rm } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
-import { fileURLToPath } from 'node:url';
 import type { BackupProof } from '#domain/backup/backup-run.ts';
 import { BackupError } from '#node/backup/format/backup-error.ts';
-import { layoutOf } from '#node/config/layout.ts';
 import type { JobNews, JobOrder } from './job-messages.ts';
-
-const PROGRAM = fileURLToPath(new URL('./job.ts', import.meta.url));
+import { jobProcess } from './job-process.ts';
 
 export interface BackupJob {
   /** Ends without an error only when the backup is complete. */
@@ -21,20 +15,7 @@ export interface BackupJob {
 }
 
 export async function startJob(order: JobOrder, signal: AbortSignal): Promise<BackupJob> {
-  const clear = () => rm(layoutOf(order.data).unpacked, { recursive: true, force: true });
-  await clear();
-  const child = spawn(process.execPath, ['--max-semi-space-size=4', PROGRAM], {
-    stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
-    killSignal: 'SIGKILL',
-    signal,
-  });
-  const gone = new Promise((resolve) =>
-    child.once('exit', resolve).on('error', () => child.pid ?? resolve(null)),
-  );
-  const messages = on(child, 'message', { close: ['disconnect'] });
-  // At once: Node throws away the output of a child that has ended while nobody reads.
-  const output = child.stdout!.on('readable', () => {});
-  child.send(order, () => {}); // If it has died, the missing news say so.
+  const { news: messages, output, input, end } = await jobProcess(order, signal);
 
   async function news(): Promise<JobNews> {
     const [told] = ((await messages.next()).value ?? []) as [JobNews?];
@@ -59,16 +40,12 @@ export async function startJob(order: JobOrder, signal: AbortSignal): Promise<Ba
         }
       }
       // A pipe breaks when the process has found a fault, which it tells.
-      await pipeline(watched(), child.stdin!).catch(() => {});
+      await pipeline(watched(), input).catch(() => {});
       if (storeError) throw storeError;
       const told = await news();
       if (told.kind !== 'proved') throw new Error(`the process of the backup said ${told.kind}`);
       return told.proof;
     },
-    async end() {
-      child.kill('SIGKILL');
-      await gone;
-      await clear();
-    },
+    end,
   };
 }

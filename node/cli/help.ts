@@ -16,6 +16,12 @@ export const OTHER_COMMANDS = [
     options: ['config', 'data'],
   },
   {
+    name: 'rights',
+    usage: 'rights',
+    does: 'gives the files of the Debian package their owners and ACLs, as root; each start of the service does it',
+    options: [],
+  },
+  {
     name: 'network serve',
     usage: 'network serve --root / --socket PATH',
     does: 'runs the part that changes the network of an appliance, as root',

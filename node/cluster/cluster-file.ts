@@ -6,6 +6,7 @@
  */
 import { z } from 'zod';
 import type { Layout } from '#node/config/layout.ts';
+import { SHOWN_MODE } from '#node/files/modes.ts';
 import { readTextIfThere } from '#node/files/read-if-there.ts';
 import { writeDurable } from '#node/files/write-durable.ts';
 
@@ -87,7 +88,7 @@ export function readClusterFile({ clusterFile }: Pick<Layout, 'clusterFile'>): C
 }
 
 export function writeClusterFile({ clusterFile }: Pick<Layout, 'clusterFile'>, content: ClusterFile): void {
-  writeDurable(clusterFile, `${JSON.stringify(clusterFileSchema.parse(content), null, 2)}\n`);
+  writeDurable(clusterFile, `${JSON.stringify(clusterFileSchema.parse(content), null, 2)}\n`, SHOWN_MODE);
 }
 
 export function knownMemberOf(member: KnownMember): KnownMember {

@@ -7,12 +7,23 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
 const LOOK_MS = 1000;
+const OPEN_MODE = 0o666;
 
 export class SocketInUse extends Error {}
 
@@ -31,7 +42,8 @@ export interface SocketOwner {
   readonly beside?: { readonly path: string; readonly text: string };
 }
 
-export async function ownSocket(path: string, owner: SocketOwner): Promise<OwnSocket> {
+export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnSocket> {
+  const path = placeOf(named);
   const sockets = new Set<Socket>();
   let server: Server;
   let inode: bigint;
@@ -50,7 +62,8 @@ export async function ownSocket(path: string, owner: SocketOwner): Promise<OwnSo
       next.listen(draft, resolve);
     });
     const { mode = FILE_MODE } = owner;
-    chmodSync(draft, mode);
+    // In a folder of its own, who may come in may look whether it is served; the token decides the rest.
+    chmodSync(draft, path !== named && owner.beside ? OPEN_MODE : mode);
     if (owner.beside) writeFileSync(owner.beside.path, owner.beside.text, { mode });
     inode = statSync(draft, { bigint: true }).ino;
     renameSync(draft, path);
@@ -103,6 +116,12 @@ export async function ownSocket(path: string, owner: SocketOwner): Promise<OwnSo
       await closed;
     },
   };
+}
+
+/** Where each process has a user of its own, a link leads to a folder for this socket alone (node/units/rights-table.ts). */
+function placeOf(path: string): string {
+  const isLink = lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink();
+  return isLink ? join(dirname(path), readlinkSync(path)) : path;
 }
 
 /** Whoever does not answer at once is busy, not dead: only a refusal, or no socket there at all, says that. */

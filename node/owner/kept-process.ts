@@ -5,20 +5,19 @@
  * run for STEADY_MS. Nothing of a mail is lost meanwhile: it is on disk.
  */
 
-import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import type { ProcessContext } from '#node/process/running-process.ts';
-import { STOP_WAIT_MS, SUPERVISOR_VARIABLE } from '#node/process/started-by.ts';
-import { forwardLog, passLines } from '#node/syslog/forward-log.ts';
+import { STOP_WAIT_MS } from '#node/process/started-by.ts';
+import { isPackaged } from '#node/process/unit.ts';
+import { forwardLog } from '#node/syslog/forward-log.ts';
+import { type Launched, launchChild, launchUnit } from './launch.ts';
 import { type ProcessName, permissionsOf } from './process-table.ts';
+import type { StartNews } from './supervisor-link.ts';
 
 const BACKOFF_MIN_MS = 100;
 const BACKOFF_MAX_MS = 30_000; // An operator who mends something sees it work within half a minute.
 const STEADY_MS = 60_000;
 const READY_WAIT_MS = 60_000; // Replay of a large log at first start; afterwards the next process is started anyway.
-
-/** What a process tells its supervisor: that it serves, or which setting keeps it from starting. */
-export type StartNews = 'ready' | { readonly problem: string };
 
 export interface KeptProcess {
   /** It runs, or waits for its next start. */
@@ -49,7 +48,6 @@ function heapOf(name: ProcessName): string[] {
  */
 function environmentOf(name: ProcessName, { layout }: ProcessContext, confined: boolean): NodeJS.ProcessEnv {
   return {
-    ...process.env,
     NODE_COMPILE_CACHE: confined ? undefined : join(layout.root, 'cache', name),
     UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? '16',
     // Otherwise each of these threads keeps freed pieces of large mails for itself: 25 MB more at the peak.
@@ -58,7 +56,6 @@ function environmentOf(name: ProcessName, { layout }: ProcessContext, confined: 
     // at the peak. Elsewhere each read of a socket would be such a piece.
     ...(name === 'protect' ? { MALLOC_MMAP_THRESHOLD_: process.env.MALLOC_MMAP_THRESHOLD_ ?? '65536' } : {}),
     NODE_NO_WARNINGS: '1',
-    [SUPERVISOR_VARIABLE]: String(process.pid),
   };
 }
 
@@ -69,7 +66,7 @@ export function keptProcess(
   current: () => ProcessContext,
 ): KeptProcess {
   const { log } = current();
-  let child: ChildProcess | null = null;
+  let run: (Launched & { readonly gone: Promise<void> }) | null = null;
   let timer: NodeJS.Timeout | undefined;
   let kept = false;
   let backoffMs = BACKOFF_MIN_MS;
@@ -79,23 +76,23 @@ export function keptProcess(
     const context = current();
     const startedAtMs = performance.now();
     const options = permissionsOf(name, context.settings, context.layout);
-    child = spawn(process.execPath, [...heapOf(name), ...options, main, name, ...args], {
-      stdio: ['ignore', 'inherit', forwardLog(context) ? 'pipe' : 'inherit', 'ipc'],
-      env: environmentOf(name, context, options.length > 0),
+    const { promise: gone, resolve: isGone } = Promise.withResolvers<void>();
+    const launched = (isPackaged() ? launchUnit : launchChild)({
+      name,
+      words: [...heapOf(name), ...options, main, name, ...args],
+      environment: environmentOf(name, context, options.length > 0),
+      forwards: forwardLog(context),
+      onNews: (news) => tell(news),
+      onFault: (error) => log.error({ process: name, error: error.message }, 'cannot start'),
+      onEnd: ended,
     });
-    if (child.stderr) passLines(child.stderr);
-    child.once('message', (news) => tell(news as StartNews));
-    const { pid } = child;
-    child.on('error', (error) => {
-      log.error({ process: name, error: error.message }, 'cannot start');
-      if (pid === undefined) ended(null, null); // Out of processes or descriptors: no `exit` follows.
-    });
-    child.on('exit', ended);
-    function ended(code: number | null, signal: string | null): void {
-      child = null;
+    run = { ...launched, gone };
+    function ended(how: object): void {
+      run = null;
+      isGone();
       if (!kept) return;
       if (performance.now() - startedAtMs > STEADY_MS) backoffMs = BACKOFF_MIN_MS;
-      log.warn({ process: name, code, signal, againInMs: backoffMs }, 'process ended, starting it again');
+      log.warn({ process: name, ...how, againInMs: backoffMs }, 'process ended, starting it again');
       // One that waited in vain for another at its first attempt is ready with the next.
       timer = setTimeout(launch, backoffMs);
       backoffMs = Math.min(backoffMs * 2, BACKOFF_MAX_MS);
@@ -120,15 +117,14 @@ export function keptProcess(
       kept = false;
       clearTimeout(timer);
       tell({ problem: 'It was stopped before it was ready.' });
-      const running = child;
-      if (running?.pid === undefined) return;
-      const gone = new Promise((resolve) => running.once('exit', resolve));
-      running.kill('SIGTERM');
+      const running = run;
+      if (!running) return;
+      running.stop();
       const kill = setTimeout(() => {
         log.error({ process: name }, 'did not stop in time');
-        running.kill('SIGKILL');
+        running.kill();
       }, STOP_WAIT_MS);
-      await gone;
+      await running.gone;
       clearTimeout(kill);
     },
   };

@@ -2,6 +2,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { settingsFileOf } from '#node/config/edit-settings.ts';
 import type { Settings } from '#node/config/settings.ts';
 import { ipcServer } from '#node/ipc/server.ts';
 import type { ProcessContext } from '#node/process/running-process.ts';
@@ -93,6 +94,9 @@ export async function serveRestarts(
     wayBack?: WayBack,
   ): Promise<void> {
     const settings = read();
+    // Not any file that the caller names: this user decides what each process runs.
+    if (wayBack && wayBack.path !== settingsFileOf(context.settings))
+      throw new Error('The way back is not the file of the settings.');
     const names = chosen(settings);
     log.warn({ processes: names }, 'restart on request');
     const restarted = names.filter((name) => isWanted(name, settings, layout));

@@ -34,6 +34,9 @@ export function writeLogLine(line: string): void {
   copy?.(line);
 }
 
+/** A line that the journal has from its own process. */
+export const copyLogLine = (line: string): void => copy?.(line);
+
 /** Every line of this process goes there, too. */
 export function copyLogLines(to: (line: string) => void): void {
   copy = to;

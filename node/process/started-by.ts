@@ -1,6 +1,7 @@
 /** Who has started this process: that decides whether `sealgate keys` is a process of the gateway or a command. */
 import { fstatSync, readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
+import { isStartedBySocket } from './unit.ts';
 
 /** Names the supervisor to its processes; their own children inherit it, and have another parent. */
 export const SUPERVISOR_VARIABLE = 'SEALGATE_SUPERVISOR';
@@ -8,7 +9,7 @@ export const SUPERVISOR_VARIABLE = 'SEALGATE_SUPERVISOR';
 export const STOP_WAIT_MS = 20_000; // Sessions and deliveries under way finish in this time; then SIGKILL, the spool is safe.
 
 export function isSupervised(): boolean {
-  return process.env[SUPERVISOR_VARIABLE] === String(process.ppid);
+  return process.env[SUPERVISOR_VARIABLE] === String(process.ppid) || isStartedBySocket();
 }
 
 /** Its supervisor ended before it came up: it must not take what the next one is about to use. */

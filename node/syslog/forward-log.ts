@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { Layout } from '#node/config/layout.ts';
 import { syslogAddress } from '#node/config/syslog-address.ts';
-import { FILE_MODE } from '#node/files/modes.ts';
+import { SHOWN_MODE } from '#node/files/modes.ts';
 import { readTextIfThere } from '#node/files/read-if-there.ts';
-import { copyLogLines, severityOf, writeLogLine } from '#node/process/log.ts';
+import { copyLogLine, copyLogLines, severityOf, writeLogLine } from '#node/process/log.ts';
 import type { ProcessContext } from '#node/process/running-process.ts';
 import { openSyslog } from './syslog-link.ts';
 import { type SyslogSender, syslogSender } from './syslog-sender.ts';
@@ -34,7 +34,7 @@ export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
   const note = (problem: string | null): void => {
     try {
       if (problem === null) rmSync(problemFile(layout), { force: true });
-      else writeFileSync(problemFile(layout), problem, { mode: FILE_MODE });
+      else writeFileSync(problemFile(layout), problem, { mode: SHOWN_MODE });
     } catch (error) {
       log.error({ error: (error as Error).message }, 'state of syslog not written');
     }
@@ -62,6 +62,11 @@ export function passLines(stderr: Readable): void {
     for (const line of lines) if (line !== '') writeLogLine(`${line}\n`);
   });
   stderr.on('end', () => rest !== '' && writeLogLine(`${rest}\n`));
+}
+
+/** Of a process that is a service, and writes to the journal itself. */
+export function passLine(line: string): void {
+  copyLogLine(line.replaceAll(/\n(?!$)/g, ' '));
 }
 
 export async function endForwarding(): Promise<void> {

@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { permissionArguments } from '#node/config/permission-arguments.ts';
 import { serveChild } from '#node/process/parent-calls.ts';
 import type { ProcessContext } from '#node/process/running-process.ts';
+import { UNIT_VARIABLE } from '#node/process/unit.ts';
 import type { DoorCalls } from './door/door-calls.ts';
 
 const PROGRAM = fileURLToPath(new URL('./door/door-process.ts', import.meta.url));
@@ -45,6 +46,7 @@ export async function keepDoor(
     NODE_NO_WARNINGS: '1',
     SEALGATE_LOG_LEVEL: process.env.SEALGATE_LOG_LEVEL,
     MALLOC_ARENA_MAX: '2',
+    [UNIT_VARIABLE]: process.env[UNIT_VARIABLE],
   };
   let current: Worker | null = null;
   let startedAtMs = 0;

@@ -12,6 +12,7 @@ import { permissionArguments } from '#node/config/permission-arguments.ts';
 import { FOLDER_MODE } from '#node/files/modes.ts';
 import { serveChild } from '#node/process/parent-calls.ts';
 import type { ProcessContext } from '#node/process/running-process.ts';
+import { UNIT_VARIABLE } from '#node/process/unit.ts';
 import type { SessionCalls, SessionStart } from './session/session-calls.ts';
 
 const PROGRAM = fileURLToPath(new URL('./session/session-process.ts', import.meta.url));
@@ -46,6 +47,7 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
       NODE_NO_WARNINGS: '1',
       SEALGATE_LOG_LEVEL: process.env.SEALGATE_LOG_LEVEL,
       MALLOC_ARENA_MAX: '2',
+      [UNIT_VARIABLE]: process.env[UNIT_VARIABLE],
     },
   });
   const begun = Promise.withResolvers<SessionStart>();

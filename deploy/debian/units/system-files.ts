@@ -1,6 +1,9 @@
-/** All files of the package that systemd reads: units, users, folders. */
+/** All files of the package that systemd reads: units and users. */
 import { readFileSync } from 'node:fs';
+import { EVERYBODY, userOf } from '#node/units/rights-table.ts';
 import { UPGRADE_FILES } from '../upgrade/upgrade-files.ts';
+import { GATEWAY_UNITS } from './gateway-units.ts';
+import { processUnits, RUN_WORDS } from './process-units.ts';
 
 export interface SystemFile {
   /** From the root of the machine, without the first slash. */
@@ -9,11 +12,35 @@ export interface SystemFile {
   readonly mode: number;
 }
 
+const beside = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');
+
+/** sysusers.d(5). All are in the supervisor's group, which may read the settings; the supervisor is in that of `web`, which may write them. */
+const USERS = [
+  ...EVERYBODY.map((who) => `u ${userOf(who)} - "Sealgate${who === 'start' ? '' : ` ${who}`}"\n`),
+  ...EVERYBODY.filter((who) => who !== 'start').map((who) => `m ${userOf(who)} sealgate\n`),
+  `m sealgate ${userOf('web')}\n`,
+].join('');
+
+const DEBIANS_ETCD = `# Sealgate starts an etcd of its own, on the same ports. Debian's service runs only where somebody has used it before.
+[Unit]
+ConditionDirectoryNotEmpty=/var/lib/etcd
+`;
+
 export function systemFiles(): SystemFile[] {
-  const units = ['sealgate.service', 'sealgate-network.service'].map((name) => ({
-    path: `usr/lib/systemd/system/${name}`,
-    text: readFileSync(new URL(`../${name}`, import.meta.url), 'utf8'),
-    mode: 0o644,
-  }));
-  return [...units, ...UPGRADE_FILES];
+  const units = {
+    ...GATEWAY_UNITS,
+    ...processUnits(),
+    'sealgate-network.service': beside('sealgate-network.service'),
+    'etcd.service.d/sealgate.conf': DEBIANS_ETCD,
+  };
+  return [
+    ...Object.entries(units).map(([name, text]) => ({
+      path: `usr/lib/systemd/system/${name}`,
+      text,
+      mode: 0o644,
+    })),
+    { path: 'usr/lib/sysusers.d/sealgate.conf', text: USERS, mode: 0o644 },
+    { path: RUN_WORDS.slice(1), text: beside('run-words.sh'), mode: 0o755 },
+    ...UPGRADE_FILES,
+  ];
 }

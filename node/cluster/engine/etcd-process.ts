@@ -3,7 +3,8 @@
  * gateway that ends or is killed takes nothing with it.
  *
  * In the folder given: `etcd.pid` (process id and the kernel's start time, so that a reused id is nobody) and
- * `etcd.log`, what etcd writes to stderr. Under systemd the gateway's unit must let it live (`KillMode=process`).
+ * `etcd.log`, what etcd writes to stderr. In the Debian package it is a service of its own. Another unit of systemd must let it live
+ * (`KillMode=process`).
  */
 
 import { spawn } from 'node:child_process';
@@ -17,10 +18,13 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
+import { connectToUnit, isPackaged, writeUnitWords } from '#node/process/unit.ts';
+
+const UNIT_START_MS = 20_000;
 const PID_FILE = 'etcd.pid';
 const LOG_FILE = 'etcd.log';
 const LOG_BYTES_MAX = 16 * 1024 * 1024; // Moved aside at the next start; about a year of an undisturbed member.
@@ -43,6 +47,8 @@ export interface EtcdCommand {
   readonly environment: Readonly<Record<string, string>>;
   /** Holds pid file and log; created 0700. */
   readonly folder: string;
+  /** It outlives this process also where that is a service, whose children end with it. One at a time. */
+  readonly lasts?: boolean;
 }
 
 /** The member that runs for this folder, or a new one. Throws when the program cannot be started at all. */
@@ -53,6 +59,7 @@ export async function ensureEtcd(command: EtcdCommand): Promise<EtcdProcess> {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   const log = openLog(join(folder, LOG_FILE));
   try {
+    if (command.lasts && isPackaged()) return { pid: await startUnit(command), adopted: false };
     const child = spawn(binary, line, {
       detached: true,
       stdio: ['ignore', log, log],
@@ -75,6 +82,32 @@ export async function ensureEtcd(command: EtcdCommand): Promise<EtcdProcess> {
   } finally {
     closeSync(log);
   }
+}
+
+/** The shell becomes etcd, so it knows the id beforehand; it adds the start time as `startTimeOf` reads it. */
+const AS_UNIT = `cd "$0" && echo "$$ $(cut -d ' ' -f 22 /proc/$$/stat)" >${PID_FILE}.tmp && mv ${PID_FILE}.tmp ${PID_FILE} && exec "$@" >>${LOG_FILE} 2>&1 3<&-`;
+
+async function startUnit({ folder, binary, line, environment }: EtcdCommand): Promise<number> {
+  const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
+  writeUnitWords(join(dirname(folder), 'etcd.words'), [
+    ...variables,
+    'sh',
+    '-c',
+    AS_UNIT,
+    folder,
+    binary,
+    ...line,
+  ]);
+  rmSync(join(folder, PID_FILE), { force: true });
+  for (const endMs = performance.now() + UNIT_START_MS; performance.now() < endMs; ) {
+    // Nobody takes the connection: when etcd has ended, systemd drops it. So it does while the one before is still ending.
+    const call = connectToUnit('etcd').on('error', () => {});
+    await pause(ASK_EVERY_MS);
+    call.destroy();
+    const [pid] = read(join(folder, PID_FILE)).split(' ');
+    if (pid) return Number(pid);
+  }
+  throw new Error('its service does not start; see journalctl -u sealgate-etcd');
 }
 
 /** Process id of the member that was started for this folder, while it lives. */

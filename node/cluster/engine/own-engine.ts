@@ -99,7 +99,7 @@ export async function startOwnEngine(
   });
   const environment = startEnvironment(version, process.arch);
   const trust = trustNow(layout);
-  const started = await ensureEtcd({ binary: etcd.binary, line, environment, folder }).catch(
+  const started = await ensureEtcd({ binary: etcd.binary, line, environment, folder, lasts: true }).catch(
     (error: Error) => {
       throw new ClusterError('engine-failed', `etcd cannot be started: ${error.message}`);
     },

@@ -8,7 +8,7 @@
  * renewed, too. One that was removed begins anew, under another name, with a new token.
  */
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
-import { existsSync, renameSync } from 'node:fs';
+import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { rawEd25519 } from '#consensus/signing.ts';
@@ -56,7 +56,7 @@ export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> 
   const { settings, layout } = options;
   const token = readToken(options.token);
   if (!token) throw new ClusterError('refused', 'This is not a token: sealgate cluster token --role witness');
-  if (existsSync(layout.ledger)) {
+  if (existsSync(layout.ledger) && readdirSync(layout.ledger).length > 0) {
     throw new ClusterError('refused', 'This data folder belongs to a gateway. A witness has one of its own.');
   }
   await engineProgram(settings.cluster.etcd.binary);

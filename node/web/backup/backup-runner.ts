@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import { placeOf } from '#domain/backup/backup-plan.ts';
 import { type BackupEnd, backupDecider, backupStream } from '#domain/backup/backup-run.ts';
 import { backupName } from '#node/backup/format/backup-name.ts';
+import { clearJobFolder } from '#node/backup/job-process.ts';
 import type { RestoreNote } from '#node/backup/restore-backup.ts';
 import { readTextIfThere } from '#node/files/read-if-there.ts';
 import { type Actor, AdminRefusal } from '#node/web/api/admin-request.ts';
@@ -36,7 +37,7 @@ class Runner {
   }
 
   keepPlan(): void {
-    rmSync(this.#parts.layout.unpacked, { recursive: true, force: true }); // Of a test that a power cut has ended.
+    clearJobFolder(this.#parts.layout.root);
     this.#timer = setInterval(() => this.look(), LOOK_MS).unref();
     this.look();
   }

@@ -4,7 +4,8 @@
  *
  * Errors: AdminRefusal; the server then shows what it showed before.
  */
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { draftSettings, settingsText, writeSettings } from '#node/config/edit-settings.ts';
 import type { Layout } from '#node/config/layout.ts';
 import { SettingsError } from '#node/config/load-settings.ts';
@@ -16,11 +17,14 @@ import { type RecordParts, recordAct } from '#node/web/system/act-record.ts';
 import type { Installed, ServerName } from './server-certificates-port.ts';
 import type { ServerIdentity } from './uploaded-files.ts';
 
-const keptFile = (layout: Layout, server: ServerName): string =>
-  join(layout.serverCertificates, `${server}.pem`);
+/** The second is there where each server has a user of its own, who must not read the keys of the others. */
+const keptFiles = ({ serverCertificates }: Layout, server: ServerName): [string, string] => [
+  join(serverCertificates, `${server}.pem`),
+  join(serverCertificates, server, `${server}.pem`),
+];
 
 export const usesKeptFile = (settings: Settings, layout: Layout, server: ServerName): boolean =>
-  settings[server]?.tlsCertificate === keptFile(layout, server);
+  keptFiles(layout, server).includes(settings[server]?.tlsCertificate ?? '');
 
 export const fingerprintOf = ({ fingerprint256 }: ServerIdentity['certificate']): string =>
   fingerprint256.replaceAll(':', '').toLowerCase();
@@ -62,12 +66,13 @@ export async function installCertificate(
   { certificate, pem }: ServerIdentity,
   by: Actor,
 ): Promise<Installed> {
-  const file = keptFile(parts.layout, server);
+  const [plain, apart] = keptFiles(parts.layout, server);
+  const file = existsSync(dirname(apart)) ? apart : plain;
   writeDurable(file, pem);
   const sha256 = fingerprintOf(certificate);
   const record = (): Promise<void> =>
     recordAct(parts, { type: 'ServerCertificateSet', server, source, sha256 }, by);
-  if (!usesKeptFile(parts.settings, parts.layout, server))
+  if (parts.settings[server]?.tlsCertificate !== file)
     return changeSettings(parts, server, { tlsCertificate: file, tlsKey: file }, record);
   await record();
   return { restarts: false };

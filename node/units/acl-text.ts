@@ -1,0 +1,74 @@
+/** Rows of the rights table as the text that `setfacl --restore` reads (setfacl(1), acl(5)). */
+import type { FolderRights, Who } from './rights-table.ts';
+
+export interface Ids {
+  readonly uid: number;
+  readonly gid: number;
+}
+
+export type Users = Readonly<Record<Who, Ids>>;
+
+export const ROOT_IDS: Ids = { uid: 0, gid: 0 };
+
+type Grants = readonly (readonly [readonly Who[] | undefined, string])[];
+
+/** One entry for each user, with all that he is given. */
+function entriesOf(grants: Grants, users: Users, { isFolder }: { isFolder: boolean }): string[] {
+  const given = new Map<Who, string>();
+  for (const [names = [], letters] of grants)
+    for (const name of names) given.set(name, (given.get(name) ?? '') + letters);
+  const all = isFolder ? 'rwx' : 'rw-';
+  const named = [...given].map(([name, letters]) => {
+    return `user:${users[name].uid}:${[...all].map((letter) => (letters.includes(letter) ? letter : '-')).join('')}`;
+  });
+  return [`user::${all}`, ...named, 'group::---', `mask::${all}`];
+}
+
+const onContent = (row: FolderRights): Grants => [
+  [row.write, 'rwx'],
+  [row.use, 'rwx'],
+  [row.read, 'rx'],
+  [row.isLeftOut ? [] : ['backup'], 'rx'],
+];
+
+function inherited(row: FolderRights, users: Users): string[] {
+  // What a file is made with limits this: only SHOWN_MODE keeps the right of others.
+  const other = row.shown ? 'other::r--' : 'other::---';
+  return [...entriesOf(onContent(row), users, { isFolder: true }), other].map((entry) => `default:${entry}`);
+}
+
+function blockOf(path: string, { uid, gid }: Ids, lines: readonly string[]): string {
+  const name = path.replace(/[\\\s]/g, (sign) =>
+    [...Buffer.from(sign)].map((octet) => `\\${octet.toString(8).padStart(3, '0')}`).join(''),
+  );
+  return [`# file: ${name}`, `# owner: ${uid}`, `# group: ${gid}`, ...lines, '\n'].join('\n');
+}
+
+/** The folder that the row names. The supervisor goes through all: it looks whether the folders of a process are there. */
+export function folderAcl(row: FolderRights, users: Users): string {
+  const [owner] = row.write;
+  const grants: Grants = [
+    ...onContent({ ...row, use: [] }),
+    [row.guests, 'rwx'],
+    [[...(row.pass ?? []), 'start'], 'x'],
+  ];
+  return blockOf(row.path, owner ? users[owner] : ROOT_IDS, [
+    ...(owner ? [] : ['# flags: --t']),
+    ...entriesOf(grants, users, { isFolder: true }),
+    'other::---',
+    ...inherited(row, users),
+  ]);
+}
+
+/** What lies below it, as if its owner had made it there. */
+export function contentAcl(
+  row: FolderRights,
+  users: Users,
+  { path, owner, isFolder, isShown }: { path: string; owner: Ids; isFolder: boolean; isShown: boolean },
+): string {
+  return blockOf(path, owner, [
+    ...entriesOf(onContent(row), users, { isFolder }),
+    isShown ? 'other::r--' : 'other::---',
+    ...(isFolder ? inherited(row, users) : []),
+  ]);
+}

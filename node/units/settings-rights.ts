@@ -1,0 +1,75 @@
+/**
+ * Who may touch the folder of the settings. As root, while no process runs.
+ *
+ * Every process reads `sealgate.yaml`; `web` replaces it, and the supervisor puts the former text back. A file in this folder that the
+ * settings name becomes readable for the processes that need it. Files elsewhere are never touched: `web` decides what is named.
+ */
+import { chmodSync, chownSync, existsSync, lstatSync, realpathSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { loadSettings, SettingsError } from '#node/config/load-settings.ts';
+import { settingsSchema } from '#node/config/settings.ts';
+import { type NamedPath, pathsIn } from '#node/config/settings-files.ts';
+import type { Users } from './acl-text.ts';
+import { TLS_SERVERS, type Who } from './rights-table.ts';
+import { setfacl } from './setfacl.ts';
+
+/** New files get the group of `web`, which the supervisor is in; those of root cannot be replaced. */
+const FOLDER_MODE = 0o3770;
+/** Others are only those who may enter the folder. */
+const SETTINGS_MODE = 0o664;
+const OWNER_WRITES = 0o200;
+
+/** By the first word of the entry. */
+const READERS: Readonly<Record<string, readonly Who[]>> = {
+  hsm: ['hsm'],
+  statusKeyFile: ['keys', 'backup'],
+  cluster: ['ledger', 'backup'],
+  validate: ['validate'],
+  logs: ['start', 'web', 'backup'],
+  extensions: ['start', 'protect', 'web', 'backup'],
+  send: ['send', 'web', 'backup'],
+  // `web` tries them before a change of the settings.
+  ...Object.fromEntries(TLS_SERVERS.map((server) => [server, [server, 'web', 'backup']])),
+};
+
+function readersOf({ entry }: NamedPath): Who[] {
+  const more = { tlsCertificate: ['protect'], tlsCaFile: ['receive'] } as Readonly<Record<string, Who[]>>;
+  return [...(READERS[String(entry[0])] ?? []), ...(more[String(entry.at(-1))] ?? [])];
+}
+
+export function setSettingsRights(file: string, users: Users): void {
+  const folder = realpathSync(dirname(file));
+  chownSync(folder, 0, users.web.gid);
+  chmodSync(folder, FOLDER_MODE);
+  setfacl(['-m', `group::rwx,group:${users.start.gid}:r-x`, folder]);
+  const found = lstatSync(file, { throwIfNoEntry: false });
+  // Without the right to write it, the owner of the machine keeps the file to himself.
+  if (found?.isFile() && found.mode & OWNER_WRITES) {
+    chownSync(file, users.web.uid, users.web.gid);
+    chmodSync(file, SETTINGS_MODE);
+  } else if (found?.isFile()) {
+    chownSync(file, 0, 0);
+    chmodSync(file, 0o444);
+  }
+  // Of a version with one user: `web` could not replace it.
+  if (lstatSync(`${file}.before`, { throwIfNoEntry: false })?.isFile())
+    chownSync(`${file}.before`, users.web.uid, users.web.gid);
+  for (const named of namedIn(file)) {
+    const readers = readersOf(named).map((who) => users[who].uid);
+    const path = existsSync(named.path) ? realpathSync(named.path) : '';
+    if (readers.length === 0 || !path.startsWith(`${folder}/`)) continue;
+    const grant = (letters: string): string => readers.map((uid) => `user:${uid}:${letters}`).join(',');
+    setfacl(['-R', '-P', '-m', grant('rX'), path]);
+    for (let above = dirname(path); above !== folder; above = dirname(above))
+      setfacl(['-m', grant('rx'), above]);
+  }
+}
+
+function namedIn(file: string): NamedPath[] {
+  try {
+    return pathsIn(settingsSchema, loadSettings(file, undefined));
+  } catch (error) {
+    if (error instanceof SettingsError) return []; // The supervisor says so.
+    throw error;
+  }
+}
