@@ -5,6 +5,7 @@ const HEAD =
   '# Written by Sealgate (sealgate network). The next change on its admin page replaces this file.';
 
 export const RESOLV_CONF = 'etc/resolv.conf';
+export const RESOLVED_FILE = 'etc/systemd/resolved.conf.d/90-sealgate.conf';
 /** systemd.network(5): the first file that matches an interface is taken. */
 export const linkFile = (name: string): string => `etc/systemd/network/00-sealgate-${name}.network`;
 
@@ -56,7 +57,7 @@ export function networkFiles(
   }
   // `~.`: these servers are asked for every name, before those that DHCP gives (resolved.conf(5)).
   if (dns && usesResolved)
-    files['etc/systemd/resolved.conf.d/90-sealgate.conf'] = text(
+    files[RESOLVED_FILE] = text(
       ...[
         '[Resolve]',
         'DNS=',

@@ -1,0 +1,101 @@
+/** The questions for the network. A wrong answer gets a message and the same question again. */
+import { BlockList, isIPv4 } from 'node:net';
+import { type NetworkChange, networkChange } from '#node/network/network-change.ts';
+import type { LinkState } from '#node/network/read-network.ts';
+
+export interface Dialogue {
+  /** Rejects when the questions are broken off. */
+  ask(question: string): Promise<string>;
+  say(line: string): void;
+}
+
+type Card = Pick<LinkState, 'name' | 'mac' | 'isUp'>;
+
+async function answerTo(
+  { ask, say }: Dialogue,
+  question: string,
+  problemOf: (answer: string) => string | null,
+): Promise<string> {
+  for (;;) {
+    const answer = (await ask(`${question}: `)).trim();
+    const problem = problemOf(answer);
+    if (problem === null) return answer;
+    say(`  ${problem}`);
+  }
+}
+
+async function cardOf(dialogue: Dialogue, cards: readonly Card[]): Promise<string> {
+  for (const { name, mac, isUp } of cards)
+    dialogue.say(`Network card ${name}, ${mac}, ${isUp ? 'connected' : 'no link'}`);
+  const names = cards.map(({ name }) => name);
+  const usual = (cards.find(({ isUp }) => isUp) ?? cards[0]!).name;
+  if (cards.length === 1) return usual;
+  const chosen = await answerTo(dialogue, `Card (empty: ${usual})`, (answer) =>
+    answer === '' || names.includes(answer) ? null : `Type one of ${names.join(', ')}.`,
+  );
+  return chosen || usual;
+}
+
+/** The first and the last address of a network are no machine's, but in the smallest ones (RFC 3021). */
+function isEdge(host: string, bits: number): boolean {
+  const size = 2 ** (32 - bits);
+  const place = host.split('.').reduce((sum, part) => sum * 256 + Number(part), 0) % size;
+  return bits < 31 && (place === 0 || place === size - 1);
+}
+
+function addressProblem(name: string, range: string): string | null {
+  const [host = '', bits] = range.split('/');
+  const change = { interfaces: [{ name, dhcp: false, addresses: [range], routes: [] }] };
+  if (!isIPv4(host) || !networkChange.safeParse(change).success)
+    return 'Type an IPv4 address of this machine with its prefix, as 192.0.2.10/24.';
+  return isEdge(host, Number(bits)) ? 'That is the address of the network, or its broadcast address.' : null;
+}
+
+function routerProblem(range: string, router: string): string | null {
+  const [host = '', bits] = range.split('/');
+  const near = new BlockList();
+  near.addSubnet(host, Number(bits));
+  if (!isIPv4(router)) return 'Type an IPv4 address, as 192.0.2.1.';
+  if (router === host) return 'That is the address of this machine.';
+  return near.check(router) && !isEdge(router, Number(bits))
+    ? null
+    : `That is no machine in the network of ${range}.`;
+}
+
+const dnsOf = (answer: string) => ({ servers: answer.split(/[\s,]+/).filter(Boolean), search: [] });
+
+/** `cards`: at least one. Without `dns` in the answer, no DNS servers are wanted but those of DHCP. */
+export async function askNetwork(dialogue: Dialogue, cards: readonly Card[]): Promise<NetworkChange> {
+  for (;;) {
+    const name = await cardOf(dialogue, cards);
+    const isDhcp = (answer: string): boolean => answer.toLowerCase() === 'dhcp';
+    const range = await answerTo(dialogue, 'Address (as 192.0.2.10/24, or dhcp)', (answer) =>
+      isDhcp(answer) ? null : addressProblem(name, answer),
+    );
+    const dhcp = isDhcp(range);
+    const router = dhcp
+      ? ''
+      : await answerTo(dialogue, 'Default gateway (empty: none)', (answer) =>
+          answer === '' ? null : routerProblem(range, answer),
+        );
+    const servers = await answerTo(
+      dialogue,
+      `DNS servers (empty: ${dhcp ? 'those of DHCP' : 'none'})`,
+      (answer) =>
+        answer === '' || networkChange.safeParse({ dns: dnsOf(answer) }).success
+          ? null
+          : 'Type one to three IP addresses, with spaces between them.',
+    );
+    const agreed = await answerTo(
+      dialogue,
+      `Replace the addresses and routes of ${name}? (yes, no)`,
+      (answer) => (/^(?:y|yes|n|no)$/i.test(answer) ? null : 'Type yes, or no to answer again.'),
+    );
+    if (/^n/i.test(agreed)) continue;
+    const routes = router === '' ? [] : [{ to: 'default', via: router }];
+    return networkChange.parse({
+      interfaces: [{ name, dhcp, addresses: dhcp ? [] : [range], routes }],
+      ...(servers !== '' && { dns: dnsOf(servers) }),
+    });
+  }
+}

@@ -1,0 +1,47 @@
+/** The screen, for 80 columns and 24 lines of ASCII. Pure. */
+import type { AdminPage, Situation } from './situation.ts';
+
+const ADDRESSES_MAX = 4; // More would push the top off the screen.
+const HALF_CHARS = 48; // 16 of the fingerprint's 32 octets.
+
+function pageLines({ address, port, fingerprint }: AdminPage, addresses: readonly string[]): string[] {
+  const hosts = ['0.0.0.0', '::'].includes(address) ? addresses.slice(0, ADDRESSES_MAX) : [address];
+  const urls = hosts.map(
+    (host) => `    ${fingerprint ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${port}/`,
+  );
+  if (!fingerprint) return ['Admin page:', ...urls];
+  return [
+    ...['Admin page:', ...urls, ''],
+    'If the browser warns, compare the SHA-256 fingerprint of the certificate:',
+    `    ${fingerprint.slice(0, HALF_CHARS)}`,
+    `    ${fingerprint.slice(HALF_CHARS)}`,
+  ];
+}
+
+function situationLines(situation: Situation | null): string[] {
+  if (!situation) return ['Waiting for the network (DHCP).'];
+  const { addresses, page, firstPassword } = situation;
+  if (addresses.length === 0) return ['This machine has no network address.'];
+  if (!page)
+    return [
+      `Address: ${addresses.slice(0, ADDRESSES_MAX).join(', ')}`,
+      '',
+      'Waiting for the gateway. If this stays, log in and run:',
+      "    journalctl -u 'sealgate*'",
+    ];
+  if (!firstPassword) return pageLines(page, addresses);
+  return [
+    ...pageLines(page, addresses),
+    '',
+    `First sign-in: name admin, password ${firstPassword}`,
+    'You choose your own password there. Then the set-up wizard is offered.',
+  ];
+}
+
+export function screenText(situation: Situation | null, hasRootPassword: boolean): string {
+  const choices = hasRootPassword
+    ? ['l  log in (to change the network then: sealgate-console network)']
+    : ['n  change the network', 'p  set a password for root, which locks this menu'];
+  const lines = ['Sealgate e-mail encryption gateway', '', ...situationLines(situation), '', ...choices, ''];
+  return `${lines.join('\n')}\n`;
+}

@@ -1,0 +1,72 @@
+/**
+ * A console: shows the situation, anew when it changes, and offers its menu. Until root has a password, whoever is at a console
+ * owns the machine; afterwards the menu only leads to the login.
+ */
+import { spawnSync } from 'node:child_process';
+import { changeNetwork } from './change-network.ts';
+import type { Dialogue } from './network-questions.ts';
+import { screenText } from './screen-text.ts';
+import { hasRootPassword, readSituation } from './situation.ts';
+import { atTerminal } from './terminal.ts';
+
+const LOOK_MS = 1000;
+/** Screen and scrollback: a password that was shown is gone. */
+const CLEAR = '\x1b[H\x1b[2J\x1b[3J';
+
+const textNow = (): string => screenText(readSituation(), hasRootPassword());
+const needsAddress = (): boolean => readSituation()?.addresses.length === 0;
+
+/** Null: broken off, also as soon as `holds` is false. */
+async function asLongAs<T>(
+  holds: () => boolean,
+  talk: (dialogue: Dialogue) => Promise<T>,
+): Promise<T | null> {
+  const ending = new AbortController();
+  const timer = setInterval(() => holds() || ending.abort(), LOOK_MS);
+  try {
+    return await atTerminal(talk, ending.signal);
+  } finally {
+    clearInterval(timer);
+  }
+}
+
+const pause = (): Promise<unknown> => atTerminal(({ ask }) => ask('Press Enter. '));
+
+async function networkDialogue(holds: () => boolean): Promise<void> {
+  if ((await asLongAs(() => holds() && !hasRootPassword(), changeNetwork)) === false) await pause();
+}
+
+/** Resolves when somebody wants to log in. */
+export async function showScreen(): Promise<void> {
+  process.on('SIGINT', () => {}); // It is meant for `passwd`.
+  let hasAsked = false;
+  for (;;) {
+    const text = textNow();
+    process.stdout.write(CLEAR);
+    if (!hasAsked && needsAddress() && !hasRootPassword()) {
+      hasAsked = true;
+      console.log('Sealgate e-mail encryption gateway\n\nThis machine has got no address by DHCP.');
+      // The other console may be quicker, or DHCP late.
+      await networkDialogue(needsAddress);
+      continue;
+    }
+    process.stdout.write(text);
+    const typed = await asLongAs(
+      () => textNow() === text,
+      ({ ask }) => ask('Type a letter and Enter: '),
+    );
+    const choice = typed?.trim().toLowerCase();
+    if (hasRootPassword()) {
+      if (choice === 'l') return;
+    } else if (choice === 'n') await networkDialogue(() => true);
+    else if (choice === 'p') {
+      // A prompt that was left open must not replace the password that the owner sets at the other console.
+      if (
+        spawnSync('flock', ['--nonblock', '--verbose', '/run/sealgate-passwd.lock', 'passwd', 'root'], {
+          stdio: 'inherit',
+        }).status !== 0
+      )
+        await pause();
+    }
+  }
+}

@@ -1,0 +1,8 @@
+/** `npm run disk-image -- [--package FILE] [--out FOLDER] [--quick]`: its last line is the path of the image. */
+import { parseArgs } from 'node:util';
+import { buildDiskImage } from './build-disk-image.ts';
+
+const { values } = parseArgs({
+  options: { package: { type: 'string' }, out: { type: 'string' }, quick: { type: 'boolean' } },
+});
+console.log(await buildDiskImage(values));

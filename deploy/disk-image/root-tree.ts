@@ -1,0 +1,116 @@
+/** The root file system as a folder: Debian, the package, the files of `files/` and the console's program. */
+import { execFileSync } from 'node:child_process';
+import {
+  appendFileSync,
+  copyFileSync,
+  cpSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { build } from 'rolldown';
+import type { Identifiers } from './identifiers.ts';
+
+const HERE = fileURLToPath(new URL('./', import.meta.url));
+const KERNEL_OPTIONS = 'console=ttyS0,115200 console=tty0 loglevel=3';
+const ENABLED = [
+  'systemd-networkd',
+  'systemd-resolved',
+  'systemd-timesyncd',
+  'sealgate',
+  'sealgate-network',
+  'sealgate-console',
+];
+const WEB_SETTINGS = `
+# The admin page, for other machines. To keep it to one network, name this machine's address there.
+web:
+  address: 0.0.0.0
+  tls: own-ca
+`;
+/** Backups and caches of the installation. */
+const LEFT_OUT = [
+  'tmp/*',
+  'run/*',
+  'var/lib/dpkg/*-old',
+  'var/cache/debconf/*-old',
+  'var/cache/ldconfig/aux-cache',
+  'var/lib/dbus/machine-id',
+  'var/lib/etcd/*',
+];
+
+interface Parts {
+  readonly base: string;
+  readonly debianPackage: string;
+  readonly identifiers: Identifiers;
+  readonly seconds: number;
+}
+
+/** `@NAME@` in a file is replaced. */
+function putFiles(tree: string, names: Readonly<Record<string, string>>): void {
+  for (const name of globSync('**', { cwd: join(HERE, 'files') })) {
+    const from = join(HERE, 'files', name);
+    if (statSync(from).isDirectory()) continue;
+    const text = readFileSync(from, 'utf8').replace(/@([A-Z]+)@/g, (_, word) => names[word]!);
+    mkdirSync(dirname(join(tree, name)), { recursive: true });
+    writeFileSync(join(tree, name), text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
+  }
+}
+
+async function putConsole(tree: string): Promise<void> {
+  const folder = join(tree, 'usr/local/lib/sealgate-console');
+  const output = { file: join(folder, 'console.mjs'), format: 'esm', minify: 'dce-only' } as const;
+  // Without the names of the sources: they would say where this checkout lies.
+  await build({
+    input: join(HERE, 'console/main.ts'),
+    platform: 'node',
+    experimental: { attachDebugInfo: 'none' },
+    output,
+  });
+  for (const name of ['rolldown', 'zod'])
+    copyFileSync(join(HERE, '../../node_modules', name, 'LICENSE'), join(folder, `${name}-license.txt`));
+}
+
+export async function makeRootTree(
+  tree: string,
+  { base, debianPackage, identifiers, seconds }: Parts,
+): Promise<void> {
+  const env = {
+    PATH: '/usr/sbin:/usr/bin:/sbin:/bin',
+    DEBIAN_FRONTEND: 'noninteractive',
+    SOURCE_DATE_EPOCH: String(seconds),
+  };
+  // Without a network, and nothing that is mounted or started there outlives the command.
+  const apart = ['--net', '--pid', '--fork', '--mount-proc', `--root=${tree}`];
+  const inside = (...words: string[]): void =>
+    void execFileSync('unshare', [...apart, ...words], { env, stdio: ['ignore', 'ignore', 'inherit'] });
+  mkdirSync(tree);
+  execFileSync('tar', ['--numeric-owner', '--xattrs', '--xattrs-include=*', '-xpf', base, '-C', tree]);
+  copyFileSync(debianPackage, join(tree, 'tmp/sealgate.deb'));
+  inside('dpkg', '--force-unsafe-io', '--log=/dev/null', '--install', '/tmp/sealgate.deb');
+  appendFileSync(join(tree, 'etc/sealgate/sealgate.yaml'), WEB_SETTINGS);
+
+  putFiles(tree, { ROOT: identifiers.root, EFI: identifiers.efi, KERNEL: KERNEL_OPTIONS });
+  await putConsole(tree);
+  inside('systemctl', '--quiet', 'enable', ...ENABLED);
+  inside('systemctl', '--quiet', 'disable', 'etcd');
+  inside('systemctl', '--quiet', 'mask', 'etcd'); // The gateway starts its own.
+  // It would offer SSH to the hypervisor, too.
+  mkdirSync(join(tree, 'etc/systemd/system-generators'), { recursive: true });
+  symlinkSync('/dev/null', join(tree, 'etc/systemd/system-generators/systemd-ssh-generator'));
+  symlinkSync('../run/systemd/resolve/stub-resolv.conf', join(tree, 'etc/resolv.conf'));
+  // machine-id(5): an empty one is filled at boot, without the questions of systemd-firstboot.
+  writeFileSync(join(tree, 'etc/machine-id'), '');
+
+  for (const platform of ['i386-pc', 'x86_64-efi'])
+    for (const name of globSync('*.{mod,lst}', { cwd: join(tree, 'usr/lib/grub', platform) }))
+      cpSync(join(tree, 'usr/lib/grub', platform, name), join(tree, 'boot/grub', platform, name));
+  writeFileSync(join(tree, 'etc/grub.d/enable_cloud'), ''); // From now on an update of GRUB installs itself on the disk.
+  mkdirSync(join(tree, 'boot/efi'), { recursive: true });
+  for (const path of globSync(LEFT_OUT, { cwd: tree })) rmSync(join(tree, path), { recursive: true });
+}

@@ -1,0 +1,135 @@
+/**
+ * A folder becomes a disk that boots by BIOS and by UEFI. Nothing is mounted, since a kernel would leave its traces.
+ *
+ *   GPT │ GRUB for BIOS │ EFI system partition: shim and GRUB, signed by Debian │ root, ext4
+ */
+import { execFileSync } from 'node:child_process';
+import { closeSync, openSync, readFileSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Identifiers } from './identifiers.ts';
+
+const SECTOR_BYTES = 512;
+const MIB = 2 ** 20;
+const DISK_MIB = 3072; // Twice the content. It is to be copied to a larger disk.
+const BIOS = { startMib: 1, mib: 1 };
+const EFI = { startMib: 2, mib: 126 };
+const ROOT = { startMib: 128, mib: DISK_MIB - 128 - 1 }; // The copy of the GPT lies behind it.
+
+/** GRUB's include/grub/i386/pc/boot.h, and the block list at the end of diskboot.S. */
+const GRUB = { codeBytes: 440, coreSectorAt: 0x5c, driveCheckAt: 0x66, restSectorAt: 0x1f4 };
+const NO_OPERATION = 0x90;
+
+interface Disk {
+  readonly file: string;
+  readonly tree: string;
+  /** For files on the way. */
+  readonly scratch: string;
+  readonly identifiers: Identifiers;
+  readonly seconds: number;
+}
+
+const sectors = (mib: number): number => (mib * MIB) / SECTOR_BYTES;
+
+function run({ tree, seconds }: Disk, program: string, words: readonly string[], input = ''): void {
+  const times = { SOURCE_DATE_EPOCH: String(seconds), TZ: 'UTC', LC_ALL: 'C' };
+  const env = { PATH: process.env.PATH, MKE2FS_CONFIG: join(tree, 'etc/mke2fs.conf'), ...times };
+  execFileSync(program, words, { env, input, stdio: ['pipe', 'ignore', 'inherit'] });
+}
+
+/** The image's own version of a tool: GRUB must fit its modules, and mke2fs obeys SOURCE_DATE_EPOCH only since 1.47.1. */
+function runOwn(disk: Disk, program: string, words: readonly string[]): void {
+  const libraries = join(disk.tree, 'usr/lib/x86_64-linux-gnu');
+  run(disk, join(libraries, 'ld-linux-x86-64.so.2'), [
+    '--library-path',
+    libraries,
+    join(disk.tree, program),
+    ...words,
+  ]);
+}
+
+function writeAt({ file }: Disk, position: number, octets: Uint8Array): void {
+  const descriptor = openSync(file, 'r+');
+  try {
+    if (writeSync(descriptor, octets, 0, octets.length, position) < octets.length)
+      throw new Error(`${file}: the disk is full`);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+function partition(disk: Disk): void {
+  const { bios, efi, rootPartition } = disk.identifiers;
+  const line = ({ startMib, mib }: typeof BIOS, type: string, uuid: string, name: string): string =>
+    `start=${sectors(startMib)}, size=${sectors(mib)}, type=${type}, uuid=${uuid}, name=${name}`;
+  const table = [
+    'label: gpt',
+    `label-id: ${disk.identifiers.disk}`,
+    line(BIOS, '21686148-6449-6E6F-744E-656564454649', bios, 'bios'),
+    line(EFI, 'C12A7328-F81F-11D2-BA4B-00A0C93EC93B', efi, 'efi'),
+    line(ROOT, '4F68BCE3-E8CD-4DB1-96E7-FBCAF984B709', rootPartition, 'root'),
+  ];
+  run(disk, 'sfdisk', ['--quiet', '--no-reread', '--no-tell-kernel', disk.file], `${table.join('\n')}\n`);
+}
+
+/** What grub-bios-setup does, which wants a mounted disk: each stage is told the sector of the next. */
+function putBiosLoader(disk: Disk): void {
+  const [modules, made] = [join(disk.tree, 'usr/lib/grub/i386-pc'), join(disk.scratch, 'core.img')];
+  const words = [
+    '--format=i386-pc',
+    `--directory=${modules}`,
+    '--prefix=(,gpt3)/boot/grub',
+    `--output=${made}`,
+  ];
+  runOwn(disk, 'usr/bin/grub-mkimage', [...words, 'biosdisk', 'part_gpt', 'ext2']);
+  const [boot, core] = [readFileSync(join(modules, 'boot.img')), readFileSync(made)];
+  boot.writeBigUInt64LE(BigInt(sectors(BIOS.startMib)), GRUB.coreSectorAt);
+  boot.fill(NO_OPERATION, GRUB.driveCheckAt, GRUB.driveCheckAt + 2);
+  core.writeBigUInt64LE(BigInt(sectors(BIOS.startMib) + 1), GRUB.restSectorAt);
+  writeAt(disk, 0, boot.subarray(0, GRUB.codeBytes));
+  writeAt(disk, BIOS.startMib * MIB, core);
+}
+
+/** At the path that a firmware tries on a disk that it does not know (UEFI 2.10 §3.5.1.1). */
+function putEfiLoader(disk: Disk): void {
+  const { tree, scratch, identifiers } = disk;
+  const file = join(scratch, 'efi.img');
+  const kind = ['--invariant', '-i', identifiers.efi.slice(0, 8), '-F', '32', '-s', '1'];
+  runOwn(disk, 'usr/sbin/mkfs.fat', [
+    ...kind,
+    '-h',
+    String(sectors(EFI.startMib)),
+    '-C',
+    file,
+    String(EFI.mib * 1024),
+  ]);
+  const settings = join(scratch, 'grub.cfg');
+  writeFileSync(
+    settings,
+    `search.fs_uuid ${identifiers.root} root\nset prefix=($root)/boot/grub\nconfigfile $prefix/grub.cfg\n`,
+  );
+  run(disk, 'mmd', ['-i', file, '::EFI', '::EFI/BOOT', '::EFI/debian']);
+  for (const [from, to] of [
+    [join(tree, 'usr/lib/shim/shimx64.efi.signed'), 'BOOT/BOOTX64.EFI'],
+    [join(tree, 'usr/lib/shim/mmx64.efi.signed'), 'BOOT/mmx64.efi'],
+    [join(tree, 'usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed'), 'BOOT/grubx64.efi'],
+    [settings, 'debian/grub.cfg'],
+  ])
+    run(disk, 'mcopy', ['-i', file, from!, `::EFI/${to}`]);
+  writeAt(disk, EFI.startMib * MIB, readFileSync(file));
+}
+
+function putRoot(disk: Disk): void {
+  const { root, hashSeed } = disk.identifiers;
+  const extended = `offset=${ROOT.startMib * MIB},hash_seed=${hashSeed},nodiscard,assume_storage_prezeroed=1`;
+  const words = ['-q', '-F', '-t', 'ext4', '-L', 'sealgate', '-U', root, '-J', 'size=128', '-E', extended];
+  runOwn(disk, 'usr/sbin/mke2fs', [...words, '-d', disk.tree, disk.file, `${ROOT.mib}M`]);
+}
+
+export function writeDisk(disk: Disk): void {
+  writeFileSync(disk.file, '');
+  truncateSync(disk.file, DISK_MIB * MIB);
+  partition(disk);
+  putEfiLoader(disk);
+  putRoot(disk);
+  putBiosLoader(disk);
+}
