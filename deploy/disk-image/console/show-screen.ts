@@ -2,12 +2,11 @@
  * A console: shows the situation, anew when it changes, and offers its menu. Until root has a password, whoever is at a console
  * owns the machine; afterwards the menu only leads to the login.
  */
-import { spawnSync } from 'node:child_process';
 import { changeNetwork } from './change-network.ts';
-import type { Dialogue } from './network-questions.ts';
+import { hasRootPassword, setRootPassword } from './root-password.ts';
 import { screenText } from './screen-text.ts';
-import { hasRootPassword, readSituation } from './situation.ts';
-import { atTerminal } from './terminal.ts';
+import { readSituation } from './situation.ts';
+import { atTerminal, type Terminal } from './terminal.ts';
 
 const LOOK_MS = 1000;
 /** Screen and scrollback: a password that was shown is gone. */
@@ -19,7 +18,7 @@ const needsAddress = (): boolean => readSituation()?.addresses.length === 0;
 /** Null: broken off, also as soon as `holds` is false. */
 async function asLongAs<T>(
   holds: () => boolean,
-  talk: (dialogue: Dialogue) => Promise<T>,
+  talk: (terminal: Terminal) => Promise<T>,
 ): Promise<T | null> {
   const ending = new AbortController();
   const timer = setInterval(() => holds() || ending.abort(), LOOK_MS);
@@ -38,7 +37,6 @@ async function networkDialogue(holds: () => boolean): Promise<void> {
 
 /** Resolves when somebody wants to log in. */
 export async function showScreen(): Promise<void> {
-  process.on('SIGINT', () => {}); // It is meant for `passwd`.
   let hasAsked = false;
   for (;;) {
     const text = textNow();
@@ -59,14 +57,6 @@ export async function showScreen(): Promise<void> {
     if (hasRootPassword()) {
       if (choice === 'l') return;
     } else if (choice === 'n') await networkDialogue(() => true);
-    else if (choice === 'p') {
-      // A prompt that was left open must not replace the password that the owner sets at the other console.
-      if (
-        spawnSync('flock', ['--nonblock', '--verbose', '/run/sealgate-passwd.lock', 'passwd', 'root'], {
-          stdio: 'inherit',
-        }).status !== 0
-      )
-        await pause();
-    }
+    else if (choice === 'p') await asLongAs(() => !hasRootPassword(), setRootPassword);
   }
 }

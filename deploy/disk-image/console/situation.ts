@@ -1,5 +1,4 @@
 /** What the consoles show. One process finds it out and writes it; each console reads it. */
-import { readFileSync } from 'node:fs';
 import { readTextIfThere } from '#node/files/read-if-there.ts';
 
 /** In memory, and for root alone. */
@@ -24,6 +23,3 @@ export interface Situation {
 /** Null: the machine still waits for DHCP. */
 export const readSituation = (): Situation | null =>
   JSON.parse(readTextIfThere(SITUATION_FILE) ?? 'null') as Situation | null;
-
-/** Only the state that the image comes with counts as none: a password that the owner has locked (`!$y$…`) is one. */
-export const hasRootPassword = (): boolean => !/^root:\*:/m.test(readFileSync('/etc/shadow', 'utf8'));

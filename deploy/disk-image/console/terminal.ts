@@ -1,13 +1,32 @@
 /** Questions at the terminal of this process. */
 import { createInterface } from 'node:readline/promises';
+import { Writable } from 'node:stream';
 import type { Dialogue } from './network-questions.ts';
+
+export interface Terminal extends Dialogue {
+  /** What is typed is not shown. */
+  askSecret(question: string): Promise<string>;
+}
 
 /** Null: broken off by Ctrl-C, Ctrl-D or `signal`. Afterwards the terminal is free for another program. */
 export async function atTerminal<T>(
-  talk: (dialogue: Dialogue) => Promise<T>,
+  talk: (terminal: Terminal) => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T | null> {
-  const lines = createInterface({ input: process.stdin, output: process.stdout, historySize: 0, signal });
+  let isSecret = false;
+  const output = new Writable({
+    write(chunk, _encoding, done) {
+      if (!isSecret) process.stdout.write(chunk);
+      done();
+    },
+  });
+  const lines = createInterface({
+    input: process.stdin,
+    output,
+    terminal: process.stdin.isTTY,
+    historySize: 0,
+    signal,
+  });
   // Keeps lines that are pasted before their question is asked.
   const typed = lines[Symbol.asyncIterator]();
   const brokenOff = new Error('broken off');
@@ -25,8 +44,16 @@ export async function atTerminal<T>(
     if (done) throw brokenOff;
     return value;
   }
+  async function askSecret(question: string): Promise<string> {
+    const answer = ask(question);
+    isSecret = true;
+    const secret = await answer;
+    isSecret = false;
+    console.log();
+    return secret;
+  }
   try {
-    return await talk({ ask, say: (line) => console.log(line) });
+    return await talk({ ask, askSecret, say: (line) => console.log(line) });
   } catch (error) {
     if (error === brokenOff) return null;
     throw error;
