@@ -42,11 +42,11 @@ describe('an upgrade on the page of a cluster', () => {
     await shows('gw-2 gives its mails to the others. It installs 0.2.0 and restarts.');
     await shows('The witness witness is upgraded by hand');
     await seen('upgrade-plan');
-    await page.getByLabel('New version').fill('0.3.0');
+    await page.getByRole('textbox', { name: 'New version' }).fill('0.3.0');
     await page.getByLabel('Why?').fill('too new');
     await shows('0.3.0 is not on offer on gw-2');
     assert.ok(await page.getByRole('button', { name: 'Begin the upgrade' }).isDisabled());
-    await page.getByLabel('New version').fill('0.2.0');
+    await page.getByRole('textbox', { name: 'New version' }).fill('0.2.0');
     await stage.confirm('Begin the upgrade');
     becomes({ done: 1, step: 'install', byHand: true });
     await shows('Install version 0.2.0 on gw-1 now');
