@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SMTPServer } from 'smtp-server';
 import { submit } from '../gateway/submit.ts';
 
-const PAUSE_MS = 200;
+const PAUSE_MS = 400;
 const SETTLE_MS = 180_000;
 /** Each fifth mail is deferred for so long: a gateway has mails to hand over when its turn comes. */
 const DEFERRED_MS = 20_000;

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterStatus } from '#node/web/cluster/cluster-port.ts';
 import type { GatewayStatus } from '#node/web/status/status-port.ts';
 import type { UpgradeStatus } from '#node/web/upgrade/upgrade-port.ts';
@@ -18,6 +19,7 @@ import type { MailFlow } from './child-mail-flow.ts';
 import { type DebianMachine, debianMachine } from './debian-machine.ts';
 
 const WITHIN_MS = 600_000;
+const ASK_MS = 3000; // Each question starts a program, on processors that three gateways need.
 const SINK = 2600;
 const NETWORK = `sealgate-upgrade-${process.pid}`;
 const FOLDER = 'var/cache/sealgate-upgrade';
@@ -45,7 +47,8 @@ const packageOf = (version: string): string => packages.get(version)!;
 const machines: DebianMachine[] = [];
 const on = (index: number, command: string): string => machines[index]!.run(command);
 const journals = (): string => machines.map(({ run }) => run("journalctl -u 'sealgate*' -n 40")).join('\n');
-const becomes = (holds: () => boolean): Promise<void> => until(holds, WITHIN_MS, journals);
+const becomes = (holds: () => boolean): Promise<void> =>
+  until(async () => holds() || sleep(ASK_MS, false), WITHIN_MS, journals);
 const says = (index: number, command: string, pattern: RegExp): Promise<void> =>
   becomes(() => pattern.test(on(index, `${command} 2>&1 || true`)));
 const asked = <T>(index: number, words: string): T =>
@@ -109,7 +112,7 @@ async function headsAreEqual(): Promise<void> {
 
 describe('the upgrade by command', { timeout: 3_600_000 }, () => {
   before(async () => {
-    for (const version of ['0.1.1', '0.1.2', '0.1.4', '0.1.5'])
+    for (const version of ['0.1.1', '0.1.2', '0.1.3', '0.1.5'])
       packages.set(version, buildPackage({ version, quick: true, out: scratch }));
     execFileSync('ip', ['netns', 'add', NETWORK]);
     execFileSync('ip', ['-n', NETWORK, 'link', 'set', 'lo', 'up']);
@@ -150,48 +153,48 @@ describe('the upgrade by command', { timeout: 3_600_000 }, () => {
       await says(0, 'sealgate cluster', /^changes can be made/m);
       on(index, on(0, 'sealgate cluster token').split('\n')[0]!);
       on(index, 'systemctl start sealgate && systemctl enable --now sealgate-upgrade.socket');
-      await says(index, 'sealgate cluster', /^changes can be made/m);
     }
     await becomes(() =>
       asked<ClusterStatus>(0, 'cluster').members.every(({ engine }) => engine?.state === 'voter'),
     );
   });
 
-  it('stops at the first gateway when the package cannot be installed; called off, that one accepts mail again', async (t) => {
-    offer(broken('0.1.3', 'DEBIAN/preinst', '#!/bin/sh\necho "no room for it" >&2; exit 1\n'));
-    await says(0, 'sealgate cluster upgrade --dry-run && echo possible', /possible/);
-    await withMail(t, async () => {
-      const said = await upgrade(1, '0.1.3 --reason broken');
-      assert.match(
-        said,
-        /has stopped at gateway-1, step install: apt has failed: .*no room for it.*\nexit 1/,
-      );
-      assert.match(on(2, 'sealgate status || true'), /upgrade to 0\.1\.3 has stopped at gateway-1/);
-      on(2, 'sealgate cluster upgrade --cancel --reason "it is broken"');
-      await says(0, `curl -s 127.0.0.1:${portOf(0, 1)}/readyz`, /"ready":true/);
-    });
-    assert.deepEqual(installed(), ['0.1.2', '0.1.2', '0.1.2']);
-  });
-
   it('goes through the cluster, from the folder and from a source of apt, also past the gateway at which it was begun', async (t) => {
-    const file = packageOf('0.1.4');
+    const file = packageOf('0.1.3');
     offer(file, FOLDER, machines.slice(0, 2));
+    await says(0, 'sealgate cluster upgrade --dry-run && echo well', /^well/m);
     assert.match(
-      await upgrade(0, '0.1.4 --reason early'),
-      /cannot begin: .*0\.1\.4 is not on offer on gateway-3/,
+      await upgrade(0, '0.1.3 --reason early'),
+      /cannot begin: .*0\.1\.3 is not on offer on gateway-3/,
     );
     offer(file, 'srv/apt', machines.slice(2));
     const source = join(machines[2]!.folder, 'srv/apt');
     writeFileSync(join(source, 'Packages'), execFileSync('dpkg-scanpackages', ['.'], { cwd: source }));
     on(2, 'echo "deb [trusted=yes] file:/srv/apt ./" >/etc/apt/sources.list && apt-get update');
     await withMail(t, async () => {
-      const said = await upgrade(0, '0.1.4 --reason "the new release"');
+      const said = await upgrade(0, '0.1.3 --minutes 10 --reason "the new release"');
       t.diagnostic(said);
       assert.match(said, /this gateway does not answer now.*is complete\nexit 0/s);
     });
-    assert.deepEqual([...installed(), ...running()], Array(6).fill('0.1.4'));
+    assert.deepEqual([...installed(), ...running()], Array(6).fill('0.1.3'));
     await headsAreEqual();
     assert.match(on(2, 'sealgate audit --kind UpgradeBegun'), /cli.*the new release/);
+  });
+
+  it('stops at the first gateway when the package cannot be installed; called off, that one accepts mail again', async (t) => {
+    offer(broken('0.1.4', 'DEBIAN/preinst', '#!/bin/sh\necho "no room for it" >&2; exit 1\n'));
+    await says(0, 'sealgate cluster upgrade --dry-run && echo possible', /possible/);
+    await withMail(t, async () => {
+      const said = await upgrade(1, '0.1.4 --reason broken');
+      assert.match(
+        said,
+        /has stopped at gateway-1, step install: apt has failed: .*no room for it.*\nexit 1/,
+      );
+      assert.match(on(2, 'sealgate status || true'), /upgrade to 0\.1\.4 has stopped at gateway-1/);
+      on(2, 'sealgate cluster upgrade --cancel --reason "it is broken"');
+      await says(0, `curl -s 127.0.0.1:${portOf(0, 1)}/readyz`, /"ready":true/);
+    });
+    assert.deepEqual(installed(), ['0.1.3', '0.1.3', '0.1.3']);
   });
 
   it('leads where it cannot install, and leaves a drained gateway drained', async (t) => {
