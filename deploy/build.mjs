@@ -1,11 +1,11 @@
 /**
  * Builds `dist/`, the program as JavaScript: Node strips no types below `node_modules`, and few files load faster than many.
  *
- * Own code, and two packages; the others stay packages, with their licences and their updates. What only one process imports stays in
+ * Own code, and the packages that would slow every start; the others stay packages. What only one process imports stays in
  * files that only this process loads (docs/adr/0009).
  * Runs under Node 24; `ensureProgramBuilt` starts it.
  */
-import { copyFileSync, readFileSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join, posix, relative } from 'node:path';
 import { rolldown } from 'rolldown';
 import { ROOT } from './node24.mjs';
@@ -45,25 +45,43 @@ const builtInsAsTheyAre = {
 };
 
 const { dependencies, optionalDependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
-/** Every process reads its settings with them. As packages they load all that they have: 8 MB in each, 6 of them `zod`'s languages. */
-const BUILT_IN_PACKAGES = ['zod', 'yaml'];
+const BUILT_IN_PACKAGES = [
+  // Every process reads its settings and logs with them. As packages they load all that they have: 8 MB in each, 6 of them `zod`'s languages.
+  ...['zod', 'yaml', 'pino'],
+  // With what they need 400 files, which `web` would look for one by one.
+  ...['fastify', '@fastify/static', 'prom-client', '@trpc/server'],
+];
 const packages = Object.keys({ ...dependencies, ...optionalDependencies })
   .filter((name) => !BUILT_IN_PACKAGES.includes(name))
   .map((name) => new RegExp(`^${name}(/|$)`));
 const bundle = await rolldown({
   cwd: ROOT,
-  input: 'node/main.ts',
+  input: { main: 'node/built-main.ts' },
   platform: 'node',
   external: packages,
   plugins: [besideDist, builtInsAsTheyAre],
 });
 rmSync(join(ROOT, 'dist'), { recursive: true, force: true });
-await bundle.write({
+const { output } = await bundle.write({
   dir: join(ROOT, 'dist'),
   format: 'esm',
   entryFileNames: '[name].js',
   chunkFileNames: '[name]-[hash].js',
 });
+
+/** Name, version and licence of the package in this folder. A few come without a file for it, and name it in their manifest only. */
+function licenceOf(folder) {
+  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+  const files = readdirSync(folder).filter((file) => /^(licen[sc]e|copying|notice)/i.test(file));
+  if (files.length === 0 && !license) throw new Error(`${name} has no licence`);
+  const texts = files.sort().map((file) => readFileSync(join(folder, file), 'utf8').trim());
+  return [`## ${name} ${version} (${license})`, ...texts].join('\n\n');
+}
+
+const folders = output
+  .flatMap((file) => file.moduleIds ?? [])
+  .flatMap((id) => /^(?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+/.exec(relative(ROOT, id)) ?? []);
 // Some lines of the tool itself are inside.
-for (const name of ['rolldown', ...BUILT_IN_PACKAGES])
-  copyFileSync(join(ROOT, 'node_modules', name, 'LICENSE'), join(ROOT, `dist/${name}-license.txt`));
+const inside = [...new Set([...folders, 'node_modules/rolldown/'])].sort();
+const licences = inside.map((folder) => licenceOf(join(ROOT, folder)));
+writeFileSync(join(ROOT, 'dist/licenses.md'), `# Packages inside these files\n\n${licences.join('\n\n')}\n`);

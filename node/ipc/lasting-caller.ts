@@ -6,7 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { IpcError, ipcClient } from './client.ts';
 import { tokenFileOf } from './server.ts';
 
-const RETRY_MS = 100;
+const RETRY_MS = 50;
 
 export interface LastingCaller<Method extends string> {
   call<T>(method: Method, request: unknown): Promise<T>;

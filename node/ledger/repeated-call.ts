@@ -8,7 +8,7 @@ import { IpcError } from '#node/ipc/client.ts';
 
 export const LEDGER_WAIT_MS = 10_000; // A ledger that was killed is back within a second; one that checks a large log needs some.
 export const RETRY_MIN_MS = 20;
-export const RETRY_MAX_MS = 500;
+export const RETRY_MAX_MS = 100; // So late the processes go on after the ledger has started.
 
 export async function repeated<T>(ask: () => Promise<T>, waitMs: number, closed: AbortSignal): Promise<T> {
   const untilMs = performance.now() + waitMs;

@@ -7,5 +7,7 @@ import { runInNewContext } from 'node:vm';
 
 export function collectGarbage(): void {
   setFlagsFromString('--expose-gc');
-  (runInNewContext('gc') as () => void)();
+  const collect = runInNewContext('gc') as () => void;
+  setFlagsFromString('--no-expose-gc'); // Under other options V8 refuses compiled code (node/built-main.ts).
+  collect();
 }

@@ -75,7 +75,7 @@ export async function importFile(gateway: Gateway, path: string, password = ''):
 }
 
 /** Processes of a gateway by name; the supervisor is `start`. */
-export function processesOf(gateway: Gateway): Map<string, number> {
+export function processesOf(gateway: Pick<Gateway, 'process'>): Map<string, number> {
   const parent = gateway.process().pid as number;
   const children = readFileSync(`/proc/${parent}/task/${parent}/children`, 'utf8').trim().split(' ');
   const found = new Map([['start', parent]]);

@@ -23,6 +23,7 @@ const BENCHES: Record<string, () => Promise<{ bench(): Promise<BenchRow[]> }>> =
   'slow-disk': () => import('./slow-disk.ts'),
   latency: () => import('./latency.ts'),
   memory: () => import('./memory.ts'),
+  start: () => import('./start.ts'),
   log: () => import('./log.ts'),
   decision: () => import('./decision.ts'),
   revocation: () => import('./revocation.ts'),

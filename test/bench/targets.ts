@@ -103,6 +103,9 @@ const TARGETS: readonly Target[] = [
   // Mails a second into the mailboxes of a webmail server; what they leave in its memory.
   more('P28', 'mailboxes', 50, 100),
   less('P28', 'memory', 100, 50),
+  // Start of a gateway, on two cores.
+  less('P33', 'processor', 5, 3),
+  less('P33', '', 3, 1.5),
   // Takeover of a dead gateway's mails, with leases of 15 s.
   less('R9', '', 25, 20),
 ];

@@ -10,12 +10,7 @@ describe('the package', () => {
     npm('.', 'pack', '--pack-destination', folder);
     install(join(folder, globSync('*.tgz', { cwd: folder })[0]!));
     const files = globSync('**/*.*', { cwd: join(folder, 'node_modules/sealgate') });
-    for (const wanted of [
-      'dist/main.js',
-      'dist/rolldown-license.txt',
-      'dist/zod-license.txt',
-      'admin-ui/dist/licenses.md',
-    ])
+    for (const wanted of ['dist/main.js', 'dist/licenses.md', 'admin-ui/dist/licenses.md'])
       assert.ok(files.includes(wanted), wanted);
     assert.deepEqual(
       files.filter((name) => /\.(ts|tsx|png|eml|map)$|^test|^data/.test(name)),
