@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { loadSettings, SettingsError } from '#node/config/load-settings.ts';
+import { NEVER_INSIDE_VARIABLE } from '#node/config/never-inside.ts';
 import { besideTryOut } from '#node/webmail/beside-try-out.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-settings-'));
@@ -31,6 +32,23 @@ describe('sealgate.yaml', () => {
     assert.equal(settings.receive.listeners.length, 2);
     assert.equal(settings.tryOut, false);
     assert.equal(settings.data, join(folder, 'data'));
+  });
+
+  it('takes no address for inside from which strangers can seem to come, behind a port mapping', (test) => {
+    const listener = (more: string): string =>
+      `receive:\n  listeners:\n    - {name: a, port: 25, address: 0.0.0.0, zone: outside}\n    - {name: b, port: 2525, ${more}}\n`;
+    const inside = (peers: string): string => listener(`address: 0.0.0.0, zone: inside, peers: [${peers}]`);
+    load(inside('172.16.0.0/12'));
+    process.env[NEVER_INSIDE_VARIABLE] = '172.18.0.1 fd00::1';
+    test.after(() => delete process.env[NEVER_INSIDE_VARIABLE]);
+    for (const peers of ['', '172.18.0.1', '192.0.2.25, 172.16.0.0/12', '"::ffff:172.18.0.1"', '"fd00::/8"'])
+      assert.match(
+        messageOf(inside(peers)),
+        /:4: receive.listeners.1.peers: \S+ would count as inside/,
+        peers,
+      );
+    load(inside('172.18.0.5, 192.0.2.0/24'));
+    load(listener('address: 127.0.0.1, zone: inside'));
   });
 
   it('makes a webmail server where its file says so, and beside a try-out, for this machine only', () => {
