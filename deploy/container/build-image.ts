@@ -1,0 +1,91 @@
+/**
+ * The container image, without an engine. The same commit and the same Debian packages give the same octets.
+ *
+ *   Debian's packages ─▶ debian.tar ─┐
+ *   the Debian package of Sealgate ──┴▶ OUT/layout ─▶ OUT/sealgate_VERSION_ARCHITECTURE.tar, with bill of materials and provenance
+ *
+ * Needs what the package needs, and `mmdebstrap`, `umoci` and `skopeo`.
+ */
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { debianPackage } from '../debian/build-package.ts';
+import { putProvenance, toolVersions } from '../debian/provenance.ts';
+import { ROOT, runTool } from '../debian/run-tool.ts';
+import { sourceOf } from '../debian/source.ts';
+import { putFile } from '../debian/tree.ts';
+import { makeDebianLayer, SUITE } from './debian-layer.ts';
+import { imageBill, ownEtcd } from './image-bill.ts';
+import { writeArchive, writeLayout } from './oci-layout.ts';
+import { fillSealgateTree, packTree } from './sealgate-layer.ts';
+
+const BILL_PATH = 'usr/share/doc/sealgate/image.cdx.json';
+
+export interface ImageOptions {
+  /** Default: `.build/container`. */
+  readonly out?: string;
+  /** The `debian.tar` of an earlier build, instead of the packages that Debian has today. */
+  readonly debian?: string;
+  /** A program that takes the place of Debian's etcd. */
+  readonly etcd?: string;
+  /** For tests: of the quick package. */
+  readonly quick?: boolean;
+}
+
+export interface BuiltImage {
+  readonly layout: string;
+  readonly tag: string;
+  readonly digest: string;
+  readonly archive: string;
+}
+
+export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
+  const out = resolve(options.out ?? join(ROOT, '.build/container'));
+  const source = sourceOf();
+  const etcd = options.etcd === undefined ? [] : [resolve(options.etcd)];
+  const others = etcd.map(ownEtcd);
+  const packageFile = debianPackage({ quick: options.quick ?? false });
+  const architecture = runTool(ROOT, 'dpkg-deb', '--field', packageFile, 'Architecture').trim();
+  mkdirSync(out, { recursive: true });
+  const debian = resolve(options.debian ?? join(out, 'debian.tar'));
+  if (options.debian === undefined) makeDebianLayer(debian);
+  const scratch = mkdtempSync(join(ROOT, '.build/container-'));
+  try {
+    const [tree, upper] = [join(scratch, 'tree'), join(scratch, 'sealgate.tar')];
+    mkdirSync(tree);
+    await fillSealgateTree(tree, packageFile, etcd[0]);
+    const bill = imageBill(tree, debian, others, join(scratch, 'debian'));
+    putFile(tree, BILL_PATH, bill);
+    packTree(tree, upper, source.seconds);
+    const created = new Date(source.seconds * 1000).toISOString().replace('.000', '');
+    const tag = source.version.replaceAll(/[+~]/g, '-');
+    const layout = join(out, 'layout');
+    const digest = writeLayout(layout, {
+      ...{ tag, architecture, created },
+      layers: [
+        { file: debian, about: `mmdebstrap ${SUITE}` },
+        { file: upper, about: `sealgate ${source.version}` },
+      ],
+      labels: {
+        title: 'Sealgate',
+        description: 'An open e-mail encryption gateway',
+        licenses: 'Apache-2.0',
+        version: source.version,
+        revision: source.commit,
+        created,
+      },
+    });
+    const archive = join(out, `sealgate_${source.version}_${architecture}.tar`);
+    writeArchive(layout, tag, archive);
+    const [billFile, compose] = [`${archive}.cdx.json`, join(out, 'compose.yaml')];
+    writeFileSync(billFile, bill);
+    copyFileSync(join(import.meta.dirname, 'compose.yaml'), compose);
+    putProvenance([archive, billFile, compose], {
+      ...{ kind: 'container-image', source, parameters: { suite: SUITE, quick: options.quick ?? false } },
+      inputs: [packageFile, debian, ...etcd],
+      tools: toolVersions('mmdebstrap', 'umoci', 'skopeo', 'tar'),
+    });
+    return { layout, tag, digest, archive };
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}

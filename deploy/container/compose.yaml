@@ -1,0 +1,66 @@
+# Sealgate in containers: docs/container.md
+#
+#   docker compose up -d                      one gateway
+#   docker compose --profile cluster up -d    with a second gateway and a witness
+#
+# The values behind ":-" are defaults. Set others in a file .env beside this one.
+name: sealgate
+
+x-sealgate: &sealgate
+  image: ${SEALGATE_IMAGE:-localhost/sealgate:latest}
+  pull_policy: never
+  restart: unless-stopped
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  # Ports 25, 80 and 443 without a capability. This holds for the container's own network only.
+  sysctls:
+    net.ipv4.ip_unprivileged_port_start: "0"
+  # Sessions and deliveries under way end by themselves, then etcd ends. Without any, this takes seconds.
+  stop_grace_period: 3m
+  healthcheck:
+    test: [CMD, sealgate-container, health]
+    interval: 30s
+    timeout: 15s
+    start_period: 2m
+    retries: 3
+
+services:
+  gateway-1:
+    <<: *sealgate
+    environment:
+      SEALGATE_NODE: gateway-1
+      SEALGATE_HOST_IS_INSIDE: ${HOST_IS_INSIDE:-no}
+    volumes: ["gateway-1:/var/lib/sealgate"]
+    # IPv4 addresses only: for IPv6 Docker would put a proxy in between, which hides who connects.
+    ports:
+      - 127.0.0.1:8080:8080 # The admin page is plain HTTP: keep it on this host.
+      - ${OUTSIDE_1:-0.0.0.0:25}:25 # Mail from the Internet.
+      - ${INSIDE_1:-127.0.0.1:2525}:2525 # Mail from your mail server, which is signed. Never open it to the Internet.
+      - ${LISTS_1:-0.0.0.0:80}:80 # Revocation lists.
+
+  gateway-2:
+    <<: *sealgate
+    profiles: [cluster]
+    environment:
+      SEALGATE_NODE: gateway-2
+      SEALGATE_JOINS_AS: gateway
+      SEALGATE_HOST_IS_INSIDE: ${HOST_IS_INSIDE:-no}
+    volumes: ["gateway-2:/var/lib/sealgate"]
+    ports:
+      - 127.0.0.1:8081:8080
+      - ${OUTSIDE_2:-127.0.0.1:2625}:25
+      - ${INSIDE_2:-127.0.0.1:2626}:2525
+
+  witness:
+    <<: *sealgate
+    profiles: [cluster]
+    environment:
+      SEALGATE_NODE: witness
+      SEALGATE_JOINS_AS: witness
+    volumes: ["witness:/var/lib/sealgate"]
+
+volumes:
+  gateway-1:
+  gateway-2:
+  witness:

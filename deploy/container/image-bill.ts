@@ -1,0 +1,52 @@
+/** The bill of materials of the image: the parts of Sealgate, the packages of Debian, and an etcd of one's own. */
+import { mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { judgeVersion, readEtcdVersion, writeEtcdVersion } from '#consensus/etcd/version-rules.ts';
+import { billText, type Component, installedBill, withDebianPackages } from '../debian/bill-of-materials.ts';
+import { sha256Of } from '../debian/provenance.ts';
+import { ROOT, runTool } from '../debian/run-tool.ts';
+
+const STATUS = 'var/lib/dpkg/status';
+
+/** Throws when the gateway would refuse it. */
+export function ownEtcd(program: string): Component {
+  const found = readEtcdVersion(runTool(ROOT, program, '--version'));
+  if (!found) throw new Error(`${program} does not tell a version of etcd`);
+  const verdict = judgeVersion(found);
+  if (verdict.verdict === 'refused') throw new Error(verdict.reason);
+  if (verdict.verdict === 'warned') console.error(verdict.reason);
+  const version = writeEtcdVersion(found);
+  const purl = `pkg:generic/etcd@${version}`;
+  return {
+    ...{ 'bom-ref': purl, type: 'application', name: 'etcd', version, purl },
+    licenses: [{ license: { id: 'Apache-2.0' } }],
+    hashes: [{ alg: 'SHA-256', content: sha256Of(program) }],
+    properties: [{ name: 'sealgate:path', value: '/usr/bin/etcd' }],
+  };
+}
+
+/** `tree`: of the upper layer; `debian`: the file of the lower one; `scratch`: a folder that is not there yet. */
+export function imageBill(
+  tree: string,
+  debian: string,
+  others: readonly Component[],
+  scratch: string,
+): string {
+  mkdirSync(scratch);
+  runTool(scratch, 'tar', '-xf', debian, './usr/share/doc', `./${STATUS}`);
+  const status = readFileSync(join(scratch, STATUS), 'utf8');
+  const bill = withDebianPackages(installedBill(tree), status, {
+    name: 'sealgate',
+    type: 'container',
+    root: scratch,
+  });
+  const whole = bill.metadata.component['bom-ref'];
+  return billText({
+    ...bill,
+    components: [...bill.components, ...others],
+    dependencies: bill.dependencies.map(({ ref, dependsOn }) => ({
+      ref,
+      dependsOn: ref === whole ? [...dependsOn, ...others.map((one) => one['bom-ref'])] : dependsOn,
+    })),
+  });
+}

@@ -1,0 +1,41 @@
+/**
+ * Whether the container does its work. A gateway: `/readyz`, over the socket, so that address and TLS of the page do not matter.
+ * A witness: its etcd answers, knows a leader, and can read with the majority.
+ */
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { type ClientRequest, get, type IncomingMessage } from 'node:http';
+import { get as getOverTls } from 'node:https';
+import { text } from 'node:stream/consumers';
+import { checkServerIdentity } from 'node:tls';
+import type { KnownMember } from '#node/cluster/cluster-file.ts';
+import type { Layout } from '#node/config/layout.ts';
+import { ContainerError, hasSettings, ownLayout } from './volume.ts';
+import { witnessIn } from './witness.ts';
+
+const ANSWER_MS = 10_000; // etcd gives up after 7 s; the engine that runs the container after 15.
+
+function askEngine({ cluster }: Layout, { etcdClient }: KnownMember, signal: AbortSignal): ClientRequest {
+  const { hostname, port } = new URL(etcdClient);
+  const read = (name: string): Buffer => readFileSync(`${cluster}/${name}`);
+  return getOverTls({
+    ...{ host: '127.0.0.1', port, path: '/health', signal },
+    ...{ ca: read('client-ca.crt'), cert: read('etcd-server.crt'), key: read('etcd-server.key') },
+    checkServerIdentity: (_host, shown) => checkServerIdentity(hostname.replace(/^\[|\]$/g, ''), shown),
+  });
+}
+
+export async function checkHealth(): Promise<number> {
+  if (!hasSettings()) throw new ContainerError('It waits for an invitation: sealgate-container join');
+  const layout = ownLayout();
+  const witness = witnessIn(layout);
+  const signal = AbortSignal.timeout(ANSWER_MS);
+  const request = witness
+    ? askEngine(layout, witness, signal)
+    : get({ socketPath: layout.webSocket, path: '/readyz', signal });
+  const [answer] = (await once(request, 'response').catch((error: Error) => {
+    throw new ContainerError(`${witness ? 'etcd' : 'The gateway'} does not answer: ${error.message}`);
+  })) as [IncomingMessage];
+  console.log(await text(answer));
+  return answer.statusCode === 200 ? 0 : 1;
+}

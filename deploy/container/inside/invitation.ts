@@ -1,0 +1,114 @@
+/**
+ * A cluster of containers by one pipe for each new member: `invite` on a gateway, `join` in a container that waits.
+ *
+ * An invitation is a token and, for a gateway, the settings of the one that invites: a member delivers the mails of the others, so it
+ * must have their routes from its first second on. `sealgate.yaml` gets its name last; that is what the container waits for.
+ */
+import { spawnSync } from 'node:child_process';
+import { existsSync, renameSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
+import { parseDocument, stringify } from 'yaml';
+import { z } from 'zod';
+import { readClusterFile } from '#node/cluster/cluster-file.ts';
+import { loadSettings, readSettingsText, SETTINGS_FILE } from '#node/config/load-settings.ts';
+import { settingsSchema } from '#node/config/settings.ts';
+import { pathsIn } from '#node/config/settings-files.ts';
+import { syncFolder } from '#node/files/sync-folder.ts';
+import { writeDurable } from '#node/files/write-durable.ts';
+import { ContainerError, hasSettings, joinsAs, ownEntries, ownLayout, type Role, VOLUME } from './volume.ts';
+import { witnessIn } from './witness.ts';
+
+const DRAFT = `${SETTINGS_FILE}.joining`;
+
+const invitationSchema = z.object({
+  role: z.enum(['gateway', 'witness']),
+  address: z.string(),
+  token: z.string(),
+  settings: z.string(),
+});
+type Invitation = z.infer<typeof invitationSchema>;
+
+/** What it prints; throws with its words when it fails. */
+function sealgate(words: readonly string[], input = ''): string {
+  const { status, stdout, stderr } = spawnSync('sealgate', words, { input, encoding: 'utf8' });
+  if (status !== 0) throw new ContainerError(`${stdout}${stderr}`.trim());
+  return stdout;
+}
+
+/** The first invitation makes a cluster of this gateway. */
+export async function invite(role: Role): Promise<number> {
+  const { tryOut, cluster } = loadSettings(SETTINGS_FILE, undefined);
+  if (tryOut)
+    throw new ContainerError(
+      'This gateway is a try-out, which delivers nothing. Finish the set-up on its page first.',
+    );
+  if (readClusterFile(ownLayout()) === null) {
+    const engine = cluster.external ? ['--external'] : [];
+    sealgate(['cluster', 'init', ...engine, '--reason', `a ${role} is invited`]);
+  }
+  const asked = ['--role', role === 'witness' ? role : 'auto', '--reason', `a ${role} is invited`];
+  const { address, token } = JSON.parse(sealgate(['cluster', 'token', ...asked, '--json'])) as Invitation;
+  // A witness is told nothing about the mail. The pace and size of etcd are the same on all that vote.
+  const { heartbeatMs, quotaBytes } = cluster.etcd;
+  const settings =
+    role === 'witness'
+      ? stringify({ cluster: { etcd: { heartbeatMs, quotaBytes } } })
+      : readSettingsText(SETTINGS_FILE, SETTINGS_FILE).text;
+  console.log(JSON.stringify({ role, address, token, settings } satisfies Invitation));
+  return 0;
+}
+
+function invitationIn(given: string): Invitation {
+  try {
+    return invitationSchema.parse(JSON.parse(given));
+  } catch {
+    throw new ContainerError(
+      'There is no invitation on standard input: sealgate-container invite prints one.',
+    );
+  }
+}
+
+/** Throws when they name a file that is not in this container. */
+function writeDraft({ settings }: Invitation): void {
+  const { node, data, cluster } = ownEntries();
+  const document = parseDocument(settings);
+  document.set('node', node);
+  document.set('data', data);
+  document.setIn(['cluster', 'peer'], cluster.peer);
+  for (const [key, value] of Object.entries(cluster.etcd)) document.setIn(['cluster', 'etcd', key], value);
+  if (document.hasIn(['cluster', 'site'])) document.deleteIn(['cluster', 'site']);
+  writeDurable(DRAFT, String(document));
+  const missing = pathsIn(settingsSchema, loadSettings(DRAFT, undefined))
+    .filter(({ entry, path }) => entry[0] !== 'data' && !existsSync(path))
+    .map(({ entry, path }) => `\n  ${path} (${entry.join('.')})`);
+  if (missing.length > 0)
+    throw new ContainerError(
+      `The settings name files that are not here. Bring them, then join again:${missing.join('')}`,
+    );
+}
+
+export async function acceptInvitation(): Promise<number> {
+  const invitation = invitationIn(await text(process.stdin));
+  const { role, address, token } = invitation;
+  if (role !== joinsAs())
+    throw new ContainerError(
+      `The invitation is for a ${role}, and this container does not have SEALGATE_JOINS_AS=${role}.`,
+    );
+  const words = [role === 'witness' ? role : 'cluster', 'join', address, '--token-file', '-'];
+  if (hasSettings()) {
+    if (!witnessIn(ownLayout()))
+      throw new ContainerError('This volume belongs to a gateway already. To join, begin with an empty one.');
+    sealgate(words, token);
+    console.log('The witness has new certificates.');
+    return 0;
+  }
+  // Otherwise a join was broken off just before its last step.
+  if (readClusterFile(ownLayout()) === null || !existsSync(DRAFT)) {
+    writeDraft(invitation);
+    sealgate([...words, '--config', DRAFT], token);
+  }
+  renameSync(DRAFT, SETTINGS_FILE);
+  syncFolder(VOLUME);
+  console.log(`The ${role} has joined, and starts now. See: sealgate cluster, on a gateway`);
+  return 0;
+}

@@ -1,0 +1,88 @@
+/**
+ * The life of a container, below `tini`, which collects the processes that have lost their parent.
+ *
+ *   lock ─▶ first settings, or wait for an invitation ─▶ sealgate start │ witness start ─▶ SIGTERM ─▶ its end ─▶ the end of etcd
+ *
+ * On a machine etcd outlives its gateway. Here the kernel would kill it with the container, so it is ended in order.
+ */
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { accessSync, constants, globSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
+import { stringify } from 'yaml';
+import { readClusterFile } from '#node/cluster/cluster-file.ts';
+import type { Layout } from '#node/config/layout.ts';
+import { SETTINGS_FILE, settingsOfText } from '#node/config/load-settings.ts';
+import { NEVER_INSIDE_VARIABLE } from '#node/config/never-inside.ts';
+import { writeDurable } from '#node/files/write-durable.ts';
+import { takeLock } from '#node/owner/process-lock.ts';
+import { STOP_WAIT_MS } from '#node/process/started-by.ts';
+import { mappedAddresses } from './mapped-addresses.ts';
+import { ContainerError, hasSettings, joinsAs, ownEntries, ownLayout, VOLUME } from './volume.ts';
+import { witnessIn } from './witness.ts';
+
+const LOOK_MS = 500;
+
+function takeVolume(): void {
+  try {
+    accessSync(VOLUME, constants.W_OK);
+  } catch {
+    throw new ContainerError(`${VOLUME} must be a volume that the user ${process.getuid?.()} can write.`);
+  }
+  // The kernel's: it ends with the container, however that ends.
+  if (!takeLock(VOLUME, 'container', false))
+    throw new ContainerError('Another container runs on this volume. Each needs one of its own.');
+}
+
+/** A try-out: the ports for mail stay closed until the wizard has been told who is inside. */
+function writeFirstSettings(): void {
+  const entries = stringify({ ...ownEntries(), tryOut: true, web: { address: '0.0.0.0' } });
+  const text = `# Settings of this container. All keys: /usr/share/doc/sealgate/configuration.md\n${entries}`;
+  settingsOfText(
+    { text, lossIn: () => null },
+    SETTINGS_FILE,
+    'SEALGATE_NODE, SEALGATE_CLUSTER_HOST',
+    undefined,
+  );
+  writeDurable(SETTINGS_FILE, text);
+}
+
+/** No process of the container before lives, and its process ids are given out again. */
+function forgetEngine({ etcd }: Layout): void {
+  for (const file of globSync('*/etcd.pid', { cwd: etcd })) rmSync(join(etcd, file));
+}
+
+/** It is refused while processes of a gateway that was stopped in its start are still ending. */
+async function stopEngine(): Promise<boolean> {
+  for (const endMs = performance.now() + STOP_WAIT_MS; performance.now() < endMs; await wait(LOOK_MS))
+    if (spawnSync('sealgate', ['cluster', 'stop-engine'], { stdio: ['ignore', 1, 1] }).status === 0)
+      return true;
+  return false;
+}
+
+export async function keepRunning(): Promise<number> {
+  const stopping = new AbortController();
+  for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => stopping.abort());
+  takeVolume();
+  const isNew = !hasSettings();
+  const role = joinsAs();
+  if (isNew && role === null) writeFirstSettings();
+  else if (isNew) console.log(`This ${role} waits for an invitation: sealgate-container join`);
+  forgetEngine(ownLayout());
+  while (!hasSettings()) {
+    if (stopping.signal.aborted) return 0;
+    await wait(LOOK_MS);
+  }
+  if (stopping.signal.aborted) return 0;
+  if (process.env.SEALGATE_HOST_IS_INSIDE !== 'yes')
+    process.env[NEVER_INSIDE_VARIABLE] = mappedAddresses().join(' ');
+  const layout = ownLayout();
+  const words = witnessIn(layout) ? ['witness', 'start'] : ['start'];
+  const child = spawn('sealgate', words, { stdio: ['ignore', 1, 1] });
+  stopping.signal.addEventListener('abort', () => child.kill('SIGTERM'));
+  const [code] = (await once(child, 'exit')) as [number | null];
+  const isEngineGone = readClusterFile(layout) === null || (await stopEngine());
+  // A witness has no end of its own: the signal ends it.
+  return isEngineGone ? (code ?? (stopping.signal.aborted ? 0 : 1)) : 1;
+}

@@ -1,0 +1,37 @@
+/**
+ * `sealgate-container`, the program of the image: what a service manager and an administrator do on a machine (docs/container.md).
+ *
+ * Exit codes: 0 done, 1 refused or not well, 2 wrong use; `start` ends with the code of the gateway.
+ */
+import { SettingsError } from '#node/config/load-settings.ts';
+import { checkHealth } from './health.ts';
+import { acceptInvitation, invite } from './invitation.ts';
+import { keepRunning } from './keep-running.ts';
+import { ContainerError } from './volume.ts';
+
+const USAGE = `sealgate-container start                     runs the gateway or witness of this container
+sealgate-container health                    exit code 0 while it does its work
+sealgate-container invite gateway|witness    on a gateway: prints a secret invitation to its cluster
+sealgate-container join                      reads an invitation from standard input, and follows it`;
+
+const COMMANDS = new Map<string, () => Promise<number>>([
+  ['start', keepRunning],
+  ['health', checkHealth],
+  ['invite gateway', () => invite('gateway')],
+  ['invite witness', () => invite('witness')],
+  ['join', acceptInvitation],
+]);
+
+const command = COMMANDS.get(process.argv.slice(2).join(' '));
+if (!command) {
+  console.error(USAGE);
+  process.exit(2);
+}
+process.umask(0o077);
+try {
+  process.exitCode = await command();
+} catch (error) {
+  if (!(error instanceof ContainerError || error instanceof SettingsError)) throw error;
+  console.error(error.message);
+  process.exitCode = 1;
+}

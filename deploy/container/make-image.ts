@@ -1,0 +1,14 @@
+/** `npm run container -- [--out FOLDER] [--debian FILE] [--etcd FILE] [--quick]`: its last line is the path of the archive. */
+import { parseArgs } from 'node:util';
+import { buildImage } from './build-image.ts';
+
+const { values } = parseArgs({
+  options: {
+    out: { type: 'string' },
+    debian: { type: 'string' },
+    etcd: { type: 'string' },
+    quick: { type: 'boolean' },
+  },
+});
+const { layout, tag, digest, archive } = await buildImage(values);
+console.log(`${layout}:${tag} ${digest}\n${archive}`);

@@ -1,0 +1,120 @@
+/** Layers and settings ─▶ an OCI image layout, by `umoci`; and from it the archive that Docker and Podman load, by `skopeo`. */
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { USER_ID, VOLUME } from './debian-layer.ts';
+
+/** No registry has this name, so a missing image is never fetched from a stranger. */
+const NAME = 'localhost/sealgate';
+const SECOND_NS = 1e9;
+/** Docker's field. The OCI configuration reserves the name, and runtimes that do not know it pass it by. */
+const HEALTH_CHECK = {
+  Test: ['CMD', 'sealgate-container', 'health'],
+  Interval: 30 * SECOND_NS,
+  Timeout: 15 * SECOND_NS,
+  StartPeriod: 120 * SECOND_NS,
+  Retries: 3,
+};
+const CONFIGURATION = {
+  user: [`${USER_ID}:${USER_ID}`],
+  env: [
+    'PATH=/usr/local/bin:/usr/bin',
+    `SEALGATE_CONFIG=${VOLUME}/sealgate.yaml`,
+    `TMPDIR=${VOLUME}`, // Nothing else can be written.
+  ],
+  entrypoint: ['/usr/bin/tini', '--'],
+  cmd: ['sealgate-container', 'start'],
+  workingdir: [VOLUME],
+  volume: [VOLUME],
+  stopsignal: ['SIGTERM'],
+  // No `exposedports`: `docker run -P` would open all of them to everybody.
+};
+
+export interface ImageParts {
+  readonly tag: string;
+  readonly architecture: string;
+  /** ISO 8601. */
+  readonly created: string;
+  /** Tar files, the lowest first. */
+  readonly layers: readonly { readonly file: string; readonly about: string }[];
+  /** Without `org.opencontainers.image.` in front. */
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+interface Descriptor {
+  digest: string;
+  size: number;
+}
+
+const run = (program: string, ...words: string[]): unknown =>
+  execFileSync(program, words, { stdio: ['ignore', 'ignore', 'inherit'] });
+
+/** `umoci` has no option for it. Returns the digest of the manifest. */
+function addHealthCheck(layout: string): string {
+  const fileOf = (digest: string): string => join(layout, 'blobs', digest.replace(':', '/'));
+  function change<T>(descriptor: Descriptor, edit: (content: T) => void): void {
+    const content = JSON.parse(readFileSync(fileOf(descriptor.digest), 'utf8')) as T;
+    edit(content);
+    const octets = Buffer.from(JSON.stringify(content));
+    descriptor.digest = `sha256:${createHash('sha256').update(octets).digest('hex')}`;
+    descriptor.size = octets.length;
+    writeFileSync(fileOf(descriptor.digest), octets);
+  }
+  const indexFile = join(layout, 'index.json');
+  const index = JSON.parse(readFileSync(indexFile, 'utf8')) as { manifests: [Descriptor] };
+  change<{ config: Descriptor }>(index.manifests[0], (manifest) =>
+    change<{ config: object }>(manifest.config, ({ config }) =>
+      Object.assign(config, { Healthcheck: HEALTH_CHECK }),
+    ),
+  );
+  writeFileSync(indexFile, JSON.stringify(index));
+  return index.manifests[0].digest;
+}
+
+/** Returns the digest of the image. */
+export function writeLayout(
+  layout: string,
+  { tag, architecture, created, layers, labels }: ImageParts,
+): string {
+  const image = `--image=${layout}:${tag}`;
+  rmSync(layout, { recursive: true, force: true });
+  run('umoci', 'init', `--layout=${layout}`);
+  run('umoci', 'new', image);
+  for (const { file, about } of layers)
+    run(
+      'umoci',
+      'raw',
+      'add-layer',
+      image,
+      `--history.created=${created}`,
+      `--history.created_by=${about}`,
+      file,
+    );
+  const named = Object.entries(labels).map(([name, value]) => `org.opencontainers.image.${name}=${value}`);
+  run(
+    'umoci',
+    ...[
+      'config',
+      image,
+      '--no-history',
+      `--created=${created}`,
+      '--os=linux',
+      `--architecture=${architecture}`,
+    ],
+    ...Object.entries({ ...CONFIGURATION, label: named }).flatMap(([key, values]) =>
+      values.map((value) => `--config.${key}=${value}`),
+    ),
+    ...named.map((label) => `--manifest.annotation=${label}`),
+  );
+  const digest = addHealthCheck(layout);
+  run('umoci', 'gc', `--layout=${layout}`);
+  return digest;
+}
+
+/** In Docker's format: from an OCI archive Podman takes no health check. */
+export function writeArchive(layout: string, tag: string, file: string): void {
+  rmSync(file, { force: true });
+  const [from, to] = [`oci:${layout}:${tag}`, `docker-archive:${file}:${NAME}:${tag}`];
+  run('skopeo', '--insecure-policy', 'copy', `--additional-tag=${NAME}:latest`, from, to);
+}
