@@ -50,6 +50,7 @@ const PACKAGES = {
   'ytnef-tools': 'ytnef',
   'g++': 'c++',
   softhsm2: 'softhsm2-util',
+  acl: 'setfacl',
 };
 
 function found(program) {

@@ -4,7 +4,8 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { FOLDER_MODE } from '#node/files/modes.ts';
 import type { BegunSession, DoorCalls } from './door/door-calls.ts';
@@ -37,9 +38,11 @@ export function sessionsOf(parts: SessionParts): Sessions {
   const sessions = new Map<string, Session>();
   const sessionsMax = settings.webmail?.sessionsMax ?? 0;
   let stopping = false;
-  rmSync(layout.webmailSessions, { recursive: true, force: true });
   rmSync(layout.webmailWritten, { recursive: true, force: true });
   mkdirSync(layout.webmailSessions, { recursive: true, mode: FOLDER_MODE });
+  // Not the folder itself: it may be one that root has made for this process.
+  for (const name of readdirSync(layout.webmailSessions))
+    rmSync(join(layout.webmailSessions, name), { recursive: true, force: true });
   const startSpare = (): SessionChild => startSessionChild(context);
   let spare = startSpare();
 

@@ -11,8 +11,7 @@ import { until } from '../gateway/until.ts';
 const PACKAGES = [
   ...['systemd', 'systemd-sysv', 'dbus', 'adduser', 'init-system-helpers', 'debconf', 'libstdc++6', 'acl'],
   ...['etcd-server', 'iproute2', 'curl', 'openssl', 'softhsm2'],
-].join(',');
-const BASE = `.build/debian-${createHash('sha256').update(PACKAGES).digest('hex').slice(0, 8)}.tar`;
+];
 const START_MS = 120_000;
 /** Not that of the tests: what it names lies on this machine. */
 const env = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' };
@@ -37,25 +36,33 @@ export interface DebianMachine {
 }
 
 /** Made once from Debian's packages, then unpacked for each run. */
-function baseSystem(): string {
-  if (!existsSync(BASE)) {
+function baseSystem(more: readonly string[]): string {
+  const packages = [...PACKAGES, ...more].join(',');
+  const base = `.build/debian-${createHash('sha256').update(packages).digest('hex').slice(0, 8)}.tar`;
+  if (!existsSync(base)) {
     const words = [
       '--variant=minbase',
       '--mode=root',
-      `--include=${PACKAGES}`,
+      `--include=${packages}`,
       'bookworm',
-      `${BASE}.new.tar`,
+      `${base}.new.tar`,
     ];
     execFileSync('mmdebstrap', words, { stdio: ['ignore', 'ignore', 'inherit'] });
-    renameSync(`${BASE}.new.tar`, BASE);
+    renameSync(`${base}.new.tar`, base);
   }
-  return BASE;
+  return base;
 }
 
-/** `network`: a namespace that it shares with other machines, as `/run/netns/NAME`. */
-export async function debianMachine({ network }: { network?: string } = {}): Promise<DebianMachine> {
+interface MachineOptions {
+  /** A namespace that it shares with other machines, as `/run/netns/NAME`. */
+  readonly network?: string;
+  /** Further packages of Debian. */
+  readonly more?: readonly string[];
+}
+
+export async function debianMachine({ network, more = [] }: MachineOptions = {}): Promise<DebianMachine> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-debian-'));
-  execFileSync('tar', ['-xf', baseSystem(), '-C', folder]);
+  execFileSync('tar', ['-xf', baseSystem(more), '-C', folder]);
   execFileSync('systemctl', ['--quiet', '--root', folder, 'disable', 'etcd.service'], { stdio: 'ignore' });
   let { container, init } = await boot(folder, network);
   const inside = (command: string): string[] => ['-t', init, '-a', 'sh', '-c', command];

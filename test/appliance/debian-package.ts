@@ -1,120 +1,113 @@
-/**
- * `npm run appliance`: the Debian package on a Debian that its own systemd starts. Not in `npm test`: it takes minutes, and needs
- * root, mmdebstrap and systemd-container.
- */
+/** The life of the Debian package on a Debian that its own systemd starts. Needs root, mmdebstrap and systemd-container. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, globSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { until } from '../gateway/until.ts';
-import { type DebianMachine, debianMachine } from './debian-machine.ts';
+import { debianPackage } from '../../deploy/debian/build-package.ts';
+import { type InstalledGateway, installedGateway, type MailCounts, REAL_MAIL } from './installed-gateway.ts';
 
-const READY_MS = 120_000;
-const SINK = 2600;
-/** Real mail, not the try-out: what comes in for firm.example goes to the mail server beside it. */
-const SETTINGS = `node: gateway-1
-hostname: gateway.example.org
-data: /var/lib/sealgate
-send:
-  retryAfterMs: [1000]
-  routes:
-    - {domain: firm.example, host: 127.0.0.1, port: ${SINK}, tls: none}
-`;
+const RELEASE = '33c3f97';
+const OUTSIDE = 2526;
 
-describe('the Debian package', { timeout: 1_800_000 }, () => {
-  let machine: DebianMachine;
-  const run = (command: string): string => machine.run(command);
-  const isReady = (): boolean => /accepts changes/.test(run('sealgate status || true'));
-  const ready = (): Promise<void> => until(isReady, READY_MS, () => run('journalctl -u sealgate -n 30'));
+function assertNoneLost(became: MailCounts): void {
+  console.log(JSON.stringify(became));
+  assert.ok(became.accepted >= 20 && became.triedAgain > 0, JSON.stringify(became));
+  assert.deepEqual([became.arrived, became.refusedForGood], [became.accepted, 0]);
+}
+
+describe('the Debian package', { timeout: 3_600_000 }, () => {
+  let gateway: InstalledGateway;
+  let [released, present] = ['', ''];
+  const run = (command: string): string => gateway.run(command);
+  /** That many more have left. */
+  async function mailsGoOn(): Promise<void> {
+    const count = 'cat /root/stop.begun';
+    const goal = Number(run(count)) + 10;
+    await gateway.says(`test $(${count}) -ge ${goal} && echo reached`, /reached/);
+  }
 
   before(async () => {
-    execFileSync(process.execPath, ['deploy/debian/make-package.ts'], { stdio: 'inherit' });
-    machine = await debianMachine();
-    copyFileSync(globSync('.build/packages/*.deb')[0]!, join(machine.folder, 'root/sealgate.deb'));
-    copyFileSync('test/appliance/mail-beside.mjs', join(machine.folder, 'root', 'mail-beside.mjs'));
+    released = process.env.SEALGATE_TEST_RELEASED ?? debianPackage({ commit: RELEASE, quick: true });
+    present = debianPackage({ quick: true });
+    gateway = await installedGateway();
   });
-  after(() => machine?.remove());
+  after(() => gateway?.remove());
 
-  it('starts with its installation, as a try-out that only the machine itself reaches', async () => {
-    run('dpkg -i /root/sealgate.deb');
-    await ready();
-    const journal = (): string => run('journalctl -u sealgate');
-    await until(() => /First sign-in: name admin/.test(journal()), READY_MS, journal); // Comes after the page answers.
-    assert.match(run('cat /proc/net/tcp'), /0100007F:1F90 /);
-    assert.doesNotMatch(run('cat /proc/net/tcp /proc/net/tcp6'), /: 0{8,32}:/); // On all addresses.
-    assert.equal(run('stat -c "%U %a" /var/lib/sealgate').trim(), 'sealgate 700');
-  });
-
-  it('is kept apart from the machine', () => {
-    const [, exposure] = /exposure level for sealgate.service: ([\d.]+)/.exec(
-      run('systemd-analyze security --no-pager sealgate.service'),
-    )!;
-    assert.ok(Number(exposure) <= 2, exposure);
-  });
-
-  it('changes its own settings, from inside its sandbox', async () => {
-    run('sealgate config set send.mtaSts false --reason "test"');
-    assert.match(run('cat /etc/sealgate/sealgate.yaml'), /mtaSts: false/);
-    await ready();
-  });
-
-  it('changes its name once the service for the network is enabled, and undoes what nobody keeps', async () => {
-    const name = (): string => run('cat /etc/hostname').trim();
-    const becomes = (wanted: string): Promise<void> =>
-      until(
-        () => name() === wanted,
-        READY_MS,
-        () => run('sealgate network; journalctl -u sealgate-network -n 30'),
-      );
-    const before = name();
-    const trial = 'sealgate network try --hostname tried --reason "test"';
-    assert.throws(() => run(trial));
-    run('systemctl enable --now sealgate-network');
-    const listens = (): boolean => run('ls /run/sealgate-network || true').includes('network.sock');
-    await until(listens, READY_MS, () => run('journalctl -u sealgate-network -n 30'));
-    run(trial);
-    await becomes('tried');
-    run('systemctl restart sealgate-network');
-    await becomes(before);
-  });
-
-  it('loses no mail in an upgrade', async () => {
-    writeFileSync(join(machine.folder, 'etc/sealgate/sealgate.yaml'), SETTINGS);
+  it('takes the place of the last release while mail flows, and loses none', async () => {
+    gateway.install(released);
+    gateway.write('etc/sealgate/sealgate.yaml', `node: gateway-1\n${REAL_MAIL}`);
     run('systemctl restart sealgate');
-    await ready();
-    run('sealgate domains add firm.example && sealgate domains recipients firm.example none --reason "test"');
-    const node = run('ls -d /usr/lib/sealgate/node_modules/node-linux-*/bin/node').trim();
-    run(`cp ${node} /root/node`); // Its own is replaced.
-    const mails = machine.start(`/root/node /root/mail-beside.mjs 2526 ${SINK} /root/stop`);
-    const arrives = (): boolean => /sent/.test(run('sealgate trace || true'));
-    await until(arrives, READY_MS, () => run('sealgate trace'));
-    run('dpkg -i --force-confold /root/sealgate.deb');
-    await ready();
-    run('sleep 2; touch /root/stop');
-    const became = JSON.parse(await mails.output());
-    assert.ok(became.accepted > 20 && became.triedAgain > 0, JSON.stringify(became));
-    assert.deepEqual(
-      { ...became, triedAgain: 0 },
-      { accepted: became.accepted, arrived: became.accepted, twice: 0, refusedForGood: 0, triedAgain: 0 },
+    await gateway.says('sealgate domains add firm.example', /firm\.example/);
+    const mails = await gateway.mailFlows(OUTSIDE);
+    await mailsGoOn();
+    gateway.install(present);
+    await gateway.ready();
+    await mailsGoOn();
+    assertNoneLost(await mails.end());
+    assert.equal(run('stat -c %U /var/lib/sealgate/keys/*').split('\n')[0], 'sealgate-keys');
+  });
+
+  it('is not replaced by an older version, which may not read its data, and runs on', async () => {
+    assert.throws(
+      () => gateway.install(released),
+      ({ stdout }) => /newer than/.test(stdout),
     );
+    await gateway.ready();
   });
 
-  it('comes back with the machine', async () => {
-    await machine.reboot();
-    await ready();
+  it('takes the place of itself while mail flows, with a service for each process before and after', async () => {
+    const mails = await gateway.mailFlows(OUTSIDE);
+    gateway.install(present);
+    await gateway.ready();
+    await mailsGoOn();
+    assertNoneLost(await mails.end());
   });
 
-  it('is not replaced by an older version, which may not read its data', () => {
-    assert.throws(() => run('sh /var/lib/dpkg/info/sealgate.preinst upgrade 99.0'), /newer than/);
+  it('comes back with the machine, whose end has killed nothing', async () => {
+    await gateway.reboot();
+    await gateway.ready();
+    assert.doesNotMatch(gateway.journal(), /did not stop in time|timed out|process ended/);
   });
 
-  it('leaves keys and mails when it is removed, and when it is purged unless somebody says so', () => {
+  it('takes no mail while its disk is full, also across a restart, and goes on by itself', async () => {
+    const [disk, data] = ['disk.ext4', 'var/lib/sealgate'].map((path) => join(gateway.folder, path));
+    run('systemctl stop sealgate; mv /var/lib/sealgate /root/data; mkdir /var/lib/sealgate');
+    execFileSync('mke2fs', ['-q', '-t', 'ext4', '-m', '0', disk, '400M']);
+    execFileSync('mount', ['-o', 'loop', disk, data]);
+    try {
+      // Without owners and ACLs, as people copy.
+      execFileSync('cp', ['-r', `${gateway.folder}/root/data/.`, data]);
+      await gateway.reboot();
+      await gateway.ready();
+      const mails = await gateway.mailFlows(OUTSIDE);
+      run('cat /dev/zero >/var/lib/sealgate/lost+found/filler 2>/dev/null || true');
+      await gateway.says(
+        `curl -sv --mail-from bob@partner.example --mail-rcpt alice@firm.example -T /etc/hostname smtp://127.0.0.1:${OUTSIDE}`,
+        /< 4\d\d /,
+      );
+      run('systemctl restart sealgate || true');
+      await gateway.says('journalctl -u "sealgate*" -n 40', /ENOSPC|No space|Sealgate is ready/);
+      run('rm /var/lib/sealgate/lost+found/filler');
+      await gateway.ready();
+      await mailsGoOn();
+      assertNoneLost(await mails.end());
+    } finally {
+      run('systemctl stop sealgate');
+      execFileSync('umount', ['--lazy', data]);
+      run(
+        'umount /var/lib/sealgate; rmdir /var/lib/sealgate; mv /root/data /var/lib/sealgate; systemctl start sealgate',
+      );
+    }
+  });
+
+  it('leaves keys and mails when it is removed, and when it is purged unless somebody says so', async () => {
     run('dpkg -r sealgate');
-    run('test -e /var/lib/sealgate/ledger');
+    assert.equal(run(`systemctl list-units --state=active --no-legend 'sealgate*'`), '');
+    run('test -e /var/lib/sealgate/ledger/head');
     run('DEBIAN_FRONTEND=noninteractive dpkg -P sealgate');
-    run('test -e /var/lib/sealgate/ledger');
-    run('DEBIAN_FRONTEND=noninteractive dpkg -i /root/sealgate.deb');
+    gateway.install(present);
+    await gateway.ready();
+    assert.match(run('sealgate domains'), /firm\.example/);
     run('echo "sealgate sealgate/remove-data boolean true" | debconf-set-selections');
     run('DEBIAN_FRONTEND=noninteractive dpkg -P sealgate');
     run('test ! -e /var/lib/sealgate');

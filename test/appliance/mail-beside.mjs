@@ -1,8 +1,9 @@
 /**
  * Runs on the tried machine, with the packages that Sealgate brought: a mail server that takes what arrives, and a sender that
  * tries each mail until it is accepted, as mail servers do. Ends when the file `stop` is there, and prints what became of them.
+ * `stop.begun` has the number that were accepted so far.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -44,14 +45,17 @@ while (!existsSync(stop)) {
   try {
     await client.sendMail(mail);
     accepted += 1;
+    writeFileSync(`${stop}.new`, String(accepted));
+    renameSync(`${stop}.new`, `${stop}.begun`);
   } catch (error) {
     if (error.responseCode >= 500) refusedForGood += 1;
     triedAgain += 1;
   }
   await sleep(50);
 }
-for (const end = Date.now() + SETTLE_MS; arrived.size < accepted && Date.now() < end; ) await sleep(200);
+const own = () => [...arrived.keys()].filter((id) => id !== undefined).length;
+for (const end = Date.now() + SETTLE_MS; own() < accepted && Date.now() < end; ) await sleep(200);
 sink.close();
 const twice = [...arrived.values()].filter((times) => times > 1).length;
-console.log(JSON.stringify({ accepted, arrived: arrived.size, twice, refusedForGood, triedAgain }));
+console.log(JSON.stringify({ accepted, arrived: own(), twice, refusedForGood, triedAgain }));
 process.exit(0);
