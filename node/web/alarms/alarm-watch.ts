@@ -15,6 +15,7 @@ import {
   type AlarmRecord,
   alarmBook,
   dueNotices,
+  keyOf,
   markOwed,
   markTold,
   observe,
@@ -142,10 +143,13 @@ function historyFile({ layout, log }: Pick<WatchParts, 'layout' | 'log'>) {
   return {
     read: (): AlarmRecord[] => readSaved(path, recordsSchema) ?? [],
     write(records: readonly AlarmRecord[]): void {
-      const text = JSON.stringify(records);
+      // The figures of an alarm that stands, such as free space, change at each look. They are saved with the next change of its state.
+      const states = JSON.stringify(
+        records.map(({ alarm, ...state }) => [keyOf(alarm), alarm.severity, state]),
+      );
       try {
-        if (text !== written) writeDurable(path, text);
-        written = text;
+        if (states !== written) writeDurable(path, JSON.stringify(records));
+        written = states;
       } catch (error) {
         log.error({ error: (error as Error).message }, 'history of alarms not written'); // A full disk has to be told, too.
       }

@@ -23,7 +23,7 @@ import { termsOf } from './trace-terms.ts';
 
 const FORMAT = '2'; // Of the keys.
 const FOLLOW_MS = 2_000; // Only so that a question after a quiet night finds little left to read.
-const PRUNE_ROWS_MAX = 20_000; // An hour's worth at five mails a second; the rest goes an hour later.
+const PRUNE_ROWS_MAX = 20_000; // Of one reading: while it lasts, LevelDB keeps what is deleted.
 const DAY_MS = 86_400_000;
 const PRUNE_EVERY_MS = 3_600_000;
 
@@ -158,10 +158,13 @@ async function writesOf(store: Store, records: readonly TraceRecord[]): Promise<
 
 async function prune(store: Store, beforeMs: number): Promise<void> {
   const end = `time!${timeText(beforeMs)}`;
+  let rows = 0;
   for await (const key of store.keys({ gt: 'time!', lt: end, limit: PRUNE_ROWS_MAX })) {
+    rows += 1;
     const id = idOf(key.slice('time!'.length));
     const stored = await store.get(`mail!${id}`);
-    const keys = stored === undefined ? [key] : indexKeys(JSON.parse(stored) as MailParts, id);
+    const keys = stored === undefined ? [key] : [key, ...indexKeys(JSON.parse(stored) as MailParts, id)];
     await store.batch([...keys, `mail!${id}`].map((k) => ({ type: 'del' as const, key: k })));
   }
+  if (rows === PRUNE_ROWS_MAX) await prune(store, beforeMs);
 }

@@ -1,7 +1,7 @@
 /** Alarms by mail where a gateway cannot send them: gateways with folders of their own over one real log, asking each other directly. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it, type TestContext } from 'node:test';
 import type { RunLevel } from '#domain/system/machine-acts.ts';
@@ -105,4 +105,16 @@ it('are a failing channel as soon as their mail domain is removed, and until it 
   assert.deepEqual([queued(), await problems()], [0, '']);
   await look();
   assert.equal(queued(), 1);
+});
+
+it('are not saved anew for each figure that changes while they stand', async (t) => {
+  const { parts } = await gatewayWith(t);
+  const watch = alarmWatch(parts);
+  const saved = async (alarm: ToldAlarm): Promise<string> => {
+    await watch.look([alarm]);
+    return readFileSync(join(parts.layout.web, 'alarms.json'), 'utf8');
+  };
+  const first = await saved({ ...gone, facts: { minutes: 1 } });
+  assert.equal(await saved({ ...gone, facts: { minutes: 2 } }), first);
+  assert.match(await saved({ ...gone, severity: 'red', facts: { minutes: 3 } }), /"minutes":3/);
 });
