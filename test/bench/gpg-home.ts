@@ -9,6 +9,10 @@ export interface GpgHome {
   readonly folder: string;
   readonly publicKey: string;
   readonly filter: string;
+  /** A file with the sender's private key. */
+  sendersKey(): string;
+  /** Signed by the partner and encrypted for the sender, armoured. */
+  toSender(text: string): string;
   remove(): void;
 }
 
@@ -38,6 +42,16 @@ export function gpgHome(): GpgHome {
     folder,
     publicKey,
     filter: `echo 'Subject: bench'; echo; gpg --homedir ${folder} --batch --trust-model always --armor --sign --encrypt -u ${SENDER} -r ${PARTNER}`,
+    sendersKey() {
+      writeFileSync(join(folder, 'sender.asc'), run('--armor', '--export-secret-keys', SENDER));
+      return join(folder, 'sender.asc');
+    },
+    toSender(text) {
+      writeFileSync(join(folder, 'text'), text);
+      return run(
+        ...`--armor --sign --encrypt -u ${PARTNER} -r ${SENDER} --output - text`.split(' '),
+      ).toString();
+    },
     remove() {
       execFileSync('gpgconf', ['--homedir', folder, '--kill', 'all'], { uid, gid, env, cwd: folder });
       rmSync(folder, { recursive: true, force: true });

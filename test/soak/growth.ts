@@ -1,0 +1,76 @@
+/**
+ * What has grown during a soak, and whether it may. The first third is left out: code is compiled and caches fill. Of the second and
+ * the last third the lower quartiles are compared, for a large mail under way lifts single samples, and a leak lifts all.
+ */
+import type { Gauge, Unit } from './gauges.ts';
+
+export interface Sample {
+  /** Since the beginning. */
+  readonly mails: number;
+  readonly changes: number;
+  readonly gauges: readonly Gauge[];
+}
+
+export interface Growth {
+  readonly of: string;
+  readonly unit: Unit;
+  readonly before: number;
+  readonly after: number;
+  readonly allowed: number;
+}
+
+/** The same for a run of any length: the longer it is, the smaller the leak that it finds. */
+const NOISE: Readonly<Record<Unit, number>> = {
+  'heap MB': 1.5,
+  'own memory MB': 25,
+  'PSS MB': Number.POSITIVE_INFINITY, // Only shown: it changes with what other programs share.
+  descriptors: 10,
+  threads: 4,
+  files: 20,
+  'disk MB': 2,
+};
+
+/** What is kept on purpose, in octets for each mail and each change. */
+const KEPT: Readonly<Record<string, { readonly mail: number; readonly change: number }>> = {
+  'trace/': { mail: 3000, change: 500 },
+  'web/trace-index/': { mail: 5000, change: 0 },
+  'decisions/records/': { mail: 2000, change: 0 },
+  'ledger/log/': { mail: 0, change: 4000 },
+};
+
+/** What the gateway itself keeps below a ceiling: the queue's journal until it is rewritten, spare files. */
+const CEILINGS: Readonly<Record<string, Partial<Record<Unit, number>>>> = {
+  'queue/state/': { 'disk MB': 30 },
+  'queue/spare/': { files: 1024, 'disk MB': 135 },
+  'spool/spare/': { files: 1024, 'disk MB': 135 },
+};
+
+const lowerQuartile = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[values.length >> 2] ?? 0;
+
+function valuesOf(samples: readonly Sample[], { of, unit }: Gauge): number[] {
+  return samples
+    .flatMap(({ gauges }) => gauges.filter((one) => one.of === of && one.unit === unit))
+    .map(({ value }) => value);
+}
+
+export function growthIn(samples: readonly Sample[]): Growth[] {
+  const third = Math.floor(samples.length / 3);
+  const [middle, last] = [samples.slice(-2 * third, -third), samples.slice(-third)];
+  const more = (count: 'mails' | 'changes'): number =>
+    lowerQuartile(last.map((one) => one[count])) - lowerQuartile(middle.map((one) => one[count]));
+  const all = new Map(last.flatMap(({ gauges }) => gauges).map((one) => [`${one.unit} ${one.of}`, one]));
+  return [...all.values()].flatMap((gauge) => {
+    const { of, unit } = gauge;
+    const earlier = valuesOf(middle, gauge);
+    if (earlier.length === 0 && unit === 'heap MB') return []; // A new thread; `threads` counts it.
+    const { mail = 0, change = 0 } = KEPT[of] ?? {};
+    // Their files have a megabyte or more.
+    const kept = (mail * more('mails') + change * more('changes')) / 1_000_000;
+    const before = lowerQuartile(earlier);
+    const allowed = Math.max(NOISE[unit] + kept, (CEILINGS[of]?.[unit] ?? 0) - before);
+    return { of, unit, before, after: lowerQuartile(valuesOf(last, gauge)), allowed };
+  });
+}
+
+export const isTooMuch = ({ before, after, allowed }: Growth): boolean => after - before > allowed;
