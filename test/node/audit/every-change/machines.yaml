@@ -68,7 +68,8 @@ replacement:
   - ReplacementBegun: { node: gw, name: gw, role: voter, voters: 3, known: [], withoutDrain: false }
   - ReplacementEnded: { node: gw }
 upgrade:
-  - UpgradeBegun: { version: 0.2.0, gateways: &turns [{ node: gw, name: gw }], patienceMs: 60000, withoutDrain: false }
+  - UpgradeBegun:
+      { version: 0.2.0, gateways: &turns [{ node: gw, name: gw }], patienceMs: 60000, withoutDrain: false }
   - UpgradeStepBegun: { name: gw, step: drain, way: { drain: none, byHand: true, from: 0.1.0 } }
   - UpgradeStopped: { name: gw, step: drain, cause: stuck }
   - UpgradeResumed: { gateways: *turns, step: wait, withoutDrain: false }
