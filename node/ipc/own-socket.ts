@@ -64,7 +64,10 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
     const { mode = FILE_MODE } = owner;
     // In a folder of its own, who may come in may look whether it is served; the token decides the rest.
     chmodSync(draft, path !== named && owner.beside ? OPEN_MODE : mode);
-    if (owner.beside) writeFileSync(owner.beside.path, owner.beside.text, { mode });
+    if (owner.beside) {
+      writeFileSync(owner.beside.path, owner.beside.text, { mode });
+      chmodSync(owner.beside.path, mode); // Whatever the umask of the service is.
+    }
     inode = statSync(draft, { bigint: true }).ino;
     renameSync(draft, path);
     server = next;

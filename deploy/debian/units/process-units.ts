@@ -35,6 +35,7 @@ const PROCESSES: Readonly<Record<ProcessName, readonly [string, Needs]>> = {
     {
       ...SERVER,
       writes: '-/etc/sealgate',
+      runsIp: true,
       instead: { Environment: 'SEALGATE_NETWORK_SOCKET=/run/sealgate-network/network.sock' },
     },
   ],

@@ -9,11 +9,13 @@ export interface Needs {
   readonly writes?: string;
   /** A link in a folder that processes share could make another one write over its own files. */
   readonly links?: true;
+  /** `ip` drops the capabilities that it inherits, and fails when it may not. */
+  readonly runsIp?: true;
   /** Lines that take the place of those with the same names. */
   readonly instead?: Readonly<Record<string, string | readonly string[]>>;
 }
 
-export function sandbox({ network, lowPorts, writes, links, instead }: Needs): string {
+export function sandbox({ network, lowPorts, writes, links, runsIp, instead }: Needs): string {
   const capabilities = lowPorts ? 'CAP_NET_BIND_SERVICE' : '';
   const lines: Record<string, string | readonly string[]> = {
     UMask: '0077',
@@ -32,6 +34,7 @@ export function sandbox({ network, lowPorts, writes, links, instead }: Needs): s
     SystemCallFilter: [
       '@system-service',
       `~@privileged @resources mknod mknodat${links ? '' : ' symlink symlinkat'}`,
+      ...(runsIp ? ['capset'] : []),
     ],
     SystemCallErrorNumber: 'EPERM',
     ...instead,
