@@ -25,6 +25,9 @@ const LEFT_OUT = [
   '.*', // npm's links to programs, and its notes.
   '**/node_modules/.bin',
   `${NODE}/{include,share}`,
+  // Of their makers' workshops.
+  '**/.{eslintrc*,npmignore,git*}',
+  '{@fastify/*,fastify,pino}/{test,integration,index.html}',
   // For other machines.
   `classic-level/prebuilds/!(linux-${process.arch})`,
   'classic-level/prebuilds/*/*.musl.node',
@@ -90,4 +93,21 @@ function finish(sources: string, program: string): void {
   for (const path of globSync(LEFT_OUT, { cwd: modules })) remove(join(modules, path));
   for (const path of globSync(['@*', '**/node_modules'], { cwd: modules }))
     if (readdirSync(join(modules, path)).length === 0) rmdirSync(join(modules, path));
+  runTool(
+    modules,
+    'find',
+    '.',
+    '-type',
+    'f',
+    '-perm',
+    '/111',
+    '!',
+    '-path',
+    `./${NODE}/bin/node`,
+    '-exec',
+    'chmod',
+    'a-x',
+    '{}',
+    '+',
+  );
 }

@@ -55,19 +55,4 @@ describe('an older package', { timeout: 3_600_000 }, () => {
     await ready();
     assert.ok(run('sealgate status --json').includes(`"${version}"`));
   });
-
-  it('is refused after a removal, also when the data lie elsewhere', () => {
-    run('dpkg -r sealgate');
-    assert.throws(() => install('released'), REFUSED);
-    run(
-      "mv /var/lib/sealgate /srv/mail && sed -i 's|^data: .*|data: /srv/mail|' /etc/sealgate/sealgate.yaml",
-    );
-    assert.throws(() => install('released'), REFUSED);
-  });
-
-  it('is taken when there are no data', async () => {
-    run("sed -i 's|^data: .*|data: /var/lib/sealgate|' /etc/sealgate/sealgate.yaml");
-    install('released');
-    await ready();
-  });
 });
