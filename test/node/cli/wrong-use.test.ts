@@ -154,7 +154,11 @@ describe('the program', () => {
   const run = (...words: string[]) => spawnSync(process.execPath, [PROGRAM, ...words], { encoding: 'utf8' });
   it('says what begins with a word, also where the word alone starts a process', () => {
     for (const [words, expected, other] of [
-      [['webmail', '--help'], /^sealgate webmail\n {4}runs .*\n(?:.*\n)*sealgate webmail accounts/, /sealgate pdf/],
+      [
+        ['webmail', '--help'],
+        /^sealgate webmail\n {4}runs .*\n(?:.*\n)*sealgate webmail accounts/,
+        /sealgate pdf/,
+      ],
       [['webmail', 'close', '--help'], /^sealgate webmail close PARTNER/, /webmail accounts/],
       [['start', '-h'], /^sealgate start/, /sealgate run/],
     ] as const) {
