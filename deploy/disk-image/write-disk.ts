@@ -89,7 +89,7 @@ function putBiosLoader(disk: Disk): void {
   writeAt(disk, BIOS.startMib * MIB, core);
 }
 
-/** At the path that a firmware tries on a disk that it does not know (UEFI 2.10 §3.5.1.1). */
+/** At the path that a firmware tries on a disk that it does not know. */
 function putEfiLoader(disk: Disk): void {
   const { tree, scratch, identifiers } = disk;
   const file = join(scratch, 'efi.img');
