@@ -104,21 +104,21 @@ export class OwnLease {
     const lease = this.#lease;
     if (lease === null) throw new QuorumError('unavailable', 'this gateway has no lease now');
     const key = LOCK + job;
-    const { succeeded, results } = await this.#quorum.txn({
-      compare: [{ key, modRevision: 0n }],
-      success: [{ type: 'put', key, value: octetsOf({ node: this.#node }), lease }],
-      failure: [{ type: 'range', key }],
-    });
-    if (succeeded) return true;
-    const found = results[0]?.type === 'range' ? results[0].values[0] : undefined;
-    if (!found) return false; // Gone again; the next asking takes it.
-    const holder = lockHolderOf(found);
-    if (holder === this.#node && found.lease === lease) return true;
+    const read = [{ type: 'range' as const, key }];
+    const foundIn = ({ results }: Awaited<ReturnType<KeyValueQuorum['txn']>>) =>
+      results[0]?.type === 'range' ? results[0].values[0] : undefined;
+    // Read first: a transaction that could write is synced to the disk of every member, even when it does not.
+    const found = foundIn(await this.#quorum.txn({ compare: [], success: read }));
+    const holder = found ? lockHolderOf(found) : null;
+    if (holder === this.#node && found?.lease === lease) return true;
     if (holder !== null && holder !== this.#node && this.#isMember(holder)) return false;
-    // Of a removed gateway, or of this one before its restart.
-    const compare = [{ key, modRevision: found.modRevision }];
-    const value = octetsOf({ node: this.#node });
-    return (await this.#quorum.txn({ compare, success: [{ type: 'put', key, value, lease }] })).succeeded;
+    // Free, or of a removed gateway, or of this one before its restart.
+    const taken = await this.#quorum.txn({
+      compare: [{ key, modRevision: found?.modRevision ?? 0n }],
+      success: [{ type: 'put', key, value: octetsOf({ node: this.#node }), lease }],
+      failure: read,
+    });
+    return taken.succeeded || foundIn(taken)?.lease === lease; // Another call of this gateway may have been first.
   }
 
   /** The lease is left to run out: the next start of this gateway comes before, and a restart is no death. */
