@@ -2,6 +2,7 @@
 import { IDLE_HEADER } from '#node/web/api/request-guard.ts';
 import type { HeldRow } from '#node/web/queue/queue-port.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
+import { until } from '../gateway/until.ts';
 import { webClient } from '../node/web/web-client.ts';
 
 const PAGES = [
@@ -14,6 +15,7 @@ const PAGES = [
   ['mails.list', { search: 'person-1' }] as const,
 ];
 const PASSWORD = 'seven unrelated words make anchors drift north';
+const SHOWN_MS = 60_000;
 const TURNS_A_CHANGE = 10;
 const UNAUTHORIZED = 401;
 const reason = 'soak';
@@ -28,9 +30,11 @@ export interface Operator {
 
 export async function operatorOf({ admin, webUrl, output }: Gateway): Promise<Operator> {
   const page = webClient(webUrl);
-  const [, first = ''] = /First sign-in: name admin, password (\S+)/.exec(output()) ?? [];
-  await page.signIn('admin', first);
-  await page.mutate('session.changePassword', { current: first, next: PASSWORD });
+  const shown = (): string => /First sign-in: name admin, password (\S+)\s/.exec(output())?.[1] ?? '';
+  await until(() => shown() !== '', SHOWN_MS, output); // It comes after the page answers.
+  await page.signIn('admin', shown());
+  const { error } = await page.mutate('session.changePassword', { current: shown(), next: PASSWORD });
+  if (error) throw new Error(`the first password was not changed: ${error.message}`);
   let turns = 0;
   let changes = 0;
 
