@@ -78,7 +78,7 @@ function isOlder(version: string, than: string): boolean {
 export function drainWayOf(gateway: SurveyedMember, survey: Survey, withoutDrain: boolean): DrainWay {
   const othersAccept = survey.members.some(({ node, facts }) => node !== gateway.node && facts?.acceptsMail);
   if (gateway.facts?.isDrained || !othersAccept) return 'none';
-  return withoutDrain || survey.hasDeparture || !gateway.facts?.makesCopies ? 'pause' : 'hand-over';
+  return withoutDrain || survey.hasDeparture || gateway.facts?.makesCopies === false ? 'pause' : 'hand-over';
 }
 
 /** Versions that every gateway that installs by itself has or can get, the newest last. */
