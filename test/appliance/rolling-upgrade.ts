@@ -103,7 +103,8 @@ async function withMail(t: TestContext, doing: () => Promise<void>): Promise<voi
 }
 
 async function headsAreEqual(): Promise<void> {
-  const headOf = (index: number): string | undefined => asked<GatewayStatus>(index, 'status').log?.headHash;
+  const headOf = (index: number): string | undefined =>
+    asked<{ status: GatewayStatus }>(index, 'status').status.log?.headHash;
   await becomes(() => {
     const [first, ...others] = machines.map((_, index) => headOf(index));
     return first !== undefined && others.every((head) => head === first);
