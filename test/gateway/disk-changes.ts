@@ -10,13 +10,13 @@ import { until } from './until.ts';
 
 const SETTLE_MS = 60_000;
 
-export interface DiskChanges {
+interface DiskChanges {
   /** Paths below the data folder, with the `performance.now()` of each change. */
   readonly seen: readonly { readonly path: string; readonly atMs: number }[];
   stop(): void;
 }
 
-export function diskChanges({ root, etcd }: Layout): DiskChanges {
+function diskChanges({ root, etcd }: Layout): DiskChanges {
   const seen: { path: string; atMs: number }[] = [];
   const watchers: FSWatcher[] = [];
   const follow = (folder: string): void => {
