@@ -33,6 +33,7 @@ const PACKAGES = [
   ...['acl', 'adduser', 'libstdc++6', 'etcd-server'],
   // For its owner.
   ...['login', 'openssh-server', 'bash-completion', 'curl', 'iputils-ping', 'less', 'nano', 'procps'],
+  'whiptail',
 ];
 
 /** What the installation makes by chance, or takes from the machine that builds. mmdebstrap(1) removes the rest. */
