@@ -72,8 +72,12 @@ async function putConsole(tree: string): Promise<void> {
     experimental: { attachDebugInfo: 'none' },
     output,
   });
+  // Not copied: a copy has the times of this checkout's file.
   for (const name of ['rolldown', 'zod'])
-    copyFileSync(join(HERE, '../../node_modules', name, 'LICENSE'), join(folder, `${name}-license.txt`));
+    writeFileSync(
+      join(folder, `${name}-license.txt`),
+      readFileSync(join(HERE, '../../node_modules', name, 'LICENSE')),
+    );
 }
 
 export async function makeRootTree(
