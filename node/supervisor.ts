@@ -81,23 +81,25 @@ function announce({ settings }: ProcessContext): void {
   const { listeners } = settings.receive;
   const lines = [
     `Sealgate is ready.`,
-    `  Admin page   http://${bracketed(settings.web.address)}:${settings.web.port}/`,
+    `  Admin page   ${urlOf(settings.web)}`,
     ...listeners.map((l) => `  Mail ${l.zone.padEnd(8)}${bracketed(l.address)}:${l.port}`),
   ];
-  if (settings.portal) lines.push(`  Portal       ${portalUrlOf(settings.portal)}`);
+  if (settings.portal) lines.push(`  Portal       ${urlOf(settings.portal)}`);
   if (settings.tryOut)
     lines.push('  Try-out: nothing leaves this machine; what was sent is on the page under Mailbox.');
   console.log(lines.join('\n'));
 }
 
-function portalUrlOf({
+function urlOf({
   address,
   port,
+  tls,
   tlsCertificate,
 }: {
   address: string;
   port: number;
+  tls?: string | undefined;
   tlsCertificate?: string | undefined;
 }): string {
-  return `${tlsCertificate === undefined ? 'http' : 'https'}://${bracketed(address)}:${port}/`;
+  return `${tlsCertificate === undefined && tls !== 'own-ca' ? 'http' : 'https'}://${bracketed(address)}:${port}/`;
 }

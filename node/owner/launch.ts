@@ -79,7 +79,8 @@ export function launchUnit({
     own.on('error', (error: NodeJS.ErrnoException) => error.syscall === 'connect' && onFault(error));
     own.on('end', () => own.destroy());
     own.on('close', () => {
-      if (pid === null && triesLeft > 0) setTimeout(() => (isStopped ? ended() : call(triesLeft - 1)), EARLY_AGAIN_MS);
+      if (pid === null && triesLeft > 0)
+        setTimeout(() => (isStopped ? ended() : call(triesLeft - 1)), EARLY_AGAIN_MS);
       else ended();
     });
   }

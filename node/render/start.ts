@@ -45,7 +45,10 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const confinement = confinementHere();
   /** Chromium's own sandbox needs what some systems and containers do not give. */
   const sandboxed = (async () => {
-    if ((await printOnce(PROBE, render, confinement, true)).kind === 'printed') return true;
+    if ((await printOnce(PROBE, render, confinement, true)).kind === 'printed') {
+      log.info({ network: confinement.network }, 'Chromium prints in its own sandbox');
+      return true;
+    }
     const end = await printOnce(PROBE, render, confinement, false);
     const facts = { network: confinement.network, otherUser: confinement.user !== null };
     if (end.kind === 'failed') log.error({ ...facts, why: end.why }, 'Chromium does not print');

@@ -5,7 +5,7 @@ import { until } from '../gateway/until.ts';
 import { type DebianMachine, debianMachine } from './debian-machine.ts';
 
 const WAIT_MS = 180_000;
-export const SINK = 2600;
+const SINK = 2600;
 /** Real mail, not the try-out: what comes in for firm.example goes to the mail server beside it. */
 export const REAL_MAIL = `hostname: gateway.example.org
 data: /var/lib/sealgate

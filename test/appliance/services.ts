@@ -68,7 +68,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     console.log(exposures.map((pair) => pair.join(' ')).join('\n'));
     assert.ok(exposures.length > 15);
     assert.deepEqual(
-      exposures.filter(([, exposure]) => !(exposure <= EXPOSURE_MAX)),
+      exposures.filter(([, exposure]) => !(Number(exposure) <= EXPOSURE_MAX)),
       [],
     );
   });
@@ -142,6 +142,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     run(`systemd-run -u lines /usr/lib/sealgate/node_modules/node-linux-*/bin/node -e "${syslog}"`);
     await gateway.restart(EVERYTHING);
     assert.match(run('curl -sk https://127.0.0.1/'), /<title>/);
+    assert.match(gateway.journal(), /Admin page +https:\/\/127\.0\.0\.1:443\//);
     assert.match(as('receive', 'cat /etc/sealgate/page.key'), /denied/);
     await gateway.says('sealgate hsm status', /ready/);
     run(`sealgate domains add firm.example; sealgate domains recipients firm.example none ${WHY}`);
@@ -171,7 +172,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     run('install -d -o sealgate-web /mnt/backup');
     addTo('sealgate-web.service', '[Service]\nReadWritePaths=/mnt/backup\n');
     await gateway.restart();
-    const [key] = /age1\w+/.exec(run('sealgate backup new-key --out /root/backup.key'));
+    const [key] = /age1\w+/.exec(run('sealgate backup new-key --out /root/backup.key'))!;
     run(`sealgate backup set --keys ${key} --to /mnt/backup ${WHY}`);
     await gateway.says('sealgate backup --json', /"outcome": ?"/);
     run(`sealgate backup now ${WHY}`);
