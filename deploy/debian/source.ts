@@ -13,7 +13,7 @@ export interface Source {
   readonly version: string;
 }
 
-/** Debian Policy §5.6.12, of a native package without an epoch: it also is part of file names. */
+/** deb-version(7), of a native package without an epoch: it also is part of file names. */
 const DEBIAN_VERSION = /^\d[A-Za-z0-9.+~]*$/;
 
 /**
