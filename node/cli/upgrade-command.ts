@@ -111,10 +111,11 @@ function rowText({ version, state, gateways, done, step, byHand, detail }: Upgra
     case 'stopped':
       return `the upgrade to ${version} has stopped at ${name}, step ${step}: ${detail}. Mend that, then: sealgate cluster upgrade --go-on (or --cancel) --reason TEXT`;
     case 'running': {
-      const does =
-        step === 'install' && byHand
+      const asks =
+        detail === ''
           ? `install version ${version} on ${name} now, and start it again`
-          : `${name} ${STEPS[step]}`;
+          : `${name} waits for version ${version}`;
+      const does = step === 'install' && byHand ? asks : `${name} ${STEPS[step]}`;
       return `${done + 1} of ${gateways.length}: ${does}${detail === '' ? '' : ` (${detail})`}`;
     }
   }

@@ -69,9 +69,11 @@ export function lacksVersion({ name, facts }: SurveyedMember, version: string): 
   return `${version} is not on offer on ${name}: run apt-get update there, or put the package into /var/cache/sealgate-upgrade`;
 }
 
-/** By their leading numbers, on which Debian and npm agree. */
+/** By their leading numbers, on which Debian and npm agree; of two packages also by the number of the commit (docs/building.md). */
 function isOlder(version: string, than: string): boolean {
-  const [one = '', other = ''] = [version, than].map((text) => /^[\d.]*/.exec(text)?.[0]);
+  const ofPackage = /^[\d.]+\+\d+(?=\.g)/;
+  const numbers = ofPackage.test(version) && ofPackage.test(than) ? ofPackage : /^[\d.]*/;
+  const [one = '', other = ''] = [version, than].map((text) => numbers.exec(text)?.[0]);
   return one.localeCompare(other, 'en', { numeric: true }) < 0;
 }
 
@@ -86,7 +88,9 @@ export function commonOffers({ members }: Survey): string[] {
   const installing = members.flatMap(({ facts }) =>
     facts?.offers ? [{ ...facts, offers: facts.offers }] : [],
   );
-  return [...new Set(installing.flatMap(({ offers }) => offers))].filter((offer) =>
-    installing.every(({ version, offers }) => version === offer || offers.includes(offer)),
-  );
+  const isCommon = (offer: string): boolean =>
+    installing.every(({ version, offers }) => version === offer || offers.includes(offer));
+  // The gateway with the oldest version has all of them, in apt's order.
+  const lists = installing.map(({ offers }) => offers.filter(isCommon));
+  return lists.sort((a, b) => b.length - a.length)[0] ?? [];
 }

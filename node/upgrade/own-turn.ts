@@ -71,9 +71,15 @@ const otherVersion = (runs: string, wanted: string): StepOutcome => ({
   why: `it runs version ${runs}, not ${wanted}`,
 });
 
-function installedByHand(wanted: string, { from }: TurnWay, { version }: TurnPorts): StepOutcome {
-  if (version === wanted) return DONE;
-  return version === from ? { kind: 'goes-on', why: '' } : otherVersion(version, wanted);
+/** The operator may come hours later, and is told to install only while no other member is away. */
+async function installedByHand(wanted: string, { from }: TurnWay, ports: TurnPorts): Promise<StepOutcome> {
+  if (ports.version === wanted) return DONE;
+  if (ports.version !== from) return otherVersion(ports.version, wanted);
+  const survey = await ports.survey();
+  const others = survey.members.filter(({ node }) => node !== ports.node);
+  const obstacles = obstaclesIn({ ...survey, members: others });
+  if (obstacles.length > 0) return waitsFor(`do not install yet: ${obstacles.join('; ')}`);
+  return { kind: 'goes-on', why: '' };
 }
 
 async function install({ version, at }: Upgrade, { from }: TurnWay, ports: TurnPorts): Promise<StepOutcome> {

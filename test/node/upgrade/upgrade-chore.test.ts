@@ -3,7 +3,13 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { type Upgrade, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
-import { type GatewayFacts, inTurns, lacksVersion, type Survey } from '#node/upgrade/gateway-facts.ts';
+import {
+  commonOffers,
+  type GatewayFacts,
+  inTurns,
+  lacksVersion,
+  type Survey,
+} from '#node/upgrade/gateway-facts.ts';
 import type { Installation } from '#node/upgrade/installer.ts';
 import { DONE } from '#node/upgrade/own-turn.ts';
 import { type ChorePorts, UpgradeChore } from '#node/upgrade/upgrade-chore.ts';
@@ -182,6 +188,18 @@ describe('the turns of an upgrade', () => {
     assert.equal(await after(), 'complete');
   });
 
+  it('ask for an installation by hand only while the other members are there', async (t) => {
+    const [a, b] = two();
+    a.facts.offers = null;
+    const { after } = upgrading(t, a, b, new Played('c'));
+    assert.equal(await after(), 'running a install');
+    assert.equal(a.chore.waitsFor, '');
+    b.isUp = false;
+    assert.equal(await after(1), 'running a install');
+    assert.equal(a.chore.waitsFor, 'do not install yet: b does not answer');
+    assert.match(await after(), /^stopped a install do not install yet: b does not answer/);
+  });
+
   it('leave a drained gateway as it is, pause the others, and do not drain the last that accepts mail', async (t) => {
     const [a, b] = two();
     const c = new Played('c');
@@ -203,5 +221,14 @@ describe('the turns of an upgrade', () => {
     const facts = { ...WELL, version: '1.10.0+5.gabc', offers: null };
     assert.match(lacksVersion({ ...member!, facts }, '1.9.0'), /which is newer/);
     assert.equal(lacksVersion({ ...member!, facts }, '1.10.0+6.gdef'), '');
+    assert.equal(lacksVersion({ ...member!, facts }, '1.10.0+10.gdef'), '');
+    assert.match(lacksVersion({ ...member!, facts }, '1.10.0+4.gdef'), /which is newer/);
+  });
+
+  it('are offered with the newest version last, also when a gateway is ahead', () => {
+    const [a, b] = two();
+    Object.assign(a.facts, { version: '2.0', offers: ['3.0', '4.0'] });
+    b.facts.offers = ['1.5', '2.0', '3.0'];
+    assert.deepEqual(commonOffers(surveyOf([a, b])), ['2.0', '3.0']);
   });
 });

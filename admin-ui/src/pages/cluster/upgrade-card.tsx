@@ -91,7 +91,7 @@ function Progress({ upgrade }: { upgrade: UpgradeRow }) {
       ) : (
         <Text size="sm">{t('upgrade.running', { version })}</Text>
       )}
-      {state === 'running' && step === 'install' && byHand && (
+      {state === 'running' && step === 'install' && byHand && detail === '' && (
         <Notice tone="warn" title={t('upgrade.installNow', facts)}>
           {t('upgrade.thenGoesOn')}
         </Notice>
