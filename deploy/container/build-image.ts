@@ -9,11 +9,12 @@
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { debianPackage } from '../debian/build-package.ts';
+import { SUITE } from '../debian/debian-release.ts';
 import { putProvenance, toolVersions } from '../debian/provenance.ts';
 import { ROOT, runTool } from '../debian/run-tool.ts';
 import { sourceOf } from '../debian/source.ts';
 import { putFile } from '../debian/tree.ts';
-import { makeDebianLayer, SUITE } from './debian-layer.ts';
+import { makeDebianLayer } from './debian-layer.ts';
 import { imageBill, ownEtcd } from './image-bill.ts';
 import { writeArchive, writeLayout } from './oci-layout.ts';
 import { fillSealgateTree, packTree } from './sealgate-layer.ts';

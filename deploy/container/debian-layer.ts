@@ -1,14 +1,11 @@
 /** The lower layer of the image: the least Debian that runs Node, with etcd and an init. It holds nothing of Sealgate. */
 import { execFileSync } from 'node:child_process';
 import { renameSync } from 'node:fs';
+import { SUITE, SUITE_SECONDS } from '../debian/debian-release.ts';
 
-/** Debian 13: the etcd of Debian 12 gets no fixes any more. */
-export const SUITE = 'trixie';
 /** High, so that it is nobody on the host. Volumes belong to it: it must never change. */
 export const USER_ID = 10025;
 export const VOLUME = '/var/lib/sealgate';
-/** The day of the suite's release, not that of the commit: the layer stays the same until Debian changes a package. */
-const SECONDS = Date.UTC(2025, 7, 9) / 1000;
 const PACKAGES = ['etcd-server', 'libstdc++6', 'tini'];
 /** Below /usr/share; the licences stay. */
 const LEFT_OUT = ['doc', 'info', 'locale', 'man'];
@@ -38,7 +35,10 @@ export function makeDebianLayer(file: string): void {
       SUITE,
       draft,
     ],
-    { env: { ...process.env, SOURCE_DATE_EPOCH: String(SECONDS) }, stdio: ['ignore', 'ignore', 'inherit'] },
+    {
+      env: { ...process.env, SOURCE_DATE_EPOCH: String(SUITE_SECONDS) },
+      stdio: ['ignore', 'ignore', 'inherit'],
+    },
   );
   renameSync(draft, file);
 }

@@ -3,10 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, globSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-
-const SUITE = 'trixie';
-/** The day of its release. Not the time of the commit: the same packages are to give the same base for every commit. */
-const BASE_SECONDS = Date.UTC(2025, 7, 9) / 1000;
+import { SUITE, SUITE_SECONDS } from '../debian/debian-release.ts';
 
 const PACKAGES = [
   // To boot by BIOS and UEFI, also with Secure Boot. `grub-cloud-amd64` keeps both loaders up to date.
@@ -47,7 +44,7 @@ export function debianBase(folder: string): string {
     SUITE,
   ];
   const sources = readFileSync(new URL('files/etc/apt/sources.list', import.meta.url), 'utf8');
-  const hash = createHash('sha256').update(JSON.stringify([words, sources, BASE_SECONDS]));
+  const hash = createHash('sha256').update(JSON.stringify([words, sources, SUITE_SECONDS]));
   const file = join(
     folder,
     `base-${new Date().toISOString().slice(0, 10)}-${hash.digest('hex').slice(0, 8)}.tar`,
@@ -55,7 +52,7 @@ export function debianBase(folder: string): string {
   if (existsSync(file)) return file;
   for (const old of globSync('base-*', { cwd: folder })) rmSync(join(folder, old));
   execFileSync('mmdebstrap', [...words, `${file}.part`, '-'], {
-    env: { ...process.env, SOURCE_DATE_EPOCH: String(BASE_SECONDS) },
+    env: { ...process.env, SOURCE_DATE_EPOCH: String(SUITE_SECONDS) },
     input: sources,
     stdio: ['pipe', 'ignore', 'inherit'],
   });

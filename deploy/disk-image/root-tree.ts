@@ -12,9 +12,10 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
+import { putFile } from '../debian/tree.ts';
 import type { Identifiers } from './identifiers.ts';
 
 const HERE = fileURLToPath(new URL('./', import.meta.url));
@@ -57,8 +58,7 @@ function putFiles(tree: string, names: Readonly<Record<string, string>>): void {
     const from = join(HERE, 'files', name);
     if (statSync(from).isDirectory()) continue;
     const text = readFileSync(from, 'utf8').replace(/@([A-Z]+)@/g, (_, word) => names[word]!);
-    mkdirSync(dirname(join(tree, name)), { recursive: true });
-    writeFileSync(join(tree, name), text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
+    putFile(tree, name, text, text.startsWith('#!') ? 0o755 : 0o644);
   }
 }
 
