@@ -3,17 +3,8 @@
  * minutes, and needs root, mmdebstrap, umoci, skopeo, podman, runc, curl and Postfix's smtp-sink.
  */
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import {
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { type ChildProcess, spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -21,10 +12,10 @@ import { type BuiltImage, buildImage } from '../../deploy/container/build-image.
 import { makeDebianLayer } from '../../deploy/container/debian-layer.ts';
 import type { Bill } from '../../deploy/debian/bill-of-materials.ts';
 import { until } from '../gateway/until.ts';
-import { containerNetwork, type NetworkHost, RANGE, ROUTER } from './container-network.ts';
+import { containerMail, curl, WAIT_MS } from './container-mail.ts';
+import { containerNetwork, RANGE, ROUTER } from './container-network.ts';
 import { COMPOSE_FILE, composeServices, containerServices, type Ended } from './container-services.ts';
 
-const WAIT_MS = 180_000;
 /** Made once. */
 const DEBIAN = '.build/container-debian.tar';
 const [FIRST, SECOND, WITNESS] = Object.keys(composeServices()) as [string, string, string];
@@ -34,6 +25,8 @@ const services = containerServices(network);
 const mailServer = network.host('mail');
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-container-'));
 const { exec, attempt, podman } = services;
+const mail = containerMail(network, mailServer, folder, () => attempt(FIRST, 'sealgate trace').stdout);
+const { send, arrived } = mail;
 
 const answers = (peers: string): string => `hostname: gateway.firm.example
 domains: [firm.example]
@@ -43,45 +36,6 @@ nextHop: {kind: relay, host: ${mailServer.address}, port: 26, tls: none}
 authority: {kind: own, organization: Firm, country: NL, crlUrl: "http://gateway.firm.example/crl/internal.crl"}
 rules: {book: where-possible}
 `;
-
-const curl = (from: NetworkHost, ...words: string[]): Ended =>
-  spawnSync(
-    'nsenter',
-    [`--net=${from.path}`, 'curl', '-sS', '--noproxy', '*', '--max-time', '60', ...words],
-    {
-      encoding: 'utf8',
-    },
-  );
-
-function send(
-  from: NetworkHost,
-  gateway: string,
-  way: 'out' | 'in',
-  subject: string,
-  port = way === 'out' ? 2525 : 25,
-): Ended {
-  const people = ['alice@firm.example', 'carol@partner.example'];
-  const [sender, recipient] = (way === 'out' ? people : people.reverse()) as [string, string];
-  const file = join(folder, 'mail.eml');
-  writeFileSync(file, `From: ${sender}\r\nTo: ${recipient}\r\nSubject: ${subject}\r\n\r\nHello\r\n`);
-  const server = `smtp://${network.host(gateway).address}:${port}/mail.firm.example`;
-  return curl(from, server, '--mail-from', sender, '--mail-rcpt', recipient, '-T', file);
-}
-
-/** `port`: 25 is the firm's mail server, 26 the relay to partners. */
-async function arrived(port: number, subject: string): Promise<string> {
-  const find = (): string | undefined =>
-    readdirSync(folder)
-      .filter((name) => name.startsWith(`at-${port}-`))
-      .map((name) => readFileSync(join(folder, name), 'utf8'))
-      .find((mail) => mail.includes(`Subject: ${subject}\n`) && mail.includes('Hello'));
-  await until(
-    () => find() !== undefined,
-    WAIT_MS,
-    () => attempt(FIRST, 'sealgate trace').stdout,
-  );
-  return find()!;
-}
 
 async function signs(gateway: string, subject: string): Promise<void> {
   const { status, stderr } = send(mailServer, gateway, 'out', subject);
@@ -128,18 +82,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     if (!existsSync(DEBIAN)) makeDebianLayer(DEBIAN);
     image = await buildImage({ out: join(folder, 'image'), debian: DEBIAN, quick: true });
     services.take(image.layout, image.tag);
-    chmodSync(folder, 0o777);
-    sinks = [25, 26].map((port) => {
-      const words = [
-        '-u',
-        'nobody',
-        '-d',
-        join(folder, `at-${port}-`),
-        `${mailServer.address}:${port}`,
-        '10',
-      ];
-      return spawn('nsenter', [`--net=${mailServer.path}`, 'smtp-sink', ...words], { stdio: 'inherit' });
-    });
+    sinks = mail.startSinks();
   });
   after(() => {
     for (const sink of sinks) sink.kill();
