@@ -9,6 +9,7 @@ import type { KeyHomeRow } from '#node/web/key-home/key-home-port.ts';
 import { CommandFailed } from './admin-client.ts';
 import { askSecret } from './ask-secret.ts';
 import { type Command, outFile, table, UsageError } from './command.ts';
+import { refuseForeignProgram } from './guard-root.ts';
 import { askHsm, hsmSettingsOf } from './hsm-commands.ts';
 
 export const hsmKey: Command = {
@@ -56,6 +57,7 @@ async function asOfficer<T>(sha256: string, act: (officer: Officer, soPin: strin
 
 function tokenOf(settings: Settings): { module: string; token: string } {
   const { module, token } = hsmSettingsOf(settings);
+  refuseForeignProgram(settings, module);
   return { module, token };
 }
 

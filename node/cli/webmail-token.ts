@@ -5,6 +5,7 @@ import { readTextIfThere } from '#node/files/read-if-there.ts';
 import { besideTryOut } from '#node/webmail/beside-try-out.ts';
 import { newToken } from '#node/webmail/link/pairing.ts';
 import { type Command, UsageError } from './command.ts';
+import { asOwnerOf } from './guard-root.ts';
 
 export const webmailToken: Command = {
   usage: 'webmail token [--new-owner]',
@@ -12,7 +13,9 @@ export const webmailToken: Command = {
   switches: ['new-owner'],
   async run({ settings, layout, options, print }) {
     const { webmail, hostname } = besideTryOut(settings);
-    const certificate = readTextIfThere(join(layout.webmail, 'link-certificate.pem'));
+    const certificate = asOwnerOf(layout.webmail, () =>
+      readTextIfThere(join(layout.webmail, 'link-certificate.pem')),
+    );
     if (!webmail || certificate === null)
       throw new UsageError(
         `there is no webmail server in ${layout.root}: start it first, or name its --config`,
@@ -20,7 +23,9 @@ export const webmailToken: Command = {
     const fingerprint = createHash('sha256').update(new X509Certificate(certificate).raw).digest('hex');
     const { linkHost: host = hostname, linkPort: port } = webmail;
     const forNewOwner = options['new-owner'] === true;
-    const token = newToken(layout.webmail, { host, port, fingerprint }, { nowMs: Date.now(), forNewOwner });
+    const token = asOwnerOf(layout.webmail, () =>
+      newToken(layout.webmail, { host, port, fingerprint }, { nowMs: Date.now(), forNewOwner }),
+    );
     print({ token }, [`On a gateway, within a day: sealgate webmail add NAME ${token}`]);
     return true;
   },

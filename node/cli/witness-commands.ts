@@ -9,6 +9,7 @@ import { answers } from '#node/ipc/answers.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, timeText, UsageError } from './command.ts';
 import { givenToken } from './given-token.ts';
+import { refuseForeignProgram } from './guard-root.ts';
 import { refusedPlainly } from './plain-refusal.ts';
 
 const LOOK_MS = 2000;
@@ -24,6 +25,7 @@ export const witnessJoin: Command = {
     const [address] = words;
     const token = address === undefined ? '' : await givenToken(context);
     if (!address || !token) throw new UsageError('the address of a voter and a token are needed');
+    refuseForeignProgram(settings, settings.cluster.etcd.binary);
     const joined = await refusedPlainly(joinWitness({ settings, layout, address, token, nowMs: Date.now }));
     print(joined, [
       `${joined.node} is a witness; its etcd runs (process ${joined.pid}) and votes as soon as it is in step`,
@@ -44,6 +46,7 @@ export const witnessStart: Command = {
       throw new CommandFailed(
         'This data folder is not of a witness: sealgate witness join, or sealgate start',
       );
+    refuseForeignProgram(settings, settings.cluster.etcd.binary);
     const folder = engineFolder(layout, file.generation);
     const endMs = certificatesEndMs(layout.cluster, WITNESS_CERTIFICATES) ?? 0;
     if (endMs - Date.now() < ENDS_SOON_MS) {

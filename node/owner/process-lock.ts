@@ -8,11 +8,12 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
+const WITHOUT_RECORD = ['ENOSPC', 'EPERM', 'EACCES', 'EEXIST', 'ERR_ACCESS_DENIED'];
 const SQLITE_BUSY = 5;
 const LOOKED_AT_MS = 200; // Whoever only looks whether it is held keeps others out for a millisecond.
 
@@ -60,11 +61,14 @@ function tellCopied(root: string, name: string, holder: Holder): void {
 
 function writeRecord(path: string, holder: Holder): void {
   try {
-    writeFileSync(`${path}.tmp`, JSON.stringify(holder), { mode: FILE_MODE });
+    // Never through a link: processes with users of their own share this folder.
+    rmSync(`${path}.tmp`, { force: true });
+    writeFileSync(`${path}.tmp`, JSON.stringify(holder), { mode: FILE_MODE, flag: 'wx' });
     renameSync(`${path}.tmp`, path);
   } catch (error) {
-    // A unit whose permissions were written down for an earlier version: the lock holds without the record.
-    if ((error as NodeJS.ErrnoException).code !== 'ERR_ACCESS_DENIED') throw error;
+    // The lock holds without the record: on a full disk, where another user has taken the name, and in a unit whose
+    // permissions were written down for an earlier version.
+    if (!WITHOUT_RECORD.includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
   }
 }
 

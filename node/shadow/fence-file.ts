@@ -9,7 +9,7 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import { SHOWN_MODE } from '#node/files/modes.ts';
 
@@ -55,7 +55,7 @@ export function fenceTeller(path: string, boot: string): FenceTeller {
   let told: WrittenFence | null = null;
   return {
     publish(fence) {
-      if (told !== null && onlyLastsLonger(fence, told)) {
+      if (told !== null && onlyLastsLonger(fence, told) && existsSync(path)) {
         told = { ...fence, edition: told.edition };
         return;
       }

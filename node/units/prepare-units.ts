@@ -5,14 +5,13 @@ import { join } from 'node:path';
 import { runningEtcd, stopEtcd } from '#node/cluster/engine/etcd-process.ts';
 import { type Layout, layoutOf } from '#node/config/layout.ts';
 import { isLocked } from '#node/owner/process-lock.ts';
-import { PACKAGE_DATA } from '#node/process/unit.ts';
+import { PACKAGE_DATA, PACKAGE_SETTINGS } from '#node/process/unit.ts';
 import type { Users } from './acl-text.ts';
 import { EVERYBODY, userOf } from './rights-table.ts';
 import { setRights } from './set-rights.ts';
 import { RightsError } from './setfacl.ts';
 import { setSettingsRights } from './settings-rights.ts';
 
-const SETTINGS = '/etc/sealgate/sealgate.yaml';
 const ETCD_STOP_MS = 10_000;
 
 /** Answers the exit code. */
@@ -25,7 +24,7 @@ export async function prepareUnits(): Promise<number> {
     const users = machineUsers();
     await stopEtcdOfRoot(layout);
     setRights(layout, users);
-    setSettingsRights(SETTINGS, users);
+    setSettingsRights(PACKAGE_SETTINGS, users);
     return 0;
   } catch (error) {
     if (!(error instanceof RightsError)) throw error;

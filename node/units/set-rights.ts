@@ -31,6 +31,8 @@ export function setRights(layout: Layout, users: Users): void {
   for (const { path } of rows) ensureFolder(path);
   // Of a backup's test that a power cut has ended.
   for (const name of readdirSync(layout.unpacked)) rmSync(join(layout.unpacked, name), { recursive: true });
+  for (const entry of readdirSync(layout.owners, { withFileTypes: true }))
+    if (!entry.isFile()) rmSync(join(layout.owners, entry.name), { recursive: true });
   linkSockets(layout);
   const folders = rows.map((row) => folderAcl(row, users)).join('');
   setfacl(['--restore=-'], folders);
@@ -48,10 +50,11 @@ export function setRights(layout: Layout, users: Users): void {
       [...row.write, ...(row.guests ?? []), ...(row.use ?? [])].map((who) => users[who].uid),
     );
     for (const { path, isFolder, uid } of contentOf(row.path, named)) {
-      if (isKnown && makers.has(uid)) continue;
+      const owner = ownerOf(row, path, users);
+      if (isKnown && (row.write.length > 0 ? makers.has(uid) : uid === owner.uid)) continue;
       const isShown = !isFolder && row.shown?.test(basename(path)) === true;
       const own = withOldCertificate(row, path, layout);
-      blocks.push(contentAcl(own, users, { path, owner: ownerOf(row, path, users), isFolder, isShown }));
+      blocks.push(contentAcl(own, users, { path, owner, isFolder, isShown }));
       if (blocks.length === BLOCKS_AT_ONCE) setfacl(['--restore=-'], blocks.splice(0).join(''));
     }
   }

@@ -10,11 +10,14 @@ import { loadSettings, SettingsError } from '#node/config/load-settings.ts';
 import { settingsSchema } from '#node/config/settings.ts';
 import { type NamedPath, pathsIn } from '#node/config/settings-files.ts';
 import type { Users } from './acl-text.ts';
-import { TLS_SERVERS, type Who } from './rights-table.ts';
+import { EVERYBODY, TLS_SERVERS, type Who } from './rights-table.ts';
 import { setfacl } from './setfacl.ts';
 
-/** New files get the group of `web`, which the supervisor is in; those of root cannot be replaced. */
-const FOLDER_MODE = 0o3770;
+/**
+ * New files get the group of `web`, which the supervisor is in. Not sticky: there, with `fs.protected_regular`, neither the supervisor
+ * nor root's editor could write a file of `web` (proc(5)).
+ */
+const FOLDER_MODE = 0o2770;
 /** Others are only those who may enter the folder. */
 const SETTINGS_MODE = 0o664;
 const OWNER_WRITES = 0o200;
@@ -39,21 +42,18 @@ function readersOf({ entry }: NamedPath): Who[] {
 
 export function setSettingsRights(file: string, users: Users): void {
   const folder = realpathSync(dirname(file));
-  chownSync(folder, 0, users.web.gid);
-  chmodSync(folder, FOLDER_MODE);
-  setfacl(['-m', `group::rwx,group:${users.start.gid}:r-x`, folder]);
   const found = lstatSync(file, { throwIfNoEntry: false });
   // Without the right to write it, the owner of the machine keeps the file to himself.
-  if (found?.isFile() && found.mode & OWNER_WRITES) {
-    chownSync(file, users.web.uid, users.web.gid);
-    chmodSync(file, SETTINGS_MODE);
-  } else if (found?.isFile()) {
-    chownSync(file, 0, 0);
-    chmodSync(file, 0o444);
+  const isKept = found !== undefined && (found.mode & OWNER_WRITES) === 0;
+  chownSync(folder, 0, users.web.gid);
+  chmodSync(folder, FOLDER_MODE);
+  setfacl(['-m', `group::${isKept ? 'r-x' : 'rwx'},group:${users.start.gid}:r-x`, folder]);
+  // What is no longer named is no longer given.
+  setfacl(['-R', '-P', '-x', EVERYBODY.map((who) => `user:${users[who].uid}`).join(','), folder]);
+  if (found?.isFile()) {
+    chownSync(file, isKept ? 0 : users.web.uid, users.web.gid);
+    chmodSync(file, isKept ? 0o444 : SETTINGS_MODE);
   }
-  // Of a version with one user: `web` could not replace it.
-  if (lstatSync(`${file}.before`, { throwIfNoEntry: false })?.isFile())
-    chownSync(`${file}.before`, users.web.uid, users.web.gid);
   for (const named of namedIn(file)) {
     const readers = readersOf(named).map((who) => users[who].uid);
     const path = existsSync(named.path) ? realpathSync(named.path) : '';

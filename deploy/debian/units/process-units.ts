@@ -10,8 +10,8 @@ const SERVER: Needs = { network: true, lowPorts: true };
 
 const PROCESSES: Readonly<Record<ProcessName, readonly [string, Needs]>> = {
   ledger: ['the event log', { network: true }],
-  // What a module needs, nobody knows: the network for a device there, links and shared memory for some libraries.
-  hsm: ['the hardware security module', { network: true, links: true, instead: { PrivateIPC: 'no' } }],
+  // What a module needs, nobody knows: the network for a device there, shared memory for some libraries.
+  hsm: ['the hardware security module', { network: true, instead: { PrivateIPC: 'no' } }],
   keys: ['the private keys', {}],
   peer: ['the other gateways', SERVER],
   mailbox: ['the mailbox of the try-out', { network: true }],
@@ -19,7 +19,7 @@ const PROCESSES: Readonly<Record<ProcessName, readonly [string, Needs]>> = {
   protect: ['encrypts and decrypts mail', {}],
   fetch: ['fetches from other servers', { network: true }],
   validate: ['checks certificates', SERVER],
-  // Chromium builds its own sandbox of namespaces, and asks for its devices by netlink.
+  // Chromium builds its own sandbox of namespaces, asks for its devices by netlink, and locks its profile by a link.
   render: [
     'prints HTML',
     {

@@ -7,7 +7,6 @@
  * The open token is a file of its own, since a command makes one while the server runs (node/cli/webmail-token.ts).
  */
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
-import { chownSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { readTextIfThere } from '#node/files/read-if-there.ts';
@@ -54,10 +53,8 @@ export function newToken(
 ): string {
   const secret = randomBytes(SECRET_BYTES).toString('base64url');
   const token = { v: 1, secretSha256: digestOf(secret), untilMs: nowMs + TOKEN_MS, forNewOwner };
-  const path = tokenFile(folder);
-  writeDurable(path, JSON.stringify(token));
-  const { uid, gid } = statSync(folder);
-  if (process.getuid?.() === 0) chownSync(path, uid, gid); // For the server, which may run as another user.
+  // Only a digest. The command line does not know whether a backup reads here by an ACL.
+  writeDurable(tokenFile(folder), JSON.stringify(token), 0o640);
   return writeToken({ ...place, secret });
 }
 

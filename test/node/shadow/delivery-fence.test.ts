@@ -40,6 +40,17 @@ it('asks again before a later attempt, as long as the fence is closed', async (t
   assert.equal(await asked(), 'wait');
 });
 
+it('is written again with the next renewal when its file was lost', (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, 'fence.json');
+  const teller = fenceTeller(path, bootId());
+  teller.publish({ openUntilNs: 10n, askUnless: '', graceMs: 60_000 });
+  rmSync(path);
+  teller.publish({ openUntilNs: 20n, askUnless: '', graceMs: 60_000 });
+  assert.equal(JSON.parse(readFileSync(path, 'utf8')).openUntilNs, '20');
+});
+
 it('follows a renewed lease without a write, and forgets it when the fence is closed early', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
   t.after(() => rmSync(folder, { recursive: true }));

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
+  existsSync,
   lchownSync,
   mkdirSync,
   mkdtempSync,
+  readFileSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -14,9 +16,12 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { asOwnerOf, refuseForeignProgram } from '#node/cli/guard-root.ts';
 import { layoutOf } from '#node/config/layout.ts';
 import { type Settings, settingsSchema } from '#node/config/settings.ts';
+import { takeLock } from '#node/owner/process-lock.ts';
 import { PROCESS_NAMES, permissionsOf } from '#node/owner/process-table.ts';
+import { PACKAGE_SETTINGS } from '#node/process/unit.ts';
 import type { Users } from '#node/units/acl-text.ts';
 import { EVERYBODY, folderRights, type Who } from '#node/units/rights-table.ts';
 import { setRights } from '#node/units/set-rights.ts';
@@ -121,6 +126,29 @@ describe('the data folder of a version with one user', {
     assert.deepEqual(readers(restored), ['keys', 'backup']);
   });
 
+  it('gives a lock back to its process, and removes links in its place', () => {
+    const [lock, link] = ['keys.lock', 'keys.json.tmp'].map((name) => join(layout.owners, name));
+    assert.ok(makes('render', lock) && may('render', 'ln -s "$0" "$1"', outside, link));
+    setRights(layout, users);
+    assert.deepEqual([statSync(lock).uid, existsSync(link)], [users.keys.uid, false]);
+  });
+
+  it('is not written over by a process that finds a link in the place of its record', () => {
+    symlinkSync(outside, join(layout.owners, 'fetch.json.tmp'));
+    assert.ok(takeLock(layout.root, 'fetch', true));
+    assert.equal(readFileSync(outside, 'utf8'), 'x');
+  });
+
+  it('has nothing that root would run or write for a process', () => {
+    const [planted, link] = ['planted', 'link'].map((name) => join(layout.webmail, name));
+    assert.ok(makes('webmail', planted) && may('webmail', 'ln -s "$0" "$1"', outside, link));
+    const settings = { file: PACKAGE_SETTINGS };
+    assert.throws(() => refuseForeignProgram(settings, planted), /another user can change/);
+    refuseForeignProgram(settings, '/usr/bin/env');
+    assert.throws(() => asOwnerOf(layout.webmail, () => writeFileSync(link, 'y')), { code: 'EACCES' });
+    assert.equal(process.geteuid?.(), 0);
+  });
+
   it('follows no link of a process', () => {
     rmSync(layout.scratch, { recursive: true });
     symlinkSync(folder, layout.scratch);
@@ -143,8 +171,11 @@ describe('the data folder of a version with one user', {
       ['web'],
     );
     assert.deepEqual([readers(pin), readers(outside)], [['hsm'], []]);
+    assert.equal(statSync(dirname(file)).mode & 0o1000, 0, 'not sticky');
+    writeFileSync(file, 'node: other\n');
     chmodSync(file, 0o444);
     setSettingsRights(file, users);
+    assert.ok(!may('hsm', ': <"$0"', pin));
     assert.ok(!may('web', 'chmod u+w "$0" || rm -f "$0"', file));
   });
 });
