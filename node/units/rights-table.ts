@@ -90,7 +90,7 @@ function commonRights(layout: Layout): FolderRights[] {
     { path: root, write: [], guests: ['start'], pass: EVERYBODY, shown: /^syslog-problem$/ },
     { path: layout.owners, write: [], guests: EVERYBODY, read: EVERYBODY },
     { path: layout.levels, write: ['web'], read: EVERYBODY },
-    { path: layout.trace, write: [], guests: ['receive', 'protect', 'send'], read: ['web', 'peer'] },
+    { path: layout.trace, write: [], guests: ['receive', 'protect', 'send', 'web'], read: ['web', 'peer'] },
     { path: runFolderOf(layout), write: [], pass: EVERYBODY, isLeftOut: true },
     // `web` looks whether each is served; without the token that is all that it can do.
     ...socketPlaces(layout).map(({ folder, users: [server, ...callers] }): FolderRights => {

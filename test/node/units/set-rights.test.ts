@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
   existsSync,
+  globSync,
   lchownSync,
   mkdirSync,
   mkdtempSync,
@@ -97,6 +98,17 @@ describe('the data folder of a version with one user', {
     ]);
     assert.ok(readers(layout.spoolPublicKey).includes('portal'));
     assert.ok(!readers(layout.receiveDevices).includes('portal'));
+  });
+
+  it('lets each process that keeps a trace write it', () => {
+    const keepers = globSync('node/*/start.ts')
+      .filter((path) => readFileSync(path, 'utf8').includes('openJournal(layout.trace'))
+      .map((path) => path.split('/')[1] as Who);
+    assert.ok(keepers.length >= 4);
+    assert.deepEqual(
+      keepers.filter((who) => !makes(who, join(layout.trace, `${who}.1.jsonl`))),
+      [],
+    );
   });
 
   it('lets the file of a mail go from one process to the next, and back as a spare', () => {
