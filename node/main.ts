@@ -18,7 +18,7 @@ import { followLogLevel } from '#node/levels/log-level.ts';
 import { OwnedError, ownPart } from '#node/owner/own-part.ts';
 import type { ProcessName } from '#node/owner/process-table.ts';
 import { type SupervisorLink, supervisorLink } from '#node/owner/supervisor-link.ts';
-import { processLog } from '#node/process/log.ts';
+import { processLog, writeLogLine } from '#node/process/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/process/running-process.ts';
 import { isAbandoned, isSupervised, isUnit, STOP_WAIT_MS } from '#node/process/started-by.ts';
 
@@ -150,7 +150,7 @@ async function main(): Promise<void> {
     }
   } catch (error) {
     if (error instanceof SettingsError || error instanceof OwnedError) {
-      console.error(error.message);
+      for (const line of error.message.split('\n')) writeLogLine(`${line}\n`); // As an error, in the journal.
       await link?.tell({ problem: error.message });
       process.exit(error instanceof OwnedError ? 1 : 2);
     }

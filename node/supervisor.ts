@@ -4,6 +4,7 @@
  * A process that needs another one (keys the ledger, receive the spool key) waits for it by itself.
  */
 
+import { spawn } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { bracketed } from '#node/config/bracketed.ts';
@@ -15,7 +16,7 @@ import { ownFolder } from '#node/owner/own-part.ts';
 import { isWanted, PROCESS_NAMES } from '#node/owner/process-table.ts';
 import { serveRestarts } from '#node/owner/serve-restarts.ts';
 import type { ProcessContext, RunningProcess } from '#node/process/running-process.ts';
-import { isPackaged, PACKAGE_DATA } from '#node/process/unit.ts';
+import { isPackaged, PACKAGE_DATA, PACKAGE_SETTINGS } from '#node/process/unit.ts';
 import { endForwarding } from '#node/syslog/forward-log.ts';
 
 const MEMBER_LOOK_MS = 500; // After `sealgate cluster init`.
@@ -30,10 +31,7 @@ export async function superviseGateway(
 ): Promise<RunningProcess> {
   const { layout } = context;
   let { settings } = context;
-  if (isPackaged() && layout.root !== PACKAGE_DATA)
-    throw new SettingsError(
-      `data: the services of the Debian package work in ${PACKAGE_DATA}. Mount another disk there.`,
-    );
+  if (isPackaged()) refuseOtherPlaces(context);
   mkdirSync(layout.root, { recursive: true, mode: FOLDER_MODE });
   // A webmail server of its own shares nothing with the gateway of a try-out but the folder.
   await ownFolder(
@@ -66,6 +64,9 @@ export async function superviseGateway(
   });
   await started;
   announce(context);
+  // Node cannot write to this kind of socket (sd_notify(3)).
+  if (process.env.NOTIFY_SOCKET)
+    spawn('systemd-notify', ['--ready'], { stdio: 'ignore' }).on('error', () => {});
   return {
     async stop() {
       clearInterval(watching);
@@ -74,6 +75,15 @@ export async function superviseGateway(
       await endForwarding();
     },
   };
+}
+
+function refuseOtherPlaces({ settings, layout }: ProcessContext): void {
+  if (settings.file === undefined)
+    throw new SettingsError(`${PACKAGE_SETTINGS} is missing. Put it back, or restore a backup.`);
+  if (layout.root !== PACKAGE_DATA)
+    throw new SettingsError(
+      `data: the services of the Debian package work in ${PACKAGE_DATA}. Mount another disk there.`,
+    );
 }
 
 /** On standard output: the one thing a newcomer reads. */

@@ -41,7 +41,7 @@ function leftOut(layout: Layout): ReadonlySet<string> {
     // Not accepted yet, or ended.
     ...[layout.spoolIncoming, layout.spoolSpare, layout.scratch, layout.queueIncoming, layout.queueSpare],
     ...[layout.webmailIncoming, layout.webmailSpare, layout.portalIncoming, layout.portalSpare],
-    layout.deskIncoming,
+    ...[layout.deskIncoming, layout.webmailWritten],
     // May hold keys that have been erased since.
     ...[join(root, 'diverged'), join(web, 'imports')],
   ]);

@@ -11,6 +11,7 @@ import { statSync } from 'node:fs';
 import { request } from 'node:http';
 import type { Layout } from '#node/config/layout.ts';
 import { SETTINGS_FILE } from '#node/config/load-settings.ts';
+import { startCommandOf } from '#node/process/unit.ts';
 import { AT_HEADER } from '#node/web/api/past-answers.ts';
 import { CODE_HEADER, REQUEST_HEADER, SYSTEM_USER_HEADER } from '#node/web/api/request-guard.ts';
 import { systemUserOf } from './system-user.ts';
@@ -28,7 +29,7 @@ export class CommandFailed extends Error {
   }
 }
 
-function isClosedToUser(path: string): boolean {
+export function isClosedToUser(path: string): boolean {
   try {
     statSync(path);
     return false;
@@ -44,7 +45,7 @@ export function noGateway(layout: Layout): CommandFailed {
       `This user may not open ${closed}. Run the command as the gateway's user or as root: sudo sealgate …`,
     );
   return new CommandFailed(
-    `No gateway answers in ${layout.root}. Is it started (sealgate start), and is this its data folder?`,
+    `No gateway answers in ${layout.root}. Is it started (${startCommandOf(layout.root)}), and is this its data folder?`,
   );
 }
 

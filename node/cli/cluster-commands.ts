@@ -2,6 +2,7 @@
 import { votes } from '#domain/cluster/gateway-role.ts';
 import { joinCluster } from '#node/cluster/join/join-cluster.ts';
 import { answers } from '#node/ipc/answers.ts';
+import { startCommandOf } from '#node/process/unit.ts';
 import type { ClusterMemberRow, ClusterStatus } from '#node/web/cluster/cluster-port.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, needed, table, timeText, UsageError } from './command.ts';
@@ -154,7 +155,7 @@ export const clusterJoin: Command = {
     print(joined, [
       `${joined.node} is a member as ${joined.role}: ${joined.members.join(', ')}`,
       ...(joined.movedTo ? [`what this gateway had recorded before is kept in ${joined.movedTo}`] : []),
-      'start it now: sealgate start; it catches up with the others first',
+      `start it now: ${startCommandOf(layout.root)}; it catches up with the others first`,
     ]);
     return true;
   },

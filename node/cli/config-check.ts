@@ -1,8 +1,12 @@
 /** `sealgate config check`: a `sealgate.yaml` before a gateway is started with it. Nothing else is opened. */
 import { existsSync, statSync } from 'node:fs';
+import { SETTINGS_FILE } from '#node/config/load-settings.ts';
 import { readPasswordFile } from '#node/config/read-text-file.ts';
-import type { Settings } from '#node/config/settings.ts';
+import { type Settings, settingsSchema } from '#node/config/settings.ts';
+import { pathsIn } from '#node/config/settings-files.ts';
+import { PACKAGE_SETTINGS } from '#node/process/unit.ts';
 import { givenCertificate } from '#node/tls/given-certificate.ts';
+import { isClosedToUser, noGateway } from './admin-client.ts';
 import type { Command } from './command.ts';
 
 /** The gateway reads it anew for each connection, so that it may come later. */
@@ -30,10 +34,21 @@ function pinFileProblems({ hsm }: Settings): string[] {
   return [`hsm: every user may read the PIN: chmod 600 ${file}`];
 }
 
+/** The services of the Debian package see neither home folders nor the machine's /tmp. */
+function hiddenFileProblems(settings: Settings): string[] {
+  if (settings.file !== PACKAGE_SETTINGS) return [];
+  return pathsIn(settingsSchema, settings)
+    .filter(({ path }) => /^\/(root|home|tmp|var\/tmp)\//.test(path))
+    .map(
+      ({ entry, path }) => `${entry.join('.')}: the services cannot reach ${path}: put it into /etc/sealgate`,
+    );
+}
+
 export const configCheck: Command = {
   usage: 'config check',
   does: 'checks sealgate.yaml, also for settings that would have no effect',
-  async run({ settings, print }) {
+  async run({ settings, layout, print }) {
+    if (settings.file === undefined && isClosedToUser(SETTINGS_FILE)) throw noGateway(layout);
     const { file = '', ignored = [] } = settings;
     for (const part of ['receive', 'web', 'portal', 'publish', 'webmail'] as const)
       givenCertificate(settings, part);
@@ -42,6 +57,7 @@ export const configCheck: Command = {
       ...settings.send.routes.flatMap(passwordProblem),
       ...hsmProblems(settings),
       ...pinFileProblems(settings),
+      ...hiddenFileProblems(settings),
     ];
     const right =
       file === '' ? 'there is no sealgate.yaml here: the gateway would start as a try-out' : 'correct';

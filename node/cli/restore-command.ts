@@ -1,4 +1,5 @@
 /** `sealgate restore`: makes a gateway of a backup, or only tests that it could. Needs no running gateway. */
+
 import { createReadStream, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -11,6 +12,7 @@ import { folderStore } from '#node/backup/stores/folder-store.ts';
 import { s3Store } from '#node/backup/stores/s3-store.ts';
 import { settingsFileOf } from '#node/config/edit-settings.ts';
 import { readAuthorityFile, readPasswordFile } from '#node/config/read-text-file.ts';
+import { startCommandOf } from '#node/process/unit.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, type CommandContext, counted, needed, timeText, UsageError } from './command.ts';
 
@@ -134,6 +136,6 @@ async function restore(
     ...(done.isMember
       ? ['It is a member of a cluster: read "Restore from a backup" in clustering.md first.']
       : []),
-    `Make sure that the old gateway stays off, then: sealgate start ${done.settings ? `--config ${done.settings.file}` : `--data ${layout.root}`}`,
+    `Make sure that the old gateway stays off, then: ${startCommandOf(layout.root, `sealgate start ${done.settings ? `--config ${done.settings.file}` : `--data ${layout.root}`}`)}`,
   ]);
 }

@@ -82,7 +82,12 @@ export function keptProcess(
       words: [...heapOf(name), ...options, main, name, ...args],
       environment: environmentOf(name, context, options.length > 0),
       forwards: forwardLog(context),
-      onNews: (news) => tell(news),
+      onNews(news) {
+        // `systemctl status sealgate` shows only the lines of the supervisor.
+        if (news !== 'ready' && isPackaged())
+          log.error({ process: name, problem: news.problem }, 'does not start');
+        tell(news);
+      },
       onFault: (error) => log.error({ process: name, error: error.message }, 'cannot start'),
       onEnd: ended,
     });

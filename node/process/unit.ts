@@ -2,7 +2,7 @@
  * In the Debian package each process is a service of systemd with a user of its own (docs/adr/0019). Nobody needs the right to start
  * services: who may connect to the socket of one starts it, and the service lasts as long as that connection.
  */
-import { chmodSync, renameSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, renameSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 
 /** Names the process in each of these services. */
@@ -13,6 +13,10 @@ export const PACKAGE_SETTINGS = '/etc/sealgate/sealgate.yaml';
 const FIRST_PASSED_FD = 3; // sd_listen_fds(3).
 
 export const isPackaged = (): boolean => UNIT_VARIABLE in process.env;
+
+/** What a person types to start the gateway of this data folder. */
+export const startCommandOf = (data: string, otherwise = 'sealgate start'): string =>
+  data === PACKAGE_DATA && existsSync(UNIT_SOCKETS) ? 'systemctl start sealgate' : otherwise;
 
 /** Of the service and of its user. */
 export const unitNameOf = (name: string): string => `sealgate-${name}`;

@@ -2,8 +2,8 @@
  * Gives the data folder the owners and ACLs of the rights table. As root, while no process runs.
  *
  * What the processes make inherits its ACL and needs nothing. So this touches the content only when the table or the users have
- * changed, when the folder is a copy, and where somebody else has made a file: root by `restore` or `cluster join`, or an earlier
- * version with one user. Links are not followed, except those that root has put in the place of a folder.
+ * changed, when the folder is a copy, where a mode was narrowed, and where somebody else has made a file: root by `restore` or `cluster join`, or an earlier
+ * version with one user. No link in it is followed.
  */
 import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -28,7 +28,7 @@ export function setRights(layout: Layout, users: Users): void {
   const rows = [...folderRights(layout), ...asideRights(layout)].sort(
     (a, b) => a.path.length - b.path.length,
   );
-  for (const { path } of rows) ensureFolder(path);
+  for (const { path } of rows) if (path !== layout.root) ensureFolder(path);
   // Of a backup's test that a power cut has ended.
   for (const name of readdirSync(layout.unpacked)) rmSync(join(layout.unpacked, name), { recursive: true });
   for (const entry of readdirSync(layout.owners, { withFileTypes: true }))
@@ -49,10 +49,12 @@ export function setRights(layout: Layout, users: Users): void {
     const makers = new Set(
       [...row.write, ...(row.guests ?? []), ...(row.use ?? [])].map((who) => users[who].uid),
     );
-    for (const { path, isFolder, uid } of contentOf(row.path, named)) {
+    for (const { path, isFolder, uid, mode } of contentOf(row.path, named)) {
       const owner = ownerOf(row, path, users);
-      if (isKnown && (row.write.length > 0 ? makers.has(uid) : uid === owner.uid)) continue;
       const isShown = !isFolder && row.shown?.test(basename(path)) === true;
+      const needed = isShown ? 0o044 : isFolder ? 0o050 : 0o040; // The group's bits are the mask of the ACL.
+      const isOwnedWell = row.write.length > 0 ? makers.has(uid) : uid === owner.uid;
+      if (isKnown && isOwnedWell && (mode & needed) === needed) continue;
       const own = withOldCertificate(row, path, layout);
       blocks.push(contentAcl(own, users, { path, owner, isFolder, isShown }));
       if (blocks.length === BLOCKS_AT_ONCE) setfacl(['--restore=-'], blocks.splice(0).join(''));
@@ -76,8 +78,10 @@ function asideRights({ root }: Layout): FolderRights[] {
 function ensureFolder(path: string): void {
   const found = lstatSync(path, { throwIfNoEntry: false });
   if (!found) mkdirSync(path, { mode: 0o700 });
-  else if (!found.isDirectory() && !(found.isSymbolicLink() && found.uid === 0))
-    throw new RightsError(`${path} has to be a folder, or a link to one that root has made. Move it away.`);
+  else if (!found.isDirectory())
+    throw new RightsError(
+      `${path} has to be a folder. The services follow no link to another disk: mount it there.`,
+    );
 }
 
 function linkSockets(layout: Layout): void {
@@ -95,12 +99,12 @@ function linkSockets(layout: Layout): void {
 function* contentOf(
   folder: string,
   named: ReadonlySet<string>,
-): Generator<{ path: string; isFolder: boolean; uid: number }> {
+): Generator<{ path: string; isFolder: boolean; uid: number; mode: number }> {
   for (const name of readdirSync(folder)) {
     const path = join(folder, name);
     const found = named.has(path) ? undefined : lstatSync(path, { throwIfNoEntry: false }); // etcd may be at work.
     if (!found?.isFile() && !found?.isDirectory()) continue;
-    yield { path, isFolder: found.isDirectory(), uid: found.uid };
+    yield { path, isFolder: found.isDirectory(), uid: found.uid, mode: found.mode };
     if (found.isDirectory()) yield* contentOf(path, named);
   }
 }

@@ -5,7 +5,7 @@
  * settings name becomes readable for the processes that need it. Files elsewhere are never touched: `web` decides what is named.
  */
 import { chmodSync, chownSync, existsSync, lstatSync, realpathSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { loadSettings, SettingsError } from '#node/config/load-settings.ts';
 import { settingsSchema } from '#node/config/settings.ts';
 import { type NamedPath, pathsIn } from '#node/config/settings-files.ts';
@@ -60,8 +60,10 @@ export function setSettingsRights(file: string, users: Users): void {
     if (readers.length === 0 || !path.startsWith(`${folder}/`)) continue;
     const grant = (letters: string): string => readers.map((uid) => `user:${uid}:${letters}`).join(',');
     setfacl(['-R', '-P', '-m', grant('rX'), path]);
-    for (let above = dirname(path); above !== folder; above = dirname(above))
-      setfacl(['-m', grant('rx'), above]);
+    // On the way to a link, too.
+    for (const end of new Set([path, join(realpathSync(dirname(named.path)), 'file')]))
+      for (let above = dirname(end); above.startsWith(`${folder}/`); above = dirname(above))
+        setfacl(['-m', grant('rx'), above]);
   }
 }
 

@@ -103,8 +103,9 @@ describe('the Debian package', { timeout: 3_600_000 }, () => {
     gateway.install(present);
     await gateway.ready();
     assert.match(run('sealgate domains'), /firm\.example/);
-    run('echo "sealgate sealgate/remove-data boolean true" | debconf-set-selections');
-    run('DEBIAN_FRONTEND=noninteractive dpkg -P sealgate');
+    assert.match(run('cat /etc/sealgate/sealgate.yaml'), /firm\.example/);
+    const asked = run(`echo yes | DEBIAN_FRONTEND=teletype script -qec 'dpkg -P sealgate' /dev/null`);
+    assert.match(asked, /Remove all keys, mails and the event log/);
     assert.equal(run('ls -A /var/lib/sealgate'), ''); // The disk is still mounted there.
   });
 });

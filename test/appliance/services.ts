@@ -20,6 +20,9 @@ receive:
 web: {address: 127.0.0.1, port: 443, tlsCertificate: page.pem, tlsKey: page.key}
 hsm: {module: /usr/lib/softhsm/libsofthsm2.so, token: test, pin: {credential: hsm-pin}}
 render: {program: chromium}
+portal: {address: 127.0.0.1, port: 444, tlsCertificate: page.pem, tlsKey: page.key}
+webmail: {address: 127.0.0.1, port: 445, tlsCertificate: page.pem, tlsKey: page.key}
+publish: {address: 127.0.0.1, port: 446, tls: own-ca}
 logs: {syslog: 'udp://127.0.0.1:5514'}
 `;
 
@@ -118,6 +121,16 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.doesNotMatch(run('cat /etc/sealgate/sealgate.yaml'), /2525/);
   });
 
+  it('refuse to start with a typo in the settings, and say where it is', async () => {
+    run('cp /etc/sealgate/sealgate.yaml /root; echo "hostnme: x.example" >>/etc/sealgate/sealgate.yaml');
+    assert.throws(() => run('systemctl restart sealgate'));
+    assert.match(run('journalctl -u sealgate -p err'), /sealgate\.yaml:\d+.*hostnme/);
+    run('cp /root/sealgate.yaml /etc/sealgate; systemctl start sealgate');
+    assert.match(run('sealgate status'), /accepts changes/); // At once.
+    run('systemctl restart sealgate-web');
+    await gateway.ready();
+  });
+
   it('change the name of the machine once that is enabled, and undo what nobody keeps', async () => {
     const before = run('cat /etc/hostname').trim();
     const trial = `sealgate network try --hostname tried ${WHY}`;
@@ -172,6 +185,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     run('install -d -o sealgate-web /mnt/backup');
     addTo('sealgate-web.service', '[Service]\nReadWritePaths=/mnt/backup\n');
     await gateway.restart();
+    run('sealgate webmail token');
     const [key] = /age1\w+/.exec(run('sealgate backup new-key --out /root/backup.key'))!;
     run(`sealgate backup set --keys ${key} --to /mnt/backup ${WHY}`);
     await gateway.says('sealgate backup --json', /"outcome": ?"/);

@@ -20,6 +20,12 @@ StartLimitIntervalSec=0
 User=sealgate
 Environment=${UNIT_VARIABLE}=start
 ExecStart=/usr/bin/sealgate start
+# It tells by systemd-notify when the processes serve; after a minute it does in any case.
+Type=notify
+NotifyAccess=all
+TimeoutStartSec=150
+# Wrong settings stay wrong.
+RestartPreventExitStatus=2
 # After a crash none of them may be left while root sets the rights.
 ExecStopPost=-+/bin/sh -c 'systemctl kill --signal=KILL ${SUPERVISED.join(' ')} 2>/dev/null'
 Restart=always

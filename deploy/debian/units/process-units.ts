@@ -94,7 +94,6 @@ After=network.target
 # When the machine goes down, the gateway ends its processes itself, in order.
 Before=sealgate.service
 # The gateway starts it, by the socket, and waits between its attempts.
-RefuseManualStart=yes
 StartLimitIntervalSec=0
 
 [Service]

@@ -6,13 +6,14 @@ import { pipeline } from 'node:stream/promises';
 import { BackupError } from '#node/backup/format/backup-error.ts';
 import { readBackupName } from '#node/backup/format/backup-name.ts';
 import { syncFolder } from '#node/files/sync-folder.ts';
+import { isPackaged } from '#node/process/unit.ts';
 import { type BackupStore, backupsAmong } from './backup-store.ts';
 
 const REMEDIES: Readonly<Record<string, string>> = {
   ENOENT: 'It is not there. Make the folder, or mount it.',
   ENOTDIR: 'It is not a folder.',
-  EACCES: 'Give it to the user of the gateway.',
-  EROFS: 'It is read-only. Under systemd, add it to ReadWritePaths of the unit.',
+  EACCES: `Give it to the user ${isPackaged() ? 'sealgate-web' : 'of the gateway'}.`,
+  EROFS: `It is read-only. Under systemd, add it to ReadWritePaths of the unit${isPackaged() ? ' sealgate-web' : ''}.`,
   ENOSPC: 'Its disk is full. Make room, or keep backups for fewer days.',
 };
 

@@ -138,6 +138,23 @@ describe('the data folder of a version with one user', {
     assert.deepEqual(readers(restored), ['keys', 'backup']);
   });
 
+  it('is mended after chmod and chown of all that is in it', () => {
+    const lock = put(join(layout.owners, 'ledger.lock'));
+    for (const change of [
+      ['chmod', '-R', 'go-rwx'],
+      ['chmod', '-R', 'o-rwx'],
+      ['chown', '-R', String(users.start.uid)],
+    ]) {
+      assert.equal(spawnSync(change[0], [...change.slice(1), layout.root]).status, 0);
+      setRights(layout, users);
+      assert.ok(
+        may('portal', ': <"$0"', layout.spoolPublicKey) && may('web', ': <"$0"', lock),
+        change.join(' '),
+      );
+      assert.ok(may('ledger', ': >>"$0"', lock));
+    }
+  });
+
   it('gives a lock back to its process, and removes links in its place', () => {
     const [lock, link] = ['keys.lock', 'keys.json.tmp'].map((name) => join(layout.owners, name));
     assert.ok(makes('render', lock) && may('render', 'ln -s "$0" "$1"', outside, link));
@@ -171,7 +188,9 @@ describe('the data folder of a version with one user', {
 
   it('has settings that all read, and beside them secrets for those who need them', () => {
     const file = put(join(folder, 'etc', 'sealgate.yaml'));
-    const pin = put(join(folder, 'etc', 'secrets', 'pin'));
+    const pin = join(folder, 'etc', 'secrets', 'pin');
+    mkdirSync(dirname(pin), { mode: 0o700 });
+    symlinkSync(put(join(folder, 'etc', 'archive', 'pin1')), pin);
     writeFileSync(
       file,
       `hsm: {module: /lib/none.so, token: t, pin: {file: secrets/pin}}\nstatusKeyFile: ${outside}\n`,
