@@ -98,7 +98,8 @@ export function buildPackage(options: PackageOptions): string {
     const packed = join(scratch, 'package.deb');
     execFileSync(
       'dpkg-deb',
-      ['--root-owner-group', '-Zzstd', options.quick ? '-z1' : '-z9', '-b', tree, packed],
+      // One thread compresses to other octets than several, and a machine may have one core.
+      ['--root-owner-group', '--threads-max=1', '-Zzstd', options.quick ? '-z1' : '-z9', '-b', tree, packed],
       {
         env: { ...process.env, SOURCE_DATE_EPOCH: String(source.seconds) },
         stdio: ['ignore', 'ignore', 'inherit'],
