@@ -9,7 +9,7 @@ export const ROOT = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/
 export function runTool(cwd: string, program: string, ...words: string[]): string {
   return execFileSync(program, words, {
     cwd,
-    env: { ...process.env, LC_ALL: 'C.UTF-8', TZ: 'UTC', NODE_ENV: 'production' },
+    env: { ...process.env, LC_ALL: 'C.UTF-8', LANGUAGE: '', TZ: 'UTC', NODE_ENV: 'production' },
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit'],
     maxBuffer: 2 ** 28,

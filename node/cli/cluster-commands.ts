@@ -1,7 +1,9 @@
 /** `sealgate cluster …`: what the cluster is, making one, letting others in, joining. */
+import { existsSync } from 'node:fs';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import { joinCluster } from '#node/cluster/join/join-cluster.ts';
 import { answers } from '#node/ipc/answers.ts';
+import { patiently } from '#node/ipc/patiently.ts';
 import { startCommandOf } from '#node/process/unit.ts';
 import type { ClusterMemberRow, ClusterStatus } from '#node/web/cluster/cluster-port.ts';
 import { CommandFailed } from './admin-client.ts';
@@ -11,6 +13,7 @@ import { givenToken } from './given-token.ts';
 import { refusedPlainly } from './plain-refusal.ts';
 import { replacementText } from './replace-command.ts';
 
+const BECOMES_MEMBER_MS = 30_000;
 const ROLES = ['auto', 'voter', 'gateway', 'standby', 'witness'];
 const NOBODY = 'none'; // Of `--confirm-dead`: an external etcd has lost what it held, and all gateways are there; or there is no other member.
 
@@ -98,16 +101,19 @@ export const clusterToken: Command = {
   usage: 'cluster token [--role ROLE] [--reason TEXT]',
   does: 'a token for one member, good once, within an hour; role auto (default), voter, gateway, standby or witness',
   options: ['role', 'reason'],
-  async run({ admin, print, options }) {
+  async run({ admin, layout, print, options }) {
     const role = String(options.role ?? 'auto');
     if (!ROLES.includes(role)) throw new UsageError(`--role is one of ${ROLES.join(', ')}`);
     const reason = String(options.reason ?? '');
-    const made = await admin.change<{ token: string; expiresAtMs: number; address: string }>(
-      'cluster.token',
-      {
-        role,
-        reason,
-      },
+    const made = await patiently(
+      () =>
+        admin.change<{ token: string; expiresAtMs: number; address: string }>('cluster.token', {
+          role,
+          reason,
+        }),
+      BECOMES_MEMBER_MS,
+      // Right after `cluster init`, as in a script, the log is not yet open as that of a cluster.
+      ({ message }) => message.includes('not a member of a cluster') && existsSync(layout.clusterFile),
     );
     const { members } = await admin.query<ClusterStatus>('cluster.status');
     print(made, [

@@ -48,7 +48,7 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
     const [one, two, witness] = machines;
     await one.restart();
     one.run(`sealgate domains add firm.example; sealgate domains recipients firm.example none ${WHY}`);
-    one.run(`sealgate cluster init ${WHY}`);
+    one.run(`sealgate cluster init ${WHY} && sealgate cluster token`);
     await one.ready();
     two.run(`sealgate cluster join 127.0.0.1:2528 ${tokenFor('')}`);
     await two.restart();
