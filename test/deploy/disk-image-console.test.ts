@@ -80,4 +80,10 @@ describe('the screen', () => {
     );
     assert.deepEqual(text.match(/\S+:\/\/\S+|fingerprint|password/g), ['http://[::1]:81/']);
   });
+
+  it('passes no control character on to the terminal', () => {
+    const page = { address: 'a\u001b[2J\nb', port: 81, fingerprint: null };
+    const text = screenText({ addresses, page, firstPassword: '\u009bx' }, true);
+    assert.match(text, /^ +http:\/\/a\?\[2J\?b:81\/$.*password \?x$/ms);
+  });
 });

@@ -43,5 +43,6 @@ export function screenText(situation: Situation | null, hasRootPassword: boolean
     ? ['l  log in (to change the network then: sealgate-console network)']
     : ['n  change the network', 'p  set a password for root, which locks this menu'];
   const lines = ['Sealgate e-mail encryption gateway', '', ...situationLines(situation), '', ...choices, ''];
-  return `${lines.join('\n')}\n`;
+  // The gateway's processes say some of it, and must not steer root's terminal.
+  return lines.map((line) => `${line.replace(/[^ -~]/g, '?')}\n`).join('');
 }
