@@ -62,8 +62,13 @@ export async function superviseGateway(
       settings = next;
     },
   });
-  await started;
-  announce(context);
+  const late = (await started).flatMap((problem, index) =>
+    problem === null ? [] : [`  ${wanted[index]?.[0]}: ${problem}`],
+  );
+  // The others work meanwhile, and the admin page may be the way to mend it.
+  if (late.length > 0)
+    console.log(['Sealgate runs, but these processes do not serve yet:', ...late].join('\n'));
+  void Promise.all(wanted.map(([, kept]) => kept.served)).then(() => announce(context));
   // Node cannot write to this kind of socket (sd_notify(3)).
   if (process.env.NOTIFY_SOCKET)
     spawn('systemd-notify', ['--ready'], { stdio: 'ignore' }).on('error', () => {});

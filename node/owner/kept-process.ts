@@ -22,6 +22,8 @@ const READY_WAIT_MS = 60_000; // Replay of a large log at first start; afterward
 export interface KeptProcess {
   /** It runs, or waits for its next start. */
   isKept(): boolean;
+  /** Resolves when it serves for the first time, however long that takes. */
+  readonly served: Promise<void>;
   /**
    * Resolves with null once it serves, else with what is wrong; it is tried again all the same.
    * `patient`: a wrong setting does not end the wait, for it may be mended meanwhile.
@@ -71,6 +73,7 @@ export function keptProcess(
   let kept = false;
   let backoffMs = BACKOFF_MIN_MS;
   let tell: (news: StartNews) => void = () => {};
+  const served = Promise.withResolvers<void>();
 
   function launch(): void {
     const context = current();
@@ -84,8 +87,8 @@ export function keptProcess(
       forwards: forwardLog(context),
       onNews(news) {
         // `systemctl status sealgate` shows only the lines of the supervisor.
-        if (news !== 'ready' && isPackaged())
-          log.error({ process: name, problem: news.problem }, 'does not start');
+        if (news === 'ready') served.resolve();
+        else if (isPackaged()) log.error({ process: name, problem: news.problem }, 'does not start');
         tell(news);
       },
       onFault: (error) => log.error({ process: name, error: error.message }, 'cannot start'),
@@ -106,14 +109,17 @@ export function keptProcess(
 
   return {
     isKept: () => kept,
+    served: served.promise,
     start(patient) {
       kept = true;
       backoffMs = BACKOFF_MIN_MS;
       const { promise, resolve } = Promise.withResolvers<string | null>();
-      const given = setTimeout(resolve, READY_WAIT_MS, 'It is not ready after a minute. The log says why.');
+      let problem = 'It is not ready after a minute. The log says why.';
+      const given = setTimeout(() => resolve(problem), READY_WAIT_MS);
       tell = (news) => {
-        if (news === 'ready') resolve(null);
-        else if (!patient) resolve(String(news.problem));
+        if (news === 'ready') return resolve(null);
+        problem = String(news.problem);
+        if (!patient) resolve(problem);
       };
       launch();
       return promise.finally(() => clearTimeout(given));

@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { type AdminClient, adminClient } from '#node/cli/admin-client.ts';
 import { type Layout, layoutOf } from '#node/config/layout.ts';
-import { answers } from '#node/ipc/answers.ts';
 import { freePort } from '../free-port.ts';
 import { PROGRAM } from '../program.ts';
 import { type CapturedMail, mailCatcher } from './mail-catcher.ts';
@@ -109,16 +108,6 @@ export async function runGateway(
       () => output.includes('is ready'),
       READY_MS,
       () => `gateway not ready:\n${output}`,
-    );
-    // The supervisor says so after a minute at the latest, which a busy machine may need for one process.
-    const doors = [
-      { path: layout.webSocket },
-      ...[insidePort, outsidePort].map((port) => ({ host: '127.0.0.1', port })),
-    ];
-    await until(
-      async () => (await Promise.all(doors.map(answers))).every(Boolean),
-      READY_MS,
-      () => `gateway does not answer:\n${output}`,
     );
   }
 
