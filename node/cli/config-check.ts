@@ -5,7 +5,7 @@ import { readPasswordFile } from '#node/config/read-text-file.ts';
 import { type Settings, settingsSchema } from '#node/config/settings.ts';
 import { pathsIn } from '#node/config/settings-files.ts';
 import { PACKAGE_SETTINGS } from '#node/process/unit.ts';
-import { givenCertificate } from '#node/tls/given-certificate.ts';
+import { givenCertificate, TLS_PARTS } from '#node/tls/given-certificate.ts';
 import { isClosedToUser, noGateway } from './admin-client.ts';
 import type { Command } from './command.ts';
 
@@ -50,8 +50,7 @@ export const configCheck: Command = {
   async run({ settings, layout, print }) {
     if (settings.file === undefined && isClosedToUser(SETTINGS_FILE)) throw noGateway(layout);
     const { file = '', ignored = [] } = settings;
-    for (const part of ['receive', 'web', 'portal', 'publish', 'webmail'] as const)
-      givenCertificate(settings, part);
+    for (const part of TLS_PARTS) givenCertificate(settings, part);
     const lines = [
       ...ignored.map(({ place, problem }) => `${place}: ${problem}`),
       ...settings.send.routes.flatMap(passwordProblem),

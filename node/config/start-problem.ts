@@ -9,8 +9,12 @@ type Path = readonly (string | number)[];
 /** `sealgate.yaml:12: web.port`, or the name alone where the file does not say it. */
 export function settingPlace({ file }: Settings, path: Path): string {
   const name = path.join('.');
-  const yaml = file === undefined ? null : readYaml(readWrittenText(file).text);
-  return yaml && 'lineOf' in yaml ? `${file}:${yaml.lineOf(path)}: ${name}` : name;
+  try {
+    const yaml = file === undefined ? null : readYaml(readWrittenText(file).text);
+    return yaml && 'lineOf' in yaml ? `${file}:${yaml.lineOf(path)}: ${name}` : name;
+  } catch {
+    return name; // The file has changed since the start.
+  }
 }
 
 const ADVICE: Readonly<Record<string, string>> = {

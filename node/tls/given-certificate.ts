@@ -2,20 +2,44 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { SettingsError } from '#node/config/load-settings.ts';
 import { readPemFile } from '#node/config/read-text-file.ts';
-import type { Settings } from '#node/config/settings.ts';
+import type { IgnoredSetting, Settings } from '#node/config/settings.ts';
 import { settingPlace } from '#node/config/start-problem.ts';
 import type { ServerCertificate } from './certificate-folder.ts';
+
+export const TLS_PARTS = ['receive', 'web', 'portal', 'publish', 'webmail'] as const;
+
+class WrongFile extends SettingsError {
+  readonly entry: IgnoredSetting;
+
+  constructor(entry: IgnoredSetting) {
+    super(`${entry.place}: ${entry.problem}`);
+    this.entry = entry;
+  }
+}
+
+/** A server that runs goes on with its former certificate when a renewal has left such a file, until that one ends. */
+export function wrongCertificateFiles(settings: Settings): IgnoredSetting[] {
+  return TLS_PARTS.flatMap((part) => {
+    try {
+      givenCertificate(settings, part);
+      return [];
+    } catch (error) {
+      if (error instanceof WrongFile) return [error.entry];
+      throw error;
+    }
+  });
+}
 
 /** Null when the part names no files. `known` is not examined again when the files still hold it. Throws SettingsError. */
 export function givenCertificate(
   settings: Settings,
-  part: 'receive' | 'web' | 'portal' | 'publish' | 'webmail',
+  part: (typeof TLS_PARTS)[number],
   known?: ServerCertificate,
 ): ServerCertificate | null {
   const { tlsCertificate, tlsKey } = settings[part] ?? {};
   if (!tlsCertificate || !tlsKey) return null;
   const refuse = (name: string, path: string, problem: string): never => {
-    throw new SettingsError(`${settingPlace(settings, [part, name])}: ${path} ${problem}`);
+    throw new WrongFile({ place: settingPlace(settings, [part, name]), problem: `${path} ${problem}` });
   };
   const read = (name: string, path: string): string => {
     let text: string;

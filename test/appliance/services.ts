@@ -131,6 +131,20 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.ready();
   });
 
+  it('do not call themselves ready while a port is taken, and are once it is free', async () => {
+    const holder = `require('net').createServer().listen(2525, '127.0.0.1', () => console.log('holds'))`;
+    run('systemctl stop sealgate');
+    run(`systemd-run -u holder /usr/lib/sealgate/node_modules/node-linux-*/bin/node -e "${holder}"`);
+    await gateway.says('journalctl -u holder', /: holds$/m);
+    run('systemctl start sealgate');
+    const ofThisStart = 'journalctl _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID sealgate)';
+    await gateway.says(ofThisStart, /do not serve yet:\n.* receive: .*2525 is in use/);
+    assert.doesNotMatch(run(ofThisStart), /is ready/);
+    run('systemctl stop holder');
+    await gateway.says(ofThisStart, /Sealgate is ready/);
+    await gateway.ready();
+  });
+
   it('change the name of the machine once that is enabled, and undo what nobody keeps', async () => {
     const before = run('cat /etc/hostname').trim();
     const trial = `sealgate network try --hostname tried ${WHY}`;
@@ -204,5 +218,14 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
 
   it('were denied nothing that they need', () => {
     assert.doesNotMatch(gateway.journal(), /.*(EACCES|EPERM|EROFS|ERR_ACCESS_DENIED).*/);
+  });
+
+  it('remind of a new certificate that only root can read, and show it after a restart', async () => {
+    run(`cd /root; ${NEW_CERTIFICATE('page')}; mv page.pem page.key /etc/sealgate`);
+    await gateway.says('sealgate status || true', /web\.tlsCertificate: .*page\.pem cannot be read/);
+    await gateway.restart();
+    assert.doesNotMatch(run('sealgate status || true'), /cannot be read/);
+    const shown = run('openssl s_client -connect 127.0.0.1:443 </dev/null 2>/dev/null | openssl x509');
+    assert.equal(shown, run('cat /etc/sealgate/page.pem'));
   });
 });

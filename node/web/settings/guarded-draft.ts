@@ -8,7 +8,7 @@ import { type Settings, settingsSchema } from '#node/config/settings.ts';
 import { pathsIn } from '#node/config/settings-files.ts';
 import { isLoopback } from '#node/config/written-settings.ts';
 import { isHostName } from '#node/crypto/x509/issue-server-certificate.ts';
-import { givenCertificate } from '#node/tls/given-certificate.ts';
+import { givenCertificate, TLS_PARTS } from '#node/tls/given-certificate.ts';
 import { AdminRefusal } from '#node/web/api/admin-request.ts';
 import { withoutPasswords } from './settings-entries.ts';
 
@@ -81,8 +81,7 @@ export function guardedDraft(running: Settings, changes: readonly EntryChange[])
     const draft = draftSettings(running, changes);
     const problem = problemOf(draft);
     if (problem !== null) throw new SettingsError(`${problem}.`);
-    for (const part of ['receive', 'web', 'portal', 'publish', 'webmail'] as const)
-      givenCertificate(draft.settings, part);
+    for (const part of TLS_PARTS) givenCertificate(draft.settings, part);
     return draft;
   });
 }

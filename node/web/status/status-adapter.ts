@@ -15,6 +15,7 @@ import { listQueue } from '#node/queue/queue-tools.ts';
 import { lastDoubt } from '#node/receive/cloud/doubts.ts';
 import { readCounts } from '#node/shadow/counts-file.ts';
 import { heldMails, isDamaged } from '#node/spool/hold-folder.ts';
+import { wrongCertificateFiles } from '#node/tls/given-certificate.ts';
 import { type AlarmSources, askSources } from '#node/web/api/alarm-source.ts';
 import type { PortParts } from '#node/web/api/port-parts.ts';
 import { clusterGlance } from '#node/web/cluster/cluster-glance.ts';
@@ -36,6 +37,7 @@ export function statusPort(
   const hsm = hsmConsole(layout);
   const glance = clusterGlance(parts, parts.cluster);
   const endings = everySoOften(() => endingsOf(parts, Date.now(), 0));
+  const wrongFiles = everySoOften(() => wrongCertificateFiles(settings));
   const firstEnds = everySoOften(() =>
     Object.fromEntries(
       endings()
@@ -63,7 +65,7 @@ export function statusPort(
         hostname: settings.hostname,
         version: VERSION,
         tryOut: settings.tryOut,
-        ignoredSettings: [...(settings.ignored ?? []), ...unboundListeners(parts)],
+        ignoredSettings: [...(settings.ignored ?? []), ...unboundListeners(parts), ...wrongFiles()],
         processes,
         hsm: settings.hsm ? await hsm.state({}).catch(() => null) : null,
         log: hasLedger ? await logStatus(parts) : null,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { loadSettings, SettingsError } from '#node/config/load-settings.ts';
 import { portProblem } from '#node/config/start-problem.ts';
-import { givenCertificate } from '#node/tls/given-certificate.ts';
+import { givenCertificate, wrongCertificateFiles } from '#node/tls/given-certificate.ts';
 import { pem, root } from '../crypto/x509/made-certificate.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-tls-'));
@@ -47,6 +47,17 @@ describe('the files of a TLS server', () => {
       const isTold = (error: Error): boolean => error instanceof SettingsError && message.test(error.message);
       assert.throws(() => given(cert, keyText), isTold, String(message));
     }
+  });
+
+  it('that a renewal has spoilt are named for the alarm, also while the settings are being replaced', () => {
+    given(certificate, key);
+    const settings = settingsOf('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n');
+    assert.deepEqual(wrongCertificateFiles(settings), []);
+    rmSync(join(folder, 'a.key'));
+    const problem = `${join(folder, 'a.key')} is not there`;
+    assert.deepEqual(wrongCertificateFiles(settings), [{ place: `${settings.file}:3: web.tlsKey`, problem }]);
+    rmSync(join(folder, 'sealgate.yaml'));
+    assert.deepEqual(wrongCertificateFiles(settings), [{ place: 'web.tlsKey', problem }]);
   });
 });
 
