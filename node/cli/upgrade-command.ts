@@ -122,7 +122,7 @@ function rowText({ version, state, gateways, done, step, byHand, detail }: Upgra
 }
 
 function shown({ print }: CommandContext, status: UpgradeStatus): boolean {
-  const { gateways, witnesses, upgrade } = status;
+  const { gateways, witnesses, upgrade, leftOut } = status;
   const versions = gateways.map(({ name, version }) => [name, version]);
   print(status, [
     ...table(['gateway', 'version'], versions),
@@ -130,11 +130,14 @@ function shown({ print }: CommandContext, status: UpgradeStatus): boolean {
       ? [`begun ${timeText(upgrade.begunAtMs)} by ${upgrade.actor} (${upgrade.reason})`, rowText(upgrade)]
       : []),
     ...(upgrade?.state === 'complete' ? witnessLines(witnesses, upgrade.version) : []),
+    ...leftOut.map(
+      (name) => `!  ${name} has had no turn, and runs an older version: begin the upgrade again`,
+    ),
   ]);
   return upgrade?.state !== 'stopped';
 }
 
-/** True when it is complete. */
+/** True when it is complete, and has reached every gateway. */
 async function followed(context: CommandContext): Promise<boolean> {
   const ask = (): Promise<UpgradeStatus> => context.admin.query<UpgradeStatus>('upgrade.status');
   let said = '';
@@ -157,5 +160,5 @@ async function followed(context: CommandContext): Promise<boolean> {
     );
   }
   shown(context, status);
-  return status.upgrade?.state === 'complete';
+  return status.upgrade?.state === 'complete' && status.leftOut.length === 0;
 }

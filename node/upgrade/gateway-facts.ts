@@ -77,6 +77,10 @@ function isOlder(version: string, than: string): boolean {
   return one.localeCompare(other, 'en', { numeric: true }) < 0;
 }
 
+/** Names of those that run an older version; a version that is not known is none. */
+export const leftOut = (gateways: readonly { name: string; version: string }[], wanted: string): string[] =>
+  gateways.filter(({ version }) => version !== '' && isOlder(version, wanted)).map(({ name }) => name);
+
 export function drainWayOf(gateway: SurveyedMember, survey: Survey, withoutDrain: boolean): DrainWay {
   const othersAccept = survey.members.some(({ node, facts }) => node !== gateway.node && facts?.acceptsMail);
   if (gateway.facts?.isDrained || !othersAccept) return 'none';

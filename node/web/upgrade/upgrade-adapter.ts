@@ -8,6 +8,7 @@ import {
   drainWayOf,
   inTurns,
   lacksVersion,
+  leftOut,
   obstaclesIn,
   type Survey,
 } from '#node/upgrade/gateway-facts.ts';
@@ -102,10 +103,12 @@ function upgradePort(
     async status() {
       const { members } = await asked(cluster.view());
       const { last } = models.upgrade;
+      const gateways = members.flatMap(({ name, role, version }) =>
+        role === 'witness' ? [] : [{ name, version }],
+      );
       return {
-        gateways: members.flatMap(({ name, role, version }) =>
-          role === 'witness' ? [] : [{ name, version }],
-        ),
+        gateways,
+        leftOut: last?.state === 'complete' ? leftOut(gateways, last.version) : [],
         witnesses: members.flatMap(({ name, role }) => (role === 'witness' ? [name] : [])),
         upgrade: last && (await asked(rowOf(last))),
       };

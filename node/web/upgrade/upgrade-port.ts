@@ -49,6 +49,8 @@ export interface UpgradeStatus {
   readonly witnesses: readonly string[];
   /** The last one; null: there was none yet. */
   readonly upgrade: UpgradeRow | null;
+  /** Gateways that run an older version than a complete upgrade has brought: they have joined since it was begun. */
+  readonly leftOut: readonly string[];
 }
 
 export interface UpgradePort {

@@ -8,6 +8,7 @@ import {
   type GatewayFacts,
   inTurns,
   lacksVersion,
+  leftOut,
   type Survey,
 } from '#node/upgrade/gateway-facts.ts';
 import type { Installation } from '#node/upgrade/installer.ts';
@@ -223,6 +224,12 @@ describe('the turns of an upgrade', () => {
     assert.equal(lacksVersion({ ...member!, facts }, '1.10.0+6.gdef'), '');
     assert.equal(lacksVersion({ ...member!, facts }, '1.10.0+10.gdef'), '');
     assert.match(lacksVersion({ ...member!, facts }, '1.10.0+4.gdef'), /which is newer/);
+  });
+
+  it('name a gateway that has joined with an older one, and none that is ahead or silent', () => {
+    const versions = { a: '1.10.0', b: '1.9.0', c: '1.11.0', d: '' };
+    const gateways = Object.entries(versions).map(([name, version]) => ({ name, version }));
+    assert.deepEqual(leftOut(gateways, '1.10.0'), ['b']);
   });
 
   it('are offered with the newest version last, also when a gateway is ahead', () => {

@@ -17,6 +17,7 @@ export function demoUpgrade(
       gateways: gateways.map((name) => ({ name, version: '0.1.0' })),
       witnesses,
       upgrade: state.upgrade,
+      leftOut: [],
     }),
     plan: async ({ version = '0.2.0', withoutDrain }) => ({
       ...{ version, witnesses, offers: ['0.2.0'] },

@@ -51,7 +51,7 @@ export function UpgradeCard() {
   );
 }
 
-function Versions({ status: { gateways, witnesses, upgrade } }: { status: UpgradeStatus }) {
+function Versions({ status: { gateways, witnesses, upgrade, leftOut } }: { status: UpgradeStatus }) {
   const { t } = useTranslation();
   const versions = [...new Set(gateways.map(({ version }) => version))];
   const namesOf = (of: string): string =>
@@ -70,6 +70,11 @@ function Versions({ status: { gateways, witnesses, upgrade } }: { status: Upgrad
             witnesses.map((name) => t('upgrade.witness', { name, version: upgrade.version })).join(' ')}
         </Text>
       )}
+      {leftOut.map((name) => (
+        <Notice key={name} tone="warn">
+          {t('upgrade.leftOut', { name })}
+        </Notice>
+      ))}
     </Stack>
   );
 }
