@@ -99,6 +99,7 @@ const CAME_IN = {
 
 /** How it came in when that was protected, else how it left: what was opened for its reader is not a mail "in clear". */
 export function protectionText({ verdict, protections }: Pick<MailRow, 'verdict' | 'protections'>): string {
+  if (verdict?.writtenIn) return `written in ${verdict.writtenIn.place}`;
   const { encryption = 'none', signature = 'none' } = verdict ?? {};
   const arrived = [encryption, signature].flatMap((word) => (word === 'none' ? [] : [CAME_IN[word]]));
   return (arrived.length > 0 ? arrived : protections).join(', ');

@@ -114,7 +114,7 @@ export interface MailRow {
   /** The different protections its copies left with. */
   readonly protections: readonly string[];
   /** What protected it when it came in; null while the line has not looked. */
-  readonly verdict: Pick<Verdict, 'signature' | 'encryption'> | null;
+  readonly verdict: Pick<Verdict, 'signature' | 'encryption' | 'writtenIn'> | null;
   /** What became of it in each mailbox in webmail; absent: it went to none. */
   readonly mailboxes?: readonly (readonly MailboxMark[])[];
 }
@@ -149,7 +149,13 @@ export function rowOf(mail: MailTrace): MailRow {
     sizeBytes: mail.sizeBytes,
     state: mail.state,
     protections: [...new Set(copies.map((copy) => copy.protection))],
-    verdict: verdict ? { signature: verdict.signature, encryption: verdict.encryption } : null,
+    verdict: verdict
+      ? {
+          signature: verdict.signature,
+          encryption: verdict.encryption,
+          ...(verdict.writtenIn && { writtenIn: verdict.writtenIn }),
+        }
+      : null,
     ...(mailboxes.length > 0 && { mailboxes }),
   };
 }

@@ -15,6 +15,9 @@ it('tells how a protected mail came in, and how any other one left', () => {
   ] as const)
     assert.equal(protectionText({ verdict: { encryption, signature }, protections: [left] }), text);
   assert.equal(protectionText({ verdict: null, protections: [] }), '');
+  const writtenIn = { place: 'webmail', address: 'bob@partner.example' } as const;
+  const verdict = { encryption: 'none', signature: 'none', writtenIn } as const;
+  assert.equal(protectionText({ verdict, protections: ['clear'] }), 'written in webmail');
 });
 
 it('says that a mail is handed on while the next server does not take it, never that it is delivered', async () => {

@@ -53,7 +53,8 @@ export function gatewayWords({ gateways }: Pick<MailRow, 'gateways'>, t: TFuncti
 
 /** How it came in when that was protected, else how it left. */
 export function protectionWords({ verdict, protections }: MailRow, t: TFunction): string[] {
-  const { encryption = 'none', signature = 'none' } = verdict ?? {};
+  const { encryption = 'none', signature = 'none', writtenIn } = verdict ?? {};
+  if (writtenIn) return [t(`verdict.writtenIn.${writtenIn.place}`, { address: writtenIn.address })];
   const arrived = [
     ...(encryption === 'none' ? [] : [t(`verdict.encryption.${encryption}`)]),
     ...(signature === 'none' ? [] : [t(`verdict.signature.${signature}`)]),
