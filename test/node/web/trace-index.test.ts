@@ -12,6 +12,7 @@ import type { MailTrace } from '#node/web/mails/trace-model.ts';
 import { foundByTerms, type TraceFinds, type TraceSearch } from '#node/web/mails/trace-search.ts';
 import { idOf, traceOf } from '#node/web/mails/trace-story.ts';
 import { LEFT_AS, type LeftAs, termOf } from '#node/web/mails/trace-terms.ts';
+import { until } from '../../gateway/until.ts';
 import { HELD_ID, journals, MAIL_ID, WAITING_ID, writeJournals } from './trace-fixture.ts';
 
 const ALL: TraceSearch = { search: '', state: null, before: null, limit: 10 };
@@ -164,6 +165,25 @@ describe('the trace index', () => {
     renameSync(path(0), path(1));
     writeFileSync(path(0), line(5));
     assert.deepEqual((await found({})).slice(0, 5), ['new-5', 'new-4', 'new-3', 'new-2', 'new-1']);
+  });
+
+  it('forgets within the hour all that is older than its time, however much that is', async (t) => {
+    await index.close();
+    t.mock.timers.enable({ apis: ['setInterval'] });
+    index = await open();
+    const line = (spoolId: string, atMs: number): string =>
+      `${JSON.stringify({ ...journals.receive[0], spoolId, atMs })}\n`;
+    const old = Array.from({ length: 20_001 }, (_, n) => line(`old-${n}`, 1000 + n));
+    appendFileSync(join(layout.trace, 'receive.jsonl'), old.join('') + line('new', Date.now()));
+    assert.equal((await found({ search: 'old-20000' })).length, 1);
+    t.mock.timers.tick(3_600_000);
+    await until(
+      async () => (await storyOf('old-20000')) === null,
+      120_000,
+      () => 'the last old mail is still there',
+    );
+    assert.deepEqual(await found({ untilMs: 100_000 }), []);
+    assert.deepEqual(await found({ search: 'new' }), ['new']);
   });
 
   it('goes on where it was after a restart, and is made again when it is lost', async () => {
