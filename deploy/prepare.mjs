@@ -36,14 +36,15 @@ function stampIs(name, value) {
 
 /**
  * Does it and writes the stamp, one after the other: units of one gateway that start together after an upgrade would all do it in
- * the same folder. Who has waited finds the stamp.
+ * the same folder. Who has waited finds the stamp, and what was `made`.
  */
-const ONCE =
-  '[ "$(cat "$0" 2>/dev/null)" = "$1" ] || { stamp=$0 value=$1; shift; "$@" && printf %s "$value" >"$stamp"; }';
+const ONCE = `stamp=$0 value=$1 made=$2; shift 2
+[ -e "$made" ] && [ "$(cat "$stamp" 2>/dev/null)" = "$value" ] && exit
+: >"$stamp"; "$@" && printf %s "$value" >"$stamp"`;
 
-function runOnce(name, value, [command, ...args], what) {
+function runOnce(name, value, made, [command, ...args], what) {
   mkdirSync(STAMPS, { recursive: true });
-  const once = [join(STAMPS, 'lock'), 'sh', '-c', ONCE, join(STAMPS, name), value, command, ...args];
+  const once = [join(STAMPS, 'lock'), 'sh', '-c', ONCE, join(STAMPS, name), value, made, command, ...args];
   const result = spawnSync('flock', once, { cwd: ROOT, stdio: ['ignore', 'inherit', 'inherit'] });
   if (result.status !== 0) {
     console.error(`${what} failed (${result.error?.message ?? `exit code ${result.status}`})`);
@@ -63,7 +64,7 @@ export function ensureInstalled({ withTools: wantsTools }) {
   console.error(withTools ? 'Installing packages and test tools …' : 'Installing packages …');
   // npm judges "engines" by the Node that starts it; what runs the product is the Node 24 installed here.
   const install = ['npm', 'ci', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
-  runOnce(wanted, lock, withTools ? install : [...install, '--omit=dev'], 'npm ci');
+  runOnce(wanted, lock, 'node_modules', withTools ? install : [...install, '--omit=dev'], 'npm ci');
 }
 
 /** Builds the admin page when its sources changed. */
@@ -75,14 +76,14 @@ export function ensurePageBuilt() {
   if (existsSync(join(ROOT, 'admin-ui/dist/index.html')) && stampIs('page', sources)) return;
   console.error('Building the admin page …');
   const build = [node24(), 'node_modules/vite/bin/vite.js', 'build', 'admin-ui', '--logLevel', 'warn'];
-  runOnce('page', sources, build, 'The build of the page');
+  runOnce('page', sources, 'admin-ui/dist/index.html', build, 'The build of the page');
 }
 
 /** Builds `dist/`, the program as JavaScript, when its sources changed. */
 export function ensureProgramBuilt() {
   const sources = hashOf([...SOURCES, 'deploy/build.mjs', 'package-lock.json']);
   if (existsSync(join(ROOT, 'dist/main.js')) && stampIs('program', sources)) return;
-  runOnce('program', sources, [node24(), 'deploy/build.mjs'], 'The build of the program');
+  runOnce('program', sources, 'dist/main.js', [node24(), 'deploy/build.mjs'], 'The build of the program');
 }
 
 /**

@@ -27,7 +27,7 @@ const start = (): Promise<number | null> => {
 const calls = (): number => readFileSync(join(folder, 'calls'), 'utf8').trim().split('\n').length;
 
 describe('the launcher', () => {
-  it('installs once for all who start together, and again when it failed or the lockfile changed', async () => {
+  it('installs once for all who start together, and again after a failure, a new lockfile or a removal', async () => {
     for (const part of ['bin', 'deploy']) mkdirSync(join(folder, part));
     for (const file of ['deploy/prepare.mjs', 'deploy/node24.mjs']) cpSync(file, join(folder, file));
     writeFileSync(join(folder, 'bin/npm'), NPM, { mode: 0o755 });
@@ -39,5 +39,8 @@ describe('the launcher', () => {
     writeFileSync(join(folder, 'package-lock.json'), '{}');
     assert.deepEqual(await Promise.all([start(), start()]), [0, 0]);
     assert.equal(calls(), 3);
+    rmSync(join(folder, 'node_modules'), { recursive: true });
+    assert.deepEqual(await Promise.all([start(), start()]), [0, 0]);
+    assert.equal(calls(), 4);
   });
 });
