@@ -5,7 +5,7 @@
  *   becomes a mail of the gateway that has its copy ─▶ nothing left here
  *
  * A mail is handed over only when nobody here works on it: its queued copies are put on hold by `send`, which does so when
- * no attempt is under way. The holder is told first how far the mail is; then it makes the copy its own and says so, and
+ * no attempt is under way. It has to lie so at two looks, since `send` tells a moment later what has left. The holder is told first how far the mail is; then it makes the copy its own and says so, and
  * what is here goes. Which mails were asked to be taken is on disk before they are: a restart asks again, and the answer
  * is the same. Ended before its end, everything left goes on here.
  */
@@ -24,7 +24,7 @@ import { DrainHolds } from './drain-holds.ts';
 import type { DrainState } from './drain-protocol.ts';
 import type { HolderNews } from './holder-news.ts';
 import type { MailRegistry } from './mail-registry.ts';
-import { mailPlaces } from './own-mails.ts';
+import { type MailPlaces, mailPlaces } from './own-mails.ts';
 
 const LOOK_MS = 500;
 const SETTLE_MS = 1000; // `receive` looks at its policy several times within it (spool-policy.ts).
@@ -45,6 +45,8 @@ export interface DrainPorts {
   readonly askTake: (holder: string, ids: readonly string[]) => Promise<readonly string[] | null>;
   /** Another gateway has them for good: nothing of them is done here any more. */
   readonly letGo: (ids: readonly string[]) => Promise<void>;
+  /** Looks for mails that are done though nobody has told so. */
+  readonly compareSoon: () => void;
   /** Mails that may be delivered by another gateway, too. */
   readonly onDoubtful: (count: number) => void;
   /** Another gateway takes copies now. */
@@ -68,6 +70,8 @@ export class Drain {
   #lookedMs = Number.NEGATIVE_INFINITY;
   #handedOver = 0;
   #waitsFor = '';
+  /** At the last look. */
+  #resting = new Set<string>();
   readonly #holds: DrainHolds;
   readonly #runLevel: ReturnType<typeof followRunLevel>;
 
@@ -97,6 +101,7 @@ export class Drain {
     this.#draining = true;
     this.#sinceMs = performance.now();
     this.#handedOver = 0;
+    this.#resting.clear();
     this.#ports.log.warn('gives away its mails: none is accepted from now on');
     this.#ports.onChange();
   }
@@ -117,9 +122,11 @@ export class Drain {
     if (this.#draining && unsettledMs > 0) await wait(unsettledMs);
     const places = await mailPlaces(this.#ports.layout);
     const { line, queued, held } = places;
+    // A holder that has not been told that a mail is done delivers it again when this gateway stops.
+    const copied = [...this.#ports.registry.entries()].flatMap(([id, { holder }]) => (holder ? [id] : []));
     return {
       draining: this.#draining,
-      left: new Set([...line, ...queued, ...held]).size,
+      left: new Set([...line, ...queued, ...held, ...copied]).size,
       inLine: line.size,
       queued: queued.size,
       held: held.size,
@@ -142,10 +149,11 @@ export class Drain {
     const { layout, registry } = this.#ports;
     const places = await mailPlaces(layout);
     if (!this.#ports.copiesOff()) this.#putOnHold();
-    const moving = this.#moving();
-    const ready = [...new Set([...places.queued, ...places.held])].filter(
-      (id) => !places.line.has(id) && !moving.has(id),
-    );
+    const isEmpty = places.line.size + places.queued.size + places.held.size === 0;
+    if (isEmpty && registry.counts().mirrored > 0) this.#ports.compareSoon();
+    const before = this.#resting;
+    this.#resting = restingMails(layout, places);
+    const ready = [...this.#resting.intersection(before)];
     const byHolder = Object.groupBy(ready, (id) => registry.get(id)?.holder ?? '');
     const { '': bare = [], ...copied } = byHolder;
     this.#waitsFor = this.#reason(bare.length);
@@ -167,13 +175,6 @@ export class Drain {
     const hadTime = performance.now() - this.#sinceMs > FIRST_ATTEMPT_MS;
     const ids = deferred.flatMap(({ queueId, held }) => (held ? [] : [queueId]));
     this.#holds.put(hadTime ? [...ids, ...fresh] : ids);
-  }
-
-  /** Mails of which a queued copy is not on hold: an attempt may be under way. */
-  #moving(): Set<string> {
-    const { deferred, fresh } = listQueue(this.#ports.layout);
-    const moving = [...fresh, ...deferred.flatMap(({ queueId, held }) => (held ? [] : [queueId]))];
-    return new Set(moving.flatMap((queueId) => spoolIdIn(queueId) ?? []));
   }
 
   async #hand(holder: string, ids: readonly string[]): Promise<void> {
@@ -217,6 +218,20 @@ export class Drain {
     this.#handedOver += taken.length;
     log.info({ holder, mails: taken.length }, 'mails were handed over');
   }
+}
+
+/** Something of them is held, here or in the queue, and nothing is in the line or may be under way. */
+function restingMails(layout: Layout, { line, queued, held }: MailPlaces): Set<string> {
+  const { deferred, fresh } = listQueue(layout);
+  const mailsOf = (queueIds: readonly string[]): Set<string> =>
+    new Set(queueIds.flatMap((queueId) => spoolIdIn(queueId) ?? []));
+  const deferredIds = (isHeld: boolean): string[] =>
+    deferred.flatMap((one) => (Boolean(one.held) === isHeld ? [one.queueId] : []));
+  return mailsOf(deferredIds(true))
+    .intersection(queued)
+    .union(held)
+    .difference(line)
+    .difference(mailsOf([...fresh, ...deferredIds(false)]));
 }
 
 function writeHanding(path: string, handing: Handing): void {

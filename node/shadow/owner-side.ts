@@ -97,6 +97,7 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     registry,
     news,
     askTake: (holder, ids) => askTake(ports, holder, epoch(), ids, onDeposed),
+    compareSoon: () => reconcile.compareSoon(),
     letGo: (ids) => ownSpool.letGo(ids),
     onDoubtful: ofHolder.onDoubtful,
     canCopy: () => copies.canCopy(),

@@ -58,6 +58,12 @@ export class Reconcile {
     this.#dueNs = 0n;
   }
 
+  /** Unless one is under way, the next comparison is due now. */
+  compareSoon(): void {
+    const nowNs = this.#ports.nowNs();
+    if (nowNs < this.#dueNs) this.#dueNs = nowNs;
+  }
+
   /** Compares when it is time to. Never rejects. */
   async compareWhenDue(): Promise<void> {
     const { nowNs, log } = this.#ports;

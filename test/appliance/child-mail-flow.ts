@@ -15,7 +15,7 @@ export interface MailFlow {
   /** By each gateway. */
   readonly accepted: readonly number[];
   readonly lost: number;
-  readonly twice: number;
+  readonly twice: readonly string[];
   readonly refusedForGood: number;
   /** By 4xx, or the connection failed. */
   readonly triedAgain: number;
@@ -71,11 +71,12 @@ async function deliver(to: string, first: number): Promise<void> {
 
 await Promise.all(
   ports.map(async (_, first) => {
-    for (let number = 0; !isEnded; number++) await deliver(`mail-${first}-${number}@firm.example`, first);
+    for (let number = 0; !isEnded; number++)
+      await deliver(`mail-${process.pid}-${first}-${number}@firm.example`, first);
   }),
 );
 const lost = (): number => [...waiting].filter((to) => !arrived.has(to)).length;
 for (const endMs = Date.now() + SETTLE_MS; lost() > 0 && Date.now() < endMs; ) await sleep(PAUSE_MS);
-const twice = [...arrived.values()].filter((times) => times > 1).length;
+const twice = [...arrived].flatMap(([to, times]) => (times > 1 ? [to] : []));
 console.log(JSON.stringify({ accepted, lost: lost(), twice, refusedForGood, triedAgain } satisfies MailFlow));
 process.exit(0);

@@ -89,7 +89,7 @@ function broken(version: string, path: string, contents: string): string {
   return `${tree}.deb`;
 }
 
-/** No mail is refused for good or lost while this is done, and every gateway gets some. */
+/** No mail is refused for good, lost or doubled while this is done, and every gateway gets some. */
 async function withMail(t: TestContext, doing: () => Promise<void>): Promise<void> {
   const ports = [SINK, ...machines.map((_, index) => portOf(index))].map(String);
   const words = ['netns', 'exec', NETWORK, process.execPath, 'test/appliance/child-mail-flow.ts', ...ports];
@@ -99,7 +99,7 @@ async function withMail(t: TestContext, doing: () => Promise<void>): Promise<voi
   const flow: MailFlow = JSON.parse(await said);
   t.diagnostic(JSON.stringify(flow));
   assert.ok(flow.triedAgain > 0 && flow.accepted.every((count) => count > 0));
-  assert.deepEqual([flow.lost, flow.refusedForGood], [0, 0]);
+  assert.deepEqual([flow.lost, flow.refusedForGood, flow.twice], [0, 0, []]);
 }
 
 async function headsAreEqual(): Promise<void> {

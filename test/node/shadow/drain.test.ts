@@ -1,6 +1,14 @@
 /** A gateway that gives away its mails: each is with one other gateway afterwards, also when an answer is lost on its way. */
 import assert from 'node:assert/strict';
-import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
 import { queueIdOf } from '#node/queue/queue-header.ts';
@@ -73,6 +81,33 @@ describe('a gateway that is to leave', () => {
     assert.deepEqual(await a.verdicts(id), ['drop']);
     cluster.depart(null);
     assert.equal(accepting(a), true);
+  });
+
+  it('hands over no mail that has just left, and is not empty while another gateway takes that for open', async () => {
+    cluster = await FakeCluster.of(['a', 'b']);
+    const [a, b] = [cluster.at('a'), cluster.at('b')];
+    const [delivered, waits] = [mailOf('a'), mailOf('a')];
+    for (const id of [delivered, waits]) await a.accept(id, Buffer.from('sealed'));
+    await held(a, waits);
+    // `send` has noted that it is gone; the file is still there, and `peer` has not heard of it.
+    const { spoolReady, spoolKept, queueReady, queueState } = a.layout;
+    const file = join(queueReady, sgf(queueIdFor(delivered)));
+    for (const folder of [queueReady, queueState]) mkdirSync(folder, { recursive: true });
+    writeFileSync(file, 'queued');
+    renameSync(join(spoolReady, sgf(delivered)), join(spoolKept, sgf(delivered)));
+    appendFileSync(journalPath(a.layout), `${JSON.stringify({ gone: queueIdFor(delivered) })}\n`);
+    cluster.depart('a');
+    await reached('a', ({ handedOver }) => handedOver > 0);
+    assert.deepEqual(b.names(b.layout.spoolReady), [sgf(waits)]);
+    rmSync(file);
+    await reached('a', ({ left }) => left === 0);
+    assert.deepEqual(a.names(spoolKept), []);
+    await until(
+      () => b.names(join(b.layout.shadow, 'a', '1')).length === 0,
+      WITHIN_MS,
+      () => 'the copy is still there',
+    );
+    assert.deepEqual(b.names(b.layout.spoolReady), [sgf(waits)]);
   });
 
   it('goes on with it after a restart', async () => {
