@@ -221,7 +221,10 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
   });
 
   it('remind of a new certificate that only root can read, and show it after a restart', async () => {
-    run(`cd /root; ${NEW_CERTIFICATE('page')}; mv page.pem page.key /etc/sealgate`);
+    const renew = `cd /root; ${NEW_CERTIFICATE('page')}; mv page.pem page.key /etc/sealgate`;
+    run(renew);
+    await gateway.restart(EVERYTHING); // The restored settings name other files.
+    run(renew);
     await gateway.says('sealgate status || true', /web\.tlsCertificate: .*page\.pem cannot be read/);
     await gateway.restart();
     assert.doesNotMatch(run('sealgate status || true'), /cannot be read/);
