@@ -11,7 +11,7 @@ import { join, resolve } from 'node:path';
 import { debianPackage } from '../debian/build-package.ts';
 import { SUITE } from '../debian/debian-release.ts';
 import { putProvenance, toolVersions } from '../debian/provenance.ts';
-import { ROOT, runTool } from '../debian/run-tool.ts';
+import { needTools, ROOT, runTool } from '../debian/run-tool.ts';
 import { sourceOf } from '../debian/source.ts';
 import { putFile } from '../debian/tree.ts';
 import { makeDebianLayer } from './debian-layer.ts';
@@ -40,6 +40,11 @@ export interface BuiltImage {
 }
 
 export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
+  needTools({
+    umoci: 'umoci',
+    skopeo: 'skopeo',
+    ...(options.debian === undefined && { mmdebstrap: 'mmdebstrap' }),
+  });
   const out = resolve(options.out ?? join(ROOT, '.build/container'));
   const source = sourceOf();
   const etcd = options.etcd === undefined ? [] : [resolve(options.etcd)];
