@@ -31,7 +31,7 @@ subjectKeyIdentifier=hash
 `;
 
 export const PKCS12_PASSWORD = 'bench';
-const DAYS = '30';
+const DAYS = '365'; // Within 30 days of its end the gateway writes to a certificate's owner.
 
 export function mailAuthority(): MailAuthority {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-bench-ca-'));

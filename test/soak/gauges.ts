@@ -15,15 +15,18 @@ export interface Gauge {
 
 const MB = 1_000_000;
 
-/** For NODE_OPTIONS: each thread that runs JavaScript prints every so often what it holds after a whole collection. */
+/**
+ * For NODE_OPTIONS: each thread that runs JavaScript prints every so often what it holds after a whole collection.
+ * Without the contents of buffers: those of the large mails under way would hide all else, and `own memory MB` has them.
+ */
 export function heapProbe(everyMs: number): string {
   const source = `
     const { getBuiltinModule: built } = process;
     setInterval(() => {
       built('v8').setFlagsFromString('--expose-gc');
       built('vm').runInNewContext('gc')();
-      const { used_heap_size, external_memory } = built('v8').getHeapStatistics();
-      const line = ['heap', process.pid, built('worker_threads').threadId, used_heap_size + external_memory];
+      const { used_heap_size } = built('v8').getHeapStatistics();
+      const line = ['heap', process.pid, built('worker_threads').threadId, used_heap_size];
       built('fs').writeSync(1, line.join(' ') + '\\n');
     }, ${Math.round(everyMs)}).unref();`;
   return `--import=data:text/javascript,${encodeURIComponent(source)}`;

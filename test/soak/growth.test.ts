@@ -15,7 +15,7 @@ function fails(of: string, unit: Unit, valueAt: (mails: number) => number): bool
 
 it('fails for a hundred octets or a rare descriptor that mails leave behind', () => {
   assert.equal(
-    fails('send', 'heap MB', (mails) => 20 + mails * 0.0001),
+    fails('receive', 'heap MB', (mails) => 20 + mails * 0.0001),
     true,
   );
   assert.equal(
@@ -33,6 +33,11 @@ it('passes a cache that fills early, and peaks', () => {
     fails('send', 'heap MB', (mails) => (mails > 40_000 && mails % 2000 === 0 ? 90 : 20)),
     false,
   );
+});
+
+it('lets `send` remember which mails have left, and no more', () => {
+  const failsAt = (bytes: number): boolean => fails('send', 'heap MB', (mails) => 20 + (mails * bytes) / 1e6);
+  assert.deepEqual([250, 500].map(failsAt), [false, true]);
 });
 
 it('lets only those folders grow that keep something of each mail, and only by so much', () => {

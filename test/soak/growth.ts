@@ -45,6 +45,10 @@ const CEILINGS: Readonly<Record<string, Partial<Record<Unit, number>>>> = {
   'spool/spare/': { files: 1024, 'disk MB': 135 },
 };
 
+/** Octets of heap for the id of each mail that has left; the queue's journal has so many at most (node/send/state-journal.ts). */
+const ID_BYTES: Readonly<Record<string, number>> = { send: 300, web: 150 };
+const IDS_MAX = 100_000;
+
 const lowerQuartile = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[values.length >> 2] ?? 0;
 
@@ -66,7 +70,8 @@ export function growthIn(samples: readonly Sample[]): Growth[] {
     if (earlier.length === 0 && unit === 'heap MB') return []; // A new thread; `threads` counts it.
     const { mail = 0, change = 0 } = KEPT[of] ?? {};
     // Their files have a megabyte or more.
-    const kept = (mail * more('mails') + change * more('changes')) / 1_000_000;
+    const ids = unit === 'heap MB' ? (ID_BYTES[of] ?? 0) * Math.min(more('mails'), IDS_MAX) : 0;
+    const kept = (mail * more('mails') + change * more('changes') + ids) / 1_000_000;
     const before = lowerQuartile(earlier);
     const allowed = Math.max(NOISE[unit] + kept, (CEILINGS[of]?.[unit] ?? 0) - before);
     return { of, unit, before, after: lowerQuartile(valuesOf(last, gauge)), allowed };
