@@ -49,7 +49,12 @@ export function spoolFolder(parent: string = tmpdir()): SpoolFolder {
     root,
     layout,
     mail: open,
-    mails: () => Promise.all(readdirSync(layout.spoolReady).sort().map(open)),
+    async mails() {
+      const mails: SpooledMail[] = [];
+      // One at a time: a long run leaves more files than a process may have open.
+      for (const name of readdirSync(layout.spoolReady).sort()) mails.push(await open(name));
+      return mails;
+    },
     remove: () => rmSync(root, { recursive: true, force: true }),
   };
 }
