@@ -392,6 +392,17 @@ const everything: Happening[] = [
     person: 'a@x.example',
     event: { type: 'PersonLinked', link: { directory: 'office', id: '07' }, at: 41 },
   },
+  {
+    upgrade: true,
+    event: {
+      type: 'UpgradeBegun',
+      version: '2.0',
+      gateways: [{ node: 'gw', name: 'gw' }],
+      patienceMs: 1,
+      withoutDrain: false,
+      at: 42,
+    },
+  },
 ];
 
 describe('the state of the gateway', () => {
@@ -487,7 +498,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 32, shape: '3a482a06702d0914e222fcf70f57586be6b92e67efc943545d4c06f4ee999e64' },
+      { format: 33, shape: '95e1b125d30b67d4e2dec5f65156c543a1fdd309a3c7e6b17b680a2334f757ad' },
     );
   });
 });

@@ -30,6 +30,7 @@ import { type AnchorEvent, trustAnchorDecider } from '#domain/certificates/trust
 import { type CloudServerEvent, cloudServerDecider, cloudServerStream } from '#domain/cloud/cloud-server.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterEvent } from '#domain/cluster/cluster-messages.ts';
+import { UPGRADE_STREAM, type UpgradeEvent, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import { encodeEvent } from '#domain/decider.ts';
 import { type DeviceEvent, deviceDecider, deviceStream } from '#domain/devices/device.ts';
 import { type DkimEvent, dkimDecider, dkimStream } from '#domain/dkim/dkim-keys.ts';
@@ -104,6 +105,7 @@ export type Happening = { readonly actor?: string; readonly reason?: string; rea
   | { readonly event: CloudServerEvent; readonly cloud: string }
   | { readonly event: DeviceEvent; readonly device: string }
   | { readonly event: DoorEvent; readonly door: true }
+  | { readonly event: UpgradeEvent; readonly upgrade: true }
   | { readonly event: DkimEvent; readonly dkimOf: string }
   | { readonly event: WebmailAccountEvent; readonly webmailOf: string }
   | { readonly event: WebmailServerEvent; readonly webmailServer: string }
@@ -127,6 +129,8 @@ function encoded(happening: Happening): { stream: string } & ReturnType<typeof e
     return { stream: `openpgp/${happening.openpgp}`, ...encodeEvent(partnerKeyDecider, happening.event) };
   if ('reach' in happening)
     return { stream: `reach/${happening.reach}`, ...encodeEvent(reachDecider, happening.event) };
+  if ('upgrade' in happening)
+    return { stream: UPGRADE_STREAM, ...encodeEvent(upgradeDecider, happening.event) };
   if ('door' in happening) return { stream: DOOR_STREAM, ...encodeEvent(doorDecider, happening.event) };
   if ('directories' in happening)
     return { stream: DIRECTORIES_STREAM, ...encodeEvent(directoriesDecider, happening.event) };
