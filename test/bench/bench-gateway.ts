@@ -54,8 +54,12 @@ export async function benchGateway(
 }
 
 /** The domain of the bench, and its rules. */
-export async function furnish({ admin }: Gateway, rules: RuleBook['rules']): Promise<void> {
-  await admin.change('people.addDomain', { domain: 'example.org', reason: 'bench' });
+export async function furnish(gateway: Gateway, rules: RuleBook['rules']): Promise<void> {
+  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'bench' });
+  await publish(gateway, rules);
+}
+
+export async function publish({ admin }: Gateway, rules: RuleBook['rules']): Promise<void> {
   const state = await admin.query<{ version: number }>('policy.state');
   const book: RuleBook = { version: 1, commands: {}, rules };
   await admin.change('policy.saveDraft', { book, version: state.version, reason: 'bench' });

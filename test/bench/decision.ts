@@ -12,7 +12,7 @@ const DECISIONS = 1000;
 const ROUNDS = 3;
 
 /** The kinds that operators write most, none of which holds for the mail below. */
-function conditionOf(n: number): Condition {
+export function conditionOf(n: number): Condition {
   const kinds: Condition[] = [
     { recipient: `person-${n}@partner-${n}.example` },
     { recipient: `*@*.branch-${n}.example` },
@@ -84,7 +84,8 @@ export async function bench(): Promise<BenchRow[]> {
   }));
   const decide = (): number => {
     const started = performance.now();
-    for (const recipient of recipients) planRecipient(book, MAIL, recipient);
+    const mail = { ...MAIL }; // Another one each time: nothing is known of it yet.
+    for (const recipient of recipients) planRecipient(book, mail, recipient);
     return performance.now() - started;
   };
   for (let i = 0; i < 50; i++) decide(); // Until it is compiled.

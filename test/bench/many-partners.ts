@@ -2,7 +2,7 @@
  * Certificates of any number of partners, as an authority of theirs would issue them with RSA-3072 keys. The keys are random
  * numbers, since nobody encrypts to them: making real ones would take hours.
  */
-import { createHash, createPublicKey, randomBytes, sign } from 'node:crypto';
+import { createHash, randomBytes, sign } from 'node:crypto';
 import type { Draft } from '#consensus/event-log.ts';
 import { certificateDecider, certificateStream } from '#domain/certificates/certificate.ts';
 import { encodeEvent } from '#domain/decider.ts';
@@ -13,6 +13,7 @@ import {
   implicit,
   integer,
   namedBits,
+  nothing,
   octetString,
   oid,
   sequence,
@@ -34,8 +35,8 @@ export function partnerCertificate(n: number, issuer: Made, nowMs: number): X509
   const modulus = randomBytes(MODULUS_BYTES);
   modulus[0]! |= 0x80;
   modulus[MODULUS_BYTES - 1]! |= 1;
-  const jwk = { kty: 'RSA', n: modulus.toString('base64url'), e: 'AQAB' };
-  const spki = createPublicKey({ key: jwk, format: 'jwk' }).export({ format: 'der', type: 'spki' });
+  const key = encodeDer(sequence(integer(BigInt(`0x${modulus.toString('hex')}`)), integer(65_537)));
+  const spki = encodeDer(sequence(sequence(oid(OID.rsaEncryption), nothing()), bitString(key)));
   const keyId = (of: Uint8Array): Buffer => createHash('sha1').update(of).digest();
   const address = addressOfPartner(n);
   const subject = writeName([

@@ -57,11 +57,11 @@ async function measured(gateway: Gateway, catcher: MailCatcher): Promise<Figures
   return { seconds, mb: memoryMb(gateway), deliveryMs: median(took) };
 }
 
-/** As the sender left them: due within the next minutes, their server away. */
-function fill({ layout }: Gateway): void {
+/** As the sender left them: due in an hour, their server away. */
+export function fillQueue({ layout }: Gateway, mails: number): void {
   const nowMs = Date.now();
   const lines: string[] = [];
-  for (let n = 0; n < MAILS; n++) {
+  for (let n = 0; n < mails; n++) {
     const spoolId = `test-gateway.1.q${n}`;
     const queueId = `${spoolId}.0.0123456789ab`;
     writeFileSync(join(layout.queueReady, queueFileOf(queueId)), '');
@@ -86,7 +86,7 @@ export async function bench(): Promise<BenchRow[]> {
   try {
     const empty = await measured(gateway, catcher);
     await gateway.stop();
-    fill(gateway);
+    fillQueue(gateway, MAILS);
     const full = await measured(gateway, catcher);
     const looks: number[] = [];
     for (let n = 0; n < 20; n++) {

@@ -1,6 +1,6 @@
 /**
  * `npm run bench [-- NAME …] [--write] [--against COMMIT]`: the short set, or some of it, as one table; `--write` puts it into
- * docs/benchmarks.md; `--against` compares with an earlier version instead.
+ * docs/benchmarks.md; `--against` compares with an earlier version instead. `growth` stands for all names that begin with it.
  * Needs Postfix (with smtp-source and smtp-sink), OpenSSL, GnuPG, qpdf, etcd and root, and npm for Haraka.
  */
 import { parseArgs } from 'node:util';
@@ -37,18 +37,26 @@ const BENCHES: Record<string, () => Promise<{ bench(): Promise<BenchRow[]> }>> =
   partners: () => import('./partners.ts'),
   traces: () => import('./traces.ts'),
   takeover: () => import('./takeover.ts'),
+  'growth-recipients': () => import('./growth-recipients.ts'),
+  'growth-octets': () => import('./growth-octets.ts'),
+  'growth-rules': () => import('./growth-rules.ts'),
+  'growth-people': () => import('./growth-people.ts'),
+  'growth-queue': () => import('./growth-queue.ts'),
+  'growth-traces': () => import('./growth-traces.ts'),
 };
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { write: { type: 'boolean', default: false }, against: { type: 'string' } },
 });
-const unknown = positionals.find((name) => !Object.hasOwn(BENCHES, name));
+const GROWTH = Object.keys(BENCHES).filter((name) => name.startsWith('growth-'));
+const asked = positionals.flatMap((name) => (name === 'growth' ? GROWTH : [name]));
+const unknown = asked.find((name) => !Object.hasOwn(BENCHES, name));
 if (unknown !== undefined) {
   console.error(`no bench '${unknown}'; there are: ${Object.keys(BENCHES).join(', ')}`);
   process.exit(2);
 }
-const names = positionals.length > 0 ? positionals : Object.keys(BENCHES);
+const names = asked.length > 0 ? asked : Object.keys(BENCHES);
 if (!buildProgram()) process.exit(1); // What is measured is what is installed.
 if (values.against !== undefined) {
   const { benchAgainst } = await import('./against.ts');

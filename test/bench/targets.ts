@@ -74,6 +74,12 @@ const TARGETS: readonly Target[] = [
   less('P20', 'p50', 3, 1.5),
   // Decision by the rules.
   less('P22', '', 5, 1),
+  // Growth, as the exponent of the size: no faster than the work, and not at all with what a mail has nothing to do with.
+  less('P27', 'by recipients', 1.1, 1),
+  less('P27', 'by kilobytes', 1.1, 1),
+  less('P27', 'by rules', 1.1, 1),
+  less('P27', 'a search', 0.5, 0.1),
+  less('P27', '', 0.1, 0.05),
   // Revocation lists of strangers.
   less('P29', 'read', 1, 0.5),
   less('P29', 'looked up', 50, 10),

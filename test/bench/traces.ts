@@ -18,7 +18,14 @@ const HELD_EVERY = 20_011;
 const EVERY_MS = 5_000; // A million in two months.
 const QUESTIONS = 400;
 const ROUNDS = 3;
-const START = Date.now() - MAILS * EVERY_MS;
+
+/** When the first mail came, and how long after it each next one. */
+interface Timing {
+  readonly startMs: number;
+  readonly everyMs: number;
+}
+
+const TIMING: Timing = { startMs: Date.now() - MAILS * EVERY_MS, everyMs: EVERY_MS };
 
 const idOfMail = (n: number): string => `bench.1.01${String(n).padStart(24, '0')}`;
 const person = (n: number): string => `person-${(n * 7919) % PEOPLE}@example.org`;
@@ -28,8 +35,11 @@ const partner = (n: number): string => {
 };
 const messageId = (n: number): string => `${n.toString(36)}.${(n * 31) % 9973}@mail.example.org`;
 
-function recordsOf(n: number): Record<'receive' | 'protect' | 'send', object | null> {
-  const [spoolId, atMs, sender, recipient] = [idOfMail(n), START + n * EVERY_MS, person(n), partner(n)];
+function recordsOf(
+  n: number,
+  { startMs, everyMs }: Timing,
+): Record<'receive' | 'protect' | 'send', object | null> {
+  const [spoolId, atMs, sender, recipient] = [idOfMail(n), startMs + n * everyMs, person(n), partner(n)];
   const isHeld = n % HELD_EVERY === 0;
   const rule = `Rule ${n % 40}`;
   const queueId = `${spoolId}.0`;
@@ -62,14 +72,22 @@ function recordsOf(n: number): Record<'receive' | 'protect' | 'send', object | n
   };
 }
 
-async function writeJournals(folder: string): Promise<void> {
+/** Of the mails numbered `first` to before `end`. */
+export async function appendTraces(
+  folder: string,
+  first: number,
+  end: number,
+  timing: Timing,
+): Promise<void> {
   mkdirSync(folder, { recursive: true });
   const files = (['receive', 'protect', 'send'] as const).map(
-    (name) => [name, createWriteStream(join(folder, `${name}.jsonl`))] as const,
+    (name) => [name, createWriteStream(join(folder, `${name}.jsonl`), { flags: 'a' })] as const,
   );
   const CHUNK = 2_000;
-  for (let from = 0; from < MAILS; from += CHUNK) {
-    const records = Array.from({ length: Math.min(CHUNK, MAILS - from) }, (_, i) => recordsOf(from + i));
+  for (let from = first; from < end; from += CHUNK) {
+    const records = Array.from({ length: Math.min(CHUNK, end - from) }, (_, i) =>
+      recordsOf(from + i, timing),
+    );
     for (const [name, file] of files) {
       const text = records.map((one) => (one[name] ? `${JSON.stringify(one[name])}\n` : '')).join('');
       if (!file.write(text)) await new Promise<void>((resolve) => file.once('drain', () => resolve()));
@@ -79,9 +97,9 @@ async function writeJournals(folder: string): Promise<void> {
 }
 
 /** What people type, in turns; each about other mails. */
-function question(n: number): Partial<TraceSearch> {
-  const mail = (n * 7_368_787) % MAILS;
-  const atMs = START + mail * EVERY_MS;
+export function question(n: number, mails: number, { startMs, everyMs }: Timing): Partial<TraceSearch> {
+  const mail = (n * 7_368_787) % mails;
+  const atMs = startMs + mail * everyMs;
   const kinds: Partial<TraceSearch>[] = [
     {},
     { search: partner(mail) },
@@ -104,7 +122,7 @@ function question(n: number): Partial<TraceSearch> {
 async function p95(index: TraceIndex, round: number): Promise<number> {
   const times: { ms: number; asked: Partial<TraceSearch> }[] = [];
   for (let n = 0; n < QUESTIONS; n++) {
-    const asked = question(round * QUESTIONS + n);
+    const asked = question(round * QUESTIONS + n, MAILS, TIMING);
     const from = performance.now();
     const { moments } = await index.find({ search: '', state: null, before: null, limit: 25, ...asked });
     await index.parts(moments.map(idOf));
@@ -119,7 +137,7 @@ async function p95(index: TraceIndex, round: number): Promise<number> {
 export async function bench(): Promise<BenchRow[]> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-traces-'));
   try {
-    await writeJournals(join(folder, 'journals'));
+    await appendTraces(join(folder, 'journals'), 0, MAILS, TIMING);
     const folders = { journals: join(folder, 'journals'), index: join(folder, 'index') };
     const index = await openTraceIndex(folders, pino({ level: 'silent' }));
     const from = performance.now();

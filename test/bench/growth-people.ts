@@ -1,0 +1,53 @@
+/** P27: a mail at a gateway that knows 1,000 to 100,000 people of its own, and the certificates of as many partners. */
+import type { Draft } from '#consensus/event-log.ts';
+import { encodeEvent } from '#domain/decider.ts';
+import { personDecider, personStream } from '#domain/people/person.ts';
+import { PARTNER } from './bench-gateway.ts';
+import type { BenchRow } from './bench-row.ts';
+import { type Costs, carry, mailCost, mailOf, slopeRow, type Traffic } from './growth-cost.ts';
+import { addPartners, BY_SMIME, byOperator, onStand, record, trustedAuthority } from './growth-stand.ts';
+import { addressOfPartner } from './many-partners.ts';
+
+const SIZES = [1000, 10_000, 100_000];
+const MAILS = 400;
+
+const addressOfPerson = (n: number): string => `person-${n}@example.org`;
+
+function enrolment(n: number): Draft {
+  const address = addressOfPerson(n);
+  const person = { address, name: `Person ${n}`, language: 'en', at: Date.now() } as const;
+  const event = encodeEvent(personDecider, { type: 'PersonEnrolled', ...person });
+  return { ...byOperator(), stream: personStream(address), ...event };
+}
+
+const between = (from: string, to: string): Traffic => ({
+  from,
+  to: [to],
+  mail: mailOf(from, [to]),
+  mails: MAILS,
+});
+
+export function bench(): Promise<BenchRow[]> {
+  return onStand(async (stand) => {
+    const authority = await trustedAuthority(stand.gateway);
+    const [out, incoming]: [Costs, Costs] = [new Map(), new Map()];
+    let known = 0;
+    for (const size of SIZES) {
+      await record(stand.gateway, known, size, enrolment);
+      await addPartners(stand.gateway, authority, known, size);
+      known = size;
+      // As in daily life: the work that follows a large import is done, and the start has read a snapshot.
+      await stand.gateway.stop();
+      await stand.gateway.start();
+      const toPartner = between(BY_SMIME, addressOfPartner(size - 1));
+      const toPerson = { ...between(PARTNER, addressOfPerson(size - 1)), isIncoming: true };
+      for (const traffic of [toPartner, toPerson]) await carry(stand, traffic);
+      out.set(size, await mailCost(`${size} people and partners, S/MIME`, stand, toPartner));
+      incoming.set(size, await mailCost(`${size} people and partners, incoming`, stand, toPerson));
+    }
+    return [
+      slopeRow('people and partners, S/MIME', out),
+      slopeRow('people and partners, incoming', incoming),
+    ];
+  });
+}

@@ -1,0 +1,36 @@
+/**
+ * P27: a mail that is passed on while 1 to 100,000 others wait for a server that is down. The mails come at a steady rate, so that
+ * all that the gateway does now and then about those that wait is counted with them. One gateway for each size, all at the same time.
+ */
+import { PARTNER, SENDER } from './bench-gateway.ts';
+import type { BenchRow } from './bench-row.ts';
+import { carry, mailCost, mailOf, type Stand, slopeRow } from './growth-cost.ts';
+import { onStand } from './growth-stand.ts';
+import { fillQueue } from './queue.ts';
+
+const SIZES = [1, 10_000, 100_000];
+const EVERY_MS = 20;
+const MAILS = 1000; // Twenty seconds: the longest pause between two looks at the queue.
+const WARM_UP_MAILS = 400;
+const TRAFFIC = { from: SENDER, to: [PARTNER], mail: mailOf(SENDER, [PARTNER]) };
+
+async function measured(stands: ReadonlyMap<number, Stand>): Promise<BenchRow[]> {
+  const size = SIZES[stands.size];
+  if (size === undefined) {
+    const steady = { ...TRAFFIC, mails: MAILS, everyMs: EVERY_MS };
+    const costs = [...stands].map(
+      async ([waiting, stand]) => [waiting, await mailCost(`${waiting} waiting`, stand, steady)] as const,
+    );
+    return [slopeRow('waiting mails', new Map(await Promise.all(costs)))];
+  }
+  return onStand(async (stand) => {
+    await stand.gateway.stop();
+    fillQueue(stand.gateway, size);
+    await stand.gateway.start();
+    await stand.gateway.admin.query('queue.queuedEverywhere', {}); // The page's side reads the journal once.
+    await carry(stand, { ...TRAFFIC, mails: WARM_UP_MAILS });
+    return measured(new Map([...stands, [size, stand]]));
+  });
+}
+
+export const bench = (): Promise<BenchRow[]> => measured(new Map());

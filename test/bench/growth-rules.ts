@@ -1,0 +1,57 @@
+/** P27: a mail under a rule book of 10 to 5,000 rules, of which the last one holds, and the publication of the book. A book has no more. */
+import type { RuleBook } from '#domain/policy/rule-book.ts';
+import { PASS_THROUGH, publish, SENDER } from './bench-gateway.ts';
+import type { BenchRow } from './bench-row.ts';
+import { conditionOf } from './decision.ts';
+import { type Costs, carry, costOf, mailCost, mailOf, slopeRow } from './growth-cost.ts';
+import { onStand } from './growth-stand.ts';
+import { addressOfPartner } from './many-partners.ts';
+
+const SIZES = [10, 100, 1000, 5000];
+const RECIPIENTS = 20;
+const MAILS = 100;
+
+const rulesOf = (count: number): RuleBook['rules'] => [
+  ...Array.from({ length: count - 1 }, (_, n) => ({
+    name: `rule ${n}`,
+    when: conditionOf(n),
+    passes: [{ actions: [{ do: 'hold' as const }] }],
+  })),
+  ...PASS_THROUGH,
+];
+
+/** Each delivers the mail of one address elsewhere: the gateway looks for circles among them. */
+const forwardsOf = (count: number): RuleBook['rules'] => [
+  ...Array.from({ length: count - 1 }, (_, n) => ({
+    name: `rule ${n}`,
+    when: { recipient: `old-${n}@example.org` },
+    passes: [{ deliverTo: `new-${n}@example.org`, actions: [{ do: 'nothing' as const }] }],
+  })),
+  ...PASS_THROUGH,
+];
+
+export function bench(): Promise<BenchRow[]> {
+  return onStand(async (stand) => {
+    const to = Array.from({ length: RECIPIENTS }, (_, n) => addressOfPartner(n));
+    const traffic = { from: SENDER, to, mail: mailOf(SENDER, to), mails: MAILS };
+    await carry(stand, { ...traffic, mails: 2 * MAILS });
+    const publishing = (what: string, rules: RuleBook['rules']): Promise<number> =>
+      costOf(`${rules.length} ${what} published`, stand.gateway, 1, async () => {
+        await publish(stand.gateway, rules);
+        await carry(stand, { ...traffic, mails: 1 });
+      });
+    const [mail, publication, forwards]: [Costs, Costs, Costs] = [new Map(), new Map(), new Map()];
+    for (const size of SIZES) {
+      publication.set(size, await publishing('rules', rulesOf(size)));
+      await carry(stand, { ...traffic, mails: MAILS / 4 }); // Every worker has compiled it.
+      mail.set(size, await mailCost(`${size} rules`, stand, traffic));
+    }
+    await publish(stand.gateway, PASS_THROUGH); // The book before is read, too.
+    for (const size of SIZES) forwards.set(size, await publishing('forwards', forwardsOf(size)));
+    return [
+      slopeRow(`rules, a mail to ${RECIPIENTS}`, mail),
+      slopeRow('rules, publication', publication),
+      slopeRow('rules, publication of forwards', forwards),
+    ];
+  });
+}
