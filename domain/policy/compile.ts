@@ -7,6 +7,7 @@ import type { Test } from './condition-row.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 import type { Rule } from './rule.ts';
 import type { RuleBook } from './rule-book.ts';
+import { ruleSieve } from './rule-sieve.ts';
 
 export interface CompiledRule {
   readonly rule: Rule;
@@ -24,6 +25,8 @@ export function compileRuleBook(book: RuleBook): CompiledRuleBook {
   return { book, rules: book.rules.map((rule) => ({ rule, matches: compileCondition(rule.when, names) })) };
 }
 
+const sieve = ruleSieve<CompiledRule>();
+
 /** The first rule that holds for this recipient, or null. A rule of `past` is left out while it says `hold`. */
 export function chooseRule(
   compiled: CompiledRuleBook,
@@ -31,7 +34,10 @@ export function chooseRule(
   recipient: RecipientFacts,
   past: readonly string[],
 ): CompiledRule | null {
-  return compiled.rules.find((r) => r.matches(mail, recipient) && !isLetPast(r.rule, past)) ?? null;
+  return sieve(compiled.rules, mail, recipient, ({ rule, matches }, facts) => {
+    if (!matches(mail, facts)) return 'never';
+    return isLetPast(rule, past) ? 'on' : 'end';
+  });
 }
 
 /** An operator released the mail in spite of it. */

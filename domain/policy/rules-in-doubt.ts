@@ -10,6 +10,8 @@ import { type Condition, compileCondition } from './condition.ts';
 import { personOf, type Who } from './conditions-about-directory.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 import type { Answer } from './known-answer.ts';
+import type { RuleBook } from './rule-book.ts';
+import { ruleSieve } from './rule-sieve.ts';
 
 interface Asked {
   readonly mail: MailFacts;
@@ -39,25 +41,34 @@ export function rulesInDoubt(
   past: readonly string[],
   isEarly = false,
 ): RulesInDoubt {
-  const asked: Asked = { mail, recipient, sides: new Set(), isEarly };
+  const sides = new Set<Who>();
   const rules: CompiledRule[] = [];
-  for (const rule of book.rules) {
-    if (isLetPast(rule.rule, past)) continue;
-    const answer = answeringOf(book, rule)(asked);
-    if (answer === 'never') continue;
+  const last = (isEarly ? earlySieve : sieve)(book.rules, mail, recipient, (rule, facts) => {
+    if (isLetPast(rule.rule, past)) return 'on';
+    const answer = answeringOf(book, rule)({ mail, recipient: facts, sides, isEarly });
+    if (answer === 'never') return 'never';
     rules.push(rule);
-    if (answer === 'always') return { rules, endsSurely: true, sides: asked.sides };
-  }
-  return { rules, endsSurely: false, sides: asked.sides };
+    return answer === 'always' ? 'end' : 'on';
+  });
+  return { rules, endsSurely: last !== null, sides };
 }
+
+const sieve = ruleSieve<CompiledRule>();
+const earlySieve = ruleSieve<CompiledRule>();
 
 /** Compiled when a rule is first in doubt: most books never need it. */
 const compiled = new WeakMap<CompiledRule, Answering>();
+/** A list is compiled once, however many rules name it. */
+const namesByBook = new WeakMap<RuleBook, BookNames>();
 
 function answeringOf({ book }: CompiledRuleBook, rule: CompiledRule): Answering {
-  const known = compiled.get(rule) ?? answering(rule.rule.when, namesOf(book));
-  compiled.set(rule, known);
-  return known;
+  const known = compiled.get(rule);
+  if (known) return known;
+  const names = namesByBook.get(book) ?? namesOf(book);
+  namesByBook.set(book, names);
+  const made = answering(rule.rule.when, names);
+  compiled.set(rule, made);
+  return made;
 }
 
 function answering(c: Condition, names: BookNames): Answering {
