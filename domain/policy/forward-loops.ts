@@ -7,16 +7,18 @@ import type { Direction } from './facts.ts';
 import { knownAnswer } from './known-answer.ts';
 import type { NamedLists } from './named-lists.ts';
 import type { Rule } from './rule.ts';
+import { rulesByRecipient } from './rules-by-recipient.ts';
 import type { RuleBookProblem } from './schema-problems.ts';
 
 export function forwardLoops(rules: readonly Rule[], lists: NamedLists): RuleBookProblem[] {
   const forwarding = rules.filter(isForward);
   if (forwarding.length < 2) return [];
   const targets = new Set(forwarding.flatMap(targetsOf));
+  const placesFor = rulesByRecipient(rules, lists);
   const told = new Map<string, RuleBookProblem>();
   for (const direction of DIRECTIONS)
     for (const start of targets) {
-      const way = wayFrom(start, direction, rules, lists);
+      const way = wayFrom(start, direction, { rules, lists, placesFor });
       const last = way.at(-1);
       if (!last || last.to !== start) continue;
       const path = `rules.${last.rule}.passes.0.deliverTo`;
@@ -31,14 +33,21 @@ interface Station {
   readonly to: string;
 }
 
+interface Book {
+  readonly rules: readonly Rule[];
+  readonly lists: NamedLists;
+  readonly placesFor: (address: string) => number[];
+}
+
 /** As far as it is certain, whatever else is in the mail; it ends where the mail is delivered, or comes back to `start`. */
-function wayFrom(start: string, direction: Direction, rules: readonly Rule[], lists: NamedLists): Station[] {
+function wayFrom(start: string, direction: Direction, { rules, lists, placesFor }: Book): Station[] {
   const way: Station[] = [];
   const seen = new Set<string>();
   for (let address = start; !seen.has(address); ) {
     seen.add(address);
     const known = { direction, recipient: { address, lists } };
-    const index = rules.findIndex(({ when }) => knownAnswer(when, known) !== 'never');
+    const index =
+      placesFor(address).find((place) => knownAnswer((rules[place] as Rule).when, known) !== 'never') ?? -1;
     const rule = rules[index];
     if (!rule || !isForward(rule) || knownAnswer(rule.when, known) !== 'always') return [];
     const [to] = targetsOf(rule);

@@ -2,6 +2,7 @@
 import type { Condition } from './condition.ts';
 import type { Direction } from './facts.ts';
 import { compileAsked, type NamedLists } from './named-lists.ts';
+import type { Matcher } from './pattern.ts';
 
 /** What is absent may be anything. */
 export interface KnownFacts {
@@ -15,6 +16,9 @@ export type Answer = 'always' | 'perhaps' | 'never';
 
 const sure = (holds: boolean): Answer => (holds ? 'always' : 'never');
 const OPPOSITE: Readonly<Record<Answer, Answer>> = { always: 'never', perhaps: 'perhaps', never: 'always' };
+
+/** A condition is asked about each address that its book forwards to. */
+const matchers = new WeakMap<NamedLists, Map<Condition, Matcher>>();
 
 export function knownAnswer(c: Condition, known: KnownFacts): Answer {
   if ('always' in c) return 'always';
@@ -33,7 +37,10 @@ export function knownAnswer(c: Condition, known: KnownFacts): Answer {
   if ('command' in c && known.commands) return sure(known.commands.has(c.command));
   if ('recipient' in c && known.recipient) {
     const { address, lists } = known.recipient;
-    return sure(compileAsked(c.recipient, 'address', lists)(address));
+    const made = matchers.get(lists) ?? new Map<Condition, Matcher>();
+    const matches = made.get(c) ?? compileAsked(c.recipient, 'address', lists);
+    matchers.set(lists, made.set(c, matches));
+    return sure(matches(address));
   }
   return 'perhaps';
 }

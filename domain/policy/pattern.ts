@@ -12,6 +12,10 @@ export function compilePatterns(patterns: string | readonly string[], kind: 'add
   return kind === 'address' ? compileAddresses(patterns) : compileTexts([patterns].flat());
 }
 
+/** Of a pattern from `addressPatterns`: it matches this one address, in any case, and no other. */
+export const isWholeAddress = (pattern: string): boolean =>
+  !/^[./]|[*?]/.test(pattern) && pattern.lastIndexOf('@') > 0;
+
 /** Thousands of addresses and domains cost a look into a set; only patterns with `*`, `?` or slashes are tried one by one. */
 function compileAddresses(written: string | readonly string[]): Matcher {
   const patterns = addressPatterns(written);

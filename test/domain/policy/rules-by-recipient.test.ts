@@ -1,0 +1,35 @@
+/** Which rules are looked at for an address. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Condition } from '#domain/policy/condition.ts';
+import { namedLists } from '#domain/policy/named-lists.ts';
+import { rulesByRecipient } from '#domain/policy/rules-by-recipient.ts';
+
+const placesFor = (conditions: readonly Condition[], address: string): number[] =>
+  rulesByRecipient(
+    conditions.map((when) => ({ name: 'x', when, passes: [] })),
+    namedLists({ some: ['c@example.org'] }),
+  )(address);
+
+describe('the rules for an address', () => {
+  it('are not those that name only others, and come in the order of the book', () => {
+    const conditions: Condition[] = [
+      { recipient: 'b@example.org, A@Example.org' },
+      { recipient: 'b@example.org' },
+      { always: true },
+      { all: [{ direction: 'incoming' }, { recipient: ['b@example.org'] }] },
+      { all: [{ direction: 'incoming' }, { recipient: 'a@example.org' }] },
+    ];
+    assert.deepEqual(placesFor(conditions, 'a@example.org'), [0, 2, 4]);
+  });
+
+  it('are all whose patterns may match more than they name', () => {
+    const patterns = ['example.org', '@example.org', '.org', '?@example.org', '/^c@ex/', 'list:some'];
+    const conditions: Condition[] = [
+      ...patterns.map((pattern) => ({ recipient: ['b@example.org', pattern] })),
+      { not: { recipient: 'b@example.org' } },
+      { any: [{ recipient: 'b@example.org' }, { always: true }] },
+    ];
+    assert.deepEqual(placesFor(conditions, 'c@example.org'), [...conditions.keys()]);
+  });
+});
