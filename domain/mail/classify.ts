@@ -89,12 +89,14 @@ export function classifyMail(
   // Whoever outside wrote a mail that comes back by a redirect gives no commands either.
   const isObeyed = mail.header.session.zone !== 'outside' && !wasPassedOn(mail.entity.header);
   const wordsGiven = isObeyed ? properties.wordsInBraces : [];
+  const hasAbsent = people.recipients.some(({ absent }) => absent);
+  const addressed = new Set(hasAbsent ? people.recipients.map(({ address }) => addressKey(address)) : []);
   return {
     ...mail,
     facts: mailFacts(mail, people, properties, commandsGiven(wordsGiven, commands)),
     wordsGiven,
     from: from.ok ? from.address.text : null,
-    recipientFacts: new Map(people.recipients.map((r) => [r.address, recipientFacts(r, people)])),
+    recipientFacts: new Map(people.recipients.map((r) => [r.address, recipientFacts(r, addressed)])),
     visible: visibleRecipients(mail.entity.header),
   };
 }
@@ -142,8 +144,10 @@ function mailFacts(
 }
 
 /** What the rules may know of one recipient. */
-function recipientFacts(r: PeopleFacts['recipients'][number], { recipients }: PeopleFacts): RecipientFacts {
-  const addressed = new Set(r.absent ? recipients.map(({ address }) => addressKey(address)) : []);
+function recipientFacts(
+  r: PeopleFacts['recipients'][number],
+  addressed: ReadonlySet<string>,
+): RecipientFacts {
   return {
     address: r.address,
     isOurs: r.isOurs,

@@ -3,6 +3,7 @@
  */
 
 import { addressKey } from '#domain/address/address.ts';
+import { withAddress } from '#domain/address/with-address.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
 import type { EnvelopeRecipient } from '#domain/smtp/envelope.ts';
 import type { PlannedMail, Version } from './line.ts';
@@ -31,20 +32,20 @@ export interface RecipientTraits {
   organisation(recipient: string): string;
 }
 
+/** A group while its members are found. */
+interface Gathered extends Pick<CopyGroup, 'copy' | 'version' | 'beside'> {
+  readonly recipients: Map<string, EnvelopeRecipient>;
+  readonly encryptTo: Set<string>;
+  readonly plannedFor: string[];
+}
+
 /**
  * In the order of the passes and recipients, so that an archive copy goes first.
  */
 export function groupCopies(mail: PlannedMail, traits: RecipientTraits): CopyGroup[] {
-  const groups = new Map<
-    string,
-    Omit<CopyGroup, 'index'> & {
-      recipients: EnvelopeRecipient[];
-      encryptTo: string[];
-      plannedFor: string[];
-    }
-  >();
+  const groups = new Map<string, Gathered>();
   const asItCame = closedVersions(mail);
-  const versions: Version[] = [];
+  const versions = new Map<Version, number>();
   const passes = Math.max(0, ...mail.plans.map((plan) => plan.copies.length));
   for (let pass = 0; pass < passes; pass++) {
     for (const plan of mail.plans) {
@@ -52,7 +53,7 @@ export function groupCopies(mail: PlannedMail, traits: RecipientTraits): CopyGro
       const opened = mail.versions.get(plan.recipient);
       if (!copy || !opened) continue;
       const version = copy.decrypt && !copy.untouched ? opened : asItCame(opened);
-      if (!versions.includes(version)) versions.push(version);
+      if (!versions.has(version)) versions.set(version, versions.size);
       const { sign, encrypt } = copy.protection;
       const reader = readerOf(copy, plan.recipient);
       const algorithms = (encrypt ?? sign) === 'smime' ? traits.abilities(reader) : '';
@@ -60,29 +61,34 @@ export function groupCopies(mail: PlannedMail, traits: RecipientTraits): CopyGro
       const beside = isBeside(copy, plan);
       const key = JSON.stringify([
         pass,
-        versions.indexOf(version),
+        versions.get(version),
         keyOf(mail, reader, copy),
         algorithms,
         language,
         traits.organisation(plan.recipient),
         beside,
       ]);
-      const group = groups.get(key) ?? {
+      const group: Gathered = groups.get(key) ?? {
         copy,
         version,
-        recipients: [],
-        encryptTo: [],
+        recipients: new Map(),
+        encryptTo: new Set(),
         plannedFor: [],
         ...(beside && { beside }),
       };
       groups.set(key, group);
       const recipient = deliveredTo(mail, plan.recipient, copy);
-      if (!group.recipients.some((r) => r.address === recipient.address)) group.recipients.push(recipient);
-      if (!group.encryptTo.includes(reader)) group.encryptTo.push(reader);
+      if (!group.recipients.has(recipient.address)) group.recipients.set(recipient.address, recipient);
+      group.encryptTo.add(reader);
       group.plannedFor.push(plan.recipient);
     }
   }
-  return [...groups.values()].map((group, index) => ({ ...group, index }));
+  return [...groups.values()].map((group, index) => ({
+    ...group,
+    recipients: [...group.recipients.values()],
+    encryptTo: [...group.encryptTo],
+    index,
+  }));
 }
 
 /** Whose keys it is protected with: those of the recipient, but for what another reads in his place. */
@@ -94,7 +100,7 @@ const isBeside = ({ deliverTo }: Copy, { recipient, copies }: RecipientPlan): bo
 
 /** Reports to the sender name whom he wrote to, wherever the copy goes (RFC 3464 §4.2), and ask his wishes for them. */
 function deliveredTo({ header }: PlannedMail, address: string, copy: Copy): EnvelopeRecipient {
-  const original = header.envelope.recipients.find((r) => r.address === address) ?? { address };
+  const original = withAddress(header.envelope.recipients, address) ?? { address };
   if (copy.deliverTo === address) return original;
   return { ...original, address: copy.deliverTo, knownAs: original.knownAs ?? address };
 }

@@ -2,6 +2,7 @@
  * What a mail asks of the main thread of `protect`: facts of one snapshot at one log position, and the few things
  * that need the log. Types of both sides; the worker's side is `worker.ts`, the main thread's is `answer.ts`.
  */
+import { withAddress } from '#domain/address/with-address.ts';
 import type { CloudWays } from '#domain/cloud/cloud-ways.ts';
 import type { Author, AuthorClaim, Stranger } from '#domain/mail/author.ts';
 import type { ClientKeys } from '#domain/mail/classify.ts';
@@ -285,4 +286,4 @@ export type Ask = <Q extends keyof Questions>(
 ) => Promise<Questions[Q][1]>;
 
 export const ruleBookOf = ({ recipients, ruleBook }: FactsAnswer, recipient: string): DecidingBook =>
-  recipients.find(({ address }) => address === recipient)?.ruleBook ?? ruleBook;
+  withAddress(recipients, recipient)?.ruleBook ?? ruleBook;

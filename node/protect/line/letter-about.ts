@@ -1,6 +1,8 @@
 /** What the gateways will want to know of a letter when its webmail server has something to say: who wrote it, and whether he wants to know. */
+
 import { addressKey } from '#domain/address/address.ts';
 import { parseAddressList } from '#domain/address/address-list.ts';
+import { withAddress } from '#domain/address/with-address.ts';
 import { mayBeAnswered } from '#domain/mail/notice.ts';
 import { firstValue } from '#domain/mime/header.ts';
 import type { LetterHeader } from '#domain/webmail/letter.ts';
@@ -20,7 +22,7 @@ export function aboutLetter(
 
 function receiptFor(mail: StampedMail, writer: string, reader: string): AboutLetter['receipt'] {
   const { header } = mail.entity;
-  const recipient = mail.header.envelope.recipients.find(({ address }) => address === reader);
+  const recipient = withAddress(mail.header.envelope.recipients, reader);
   // RFC 3834 §2: programs and lists are told nothing. RFC 3461 §4.1: NEVER.
   if (!mayBeAnswered(writer, header) || recipient?.notify?.includes('NEVER')) return 'never';
   // RFC 8098 §2.1: to nobody but who wrote it.

@@ -5,6 +5,7 @@
  * encrypted after all (a key withdrawn meanwhile) goes back or waits, never out.
  */
 
+import { withAddress } from '#domain/address/with-address.ts';
 import { answerableFor } from '#domain/mail/answerable.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import type {
@@ -173,7 +174,8 @@ function withoutEnded(group: CopyGroup, ended: ReadonlySet<string>): CopyGroup |
   const plannedFor = group.plannedFor.filter(goesOn);
   if (plannedFor.length === group.plannedFor.length) return group;
   if (plannedFor.length === 0) return null;
-  const isOwn = group.recipients.every(({ address }) => group.plannedFor.includes(address));
+  const planned = new Set(group.plannedFor);
+  const isOwn = group.recipients.every(({ address }) => planned.has(address));
   const recipients = isOwn ? group.recipients.filter(({ address }) => goesOn(address)) : group.recipients;
   const encryptTo = group.copy.protectFor === undefined ? group.encryptTo.filter(goesOn) : group.encryptTo;
   return { ...group, plannedFor, recipients, encryptTo };
@@ -236,5 +238,5 @@ function giveBack(
 }
 
 function recipientOf(mail: PlannedMail, address: string): EnvelopeRecipient {
-  return mail.header.envelope.recipients.find((r) => r.address === address) ?? { address };
+  return withAddress(mail.header.envelope.recipients, address) ?? { address };
 }

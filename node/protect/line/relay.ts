@@ -7,6 +7,7 @@ import type { EnvelopeRecipient, SpoolHeader } from '#domain/smtp/envelope.ts';
 import type { LeavingCopy } from '#node/dkim/leaving-copy.ts';
 import { queueIdOf } from '#node/queue/queue-header.ts';
 import { dropStaleHolds } from '#node/spool/hold-folder.ts';
+import { type Fate, fatesIn } from './fates.ts';
 import { type HoldReason, holdMail } from './hold-mail.ts';
 import { asKnown, withWay } from './known-recipient.ts';
 import type { LinePorts } from './line-ports.ts';
@@ -86,8 +87,11 @@ export async function relayMail(mail: ProtectedMail, again: boolean, ports: Line
   // Of an adopted mail some copies have left already, from the gateway that is gone.
   const leaving = stillToLeave(copies, ports.left);
   await ports.queue.write(await markCopies(leaving, mail.cloud, ports.keys));
+  const fateOf = fatesIn(mail);
   return {
-    recipients: mail.plans.map((plan) => recipientReport(plan, mail, byRecipient.get(plan.recipient) ?? [])),
+    recipients: mail.plans.map((plan) =>
+      recipientReport(plan, fateOf(plan.recipient), byRecipient.get(plan.recipient) ?? []),
+    ),
     reports: notices.map(({ header: { queueId } }) => queueId),
   };
 }
@@ -179,20 +183,17 @@ function noticeCopy(mail: ProtectedMail, notice: OutgoingNotice, index: number):
 }
 
 /** What was not quite as it was asked for, once each. */
-function notesFor({ outgoing }: ProtectedMail, recipient: string): Set<string> {
-  const own = outgoing.filter(({ plannedFor }) => plannedFor.includes(recipient));
-  return new Set(own.flatMap(({ note }) => (note === undefined ? [] : [note])));
+function notesOn(copies: Fate['copies']): Set<string> {
+  return new Set(copies.flatMap(({ note }) => (note === undefined ? [] : [note])));
 }
 
 function recipientReport(
   plan: RecipientPlan,
-  mail: ProtectedMail,
+  { held, returned, copies: planned }: Fate,
   copies: RecipientReport['copies'],
 ): RecipientReport {
   const { recipient, rule } = plan;
-  const reasons = [...plan.reasons, ...notesFor(mail, recipient)];
-  const held = mail.held.find((h) => h.recipient.address === recipient);
-  const returned = mail.returned.find((r) => r.recipient.address === recipient);
+  const reasons = [...plan.reasons, ...notesOn(planned)];
   if (held) return { recipient, rule, reasons, end: 'hold', why: held.reason, copies };
   if (returned) return { recipient, rule, reasons, end: 'back-to-sender', why: returned.failure, copies };
   const end = plan.end.kind === 'deleted' ? 'deleted' : 'delivered';

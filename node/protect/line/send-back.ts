@@ -57,7 +57,8 @@ export async function sendBackMail(
     },
     ports,
   );
-  const others = recipients.filter((recipient) => !told.includes(recipient));
+  const named = new Set(told);
+  const others = recipients.filter((recipient) => !named.has(recipient));
   const why = sender === null ? NO_SENDER : NOT_WANTED;
   // First what can be done twice without anyone noticing.
   if (others.length > 0) {
@@ -73,7 +74,7 @@ export async function sendBackMail(
     position: facts.position,
     ruleBookPosition: facts.ruleBook.position,
     verdict: NO_PROTECTION,
-    recipients: recipients.map((recipient) => reported(recipient, told.includes(recipient) ? null : why)),
+    recipients: recipients.map((recipient) => reported(recipient, named.has(recipient) ? null : why)),
     ...(report && { reports: [report.header.queueId] }),
     stages: [{ stage: 'relay', us: Math.round((performance.now() - started) * 1000) }],
   };

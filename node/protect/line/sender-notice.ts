@@ -16,6 +16,7 @@ import { dayInWords, ownTimeInWords } from '#domain/pdf/date-words.ts';
 import { type NoticePassword, type RecipientOutcome, senderNotice } from '#domain/pdf/sender-notice.ts';
 import type { MailboxPassed } from './ask-mailboxes.ts';
 import type { PdfPassed } from './ask-pdf-passwords.ts';
+import { type Fate, fatesIn } from './fates.ts';
 import type { LinePorts } from './line-ports.ts';
 import { noticeId } from './notice-id.ts';
 import type { StampedMail } from './stamped-mail.ts';
@@ -70,6 +71,7 @@ function noticeTo(
   const whose = (pdfWaited ?? told) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
   const key = `pdf-notice${whose}`;
   const date = firstValue(mail.entity.header, 'date') ?? '';
+  const fateOf = fatesIn(mail);
   const { fromName, subject, text } = senderNotice({
     language,
     subject: mail.plans.some(({ asks }) => asks?.hidesSubject)
@@ -78,7 +80,7 @@ function noticeTo(
     writtenAt: ownTimeInWords(date, language) ?? dayInWords(mail.header.session.receivedAtMs, language),
     recipients: mail.plans.map(({ recipient }) => ({
       address: recipient,
-      outcome: outcomeOf(recipient, mail, passed),
+      outcome: outcomeOf(recipient, fateOf(recipient), mail, passed),
     })),
     own: mail.senderNotices?.[language].acknowledge,
     canTakeBack: takeBack !== null,
@@ -99,7 +101,12 @@ function noticeTo(
 }
 
 /** What one recipient got: the copy that goes there, else the last one that went elsewhere. */
-function outcomeOf(recipient: string, mail: Unnoticed, { passwords, mailboxes }: Passed): RecipientOutcome {
+function outcomeOf(
+  recipient: string,
+  { held, returned, copies }: Fate,
+  mail: Unnoticed,
+  { passwords, mailboxes }: Passed,
+): RecipientOutcome {
   const mailbox = mailboxes.get(recipient);
   const pdf = passwords.get(recipient);
   const waits = [mailbox, pdf].find((asked) => asked?.answer.kind === 'waits')?.answer;
@@ -107,9 +114,8 @@ function outcomeOf(recipient: string, mail: Unnoticed, { passwords, mailboxes }:
     const { why, untilMs } = waits;
     return why === 'registration' ? { kind: 'registration', until: untilMs } : { kind: 'waiting' };
   }
-  if (mail.held.some((h) => h.recipient.address === recipient)) return { kind: 'held' };
-  if (mail.returned.some((r) => r.recipient.address === recipient)) return { kind: 'returned' };
-  const copies = mail.outgoing.filter((o) => o.plannedFor.includes(recipient));
+  if (held) return { kind: 'held' };
+  if (returned) return { kind: 'returned' };
   const last = copies.find(({ copy }) => copy.deliverTo === recipient) ?? copies.at(-1);
   if (!last) return { kind: 'deleted' };
   const files = last.copy.linksFiles && mailbox ? { files: mailboxPassword(mailbox) } : {};
