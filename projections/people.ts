@@ -47,6 +47,7 @@ export class PeopleProjection implements Projection<SavedPeople> {
   readonly #domains = new Map<string, { state: MailDomain; sinceMs: number }>();
 
   #seatLimit = seatsDecider.zero;
+  #domainOwners: Readonly<Record<string, string>> | null = null;
 
   apply(event: RecordedEvent): void {
     if (event.stream === SEATS_STREAM) {
@@ -60,6 +61,7 @@ export class PeopleProjection implements Projection<SavedPeople> {
       const change = decodeEvent<MailDomainEvent>(mailDomainDecider, event);
       const state = mailDomainDecider.evolve(before?.state ?? mailDomainDecider.zero, change);
       this.#domains.set(domain, { state, sinceMs: before?.sinceMs ?? event.atMs });
+      this.#domainOwners = null;
       return;
     }
     const address = streamId(event, 'person');
@@ -82,6 +84,7 @@ export class PeopleProjection implements Projection<SavedPeople> {
   restore(saved: SavedPeople): void {
     refill(this.#people, saved.people);
     refill(this.#domains, saved.domains);
+    this.#domainOwners = null;
     this.#seatLimit = saved.seatLimit;
   }
 
@@ -135,6 +138,14 @@ export class PeopleProjection implements Projection<SavedPeople> {
       const person = enrolledPerson(row);
       if (person) yield person;
     }
+  }
+
+  /** Mail domain → organisation. The same object until a mail domain changes. */
+  domainOwners(): Readonly<Record<string, string>> {
+    this.#domainOwners ??= Object.fromEntries(
+      [...this.domains()].map((one) => [one.domain, one.organisation]),
+    );
+    return this.#domainOwners;
   }
 
   *domains(): Iterable<OurDomain> {

@@ -187,7 +187,7 @@ function policyFacts(
     position: models.position.toString(),
     ruleBook: ruling.ruleBook,
     newRuleBooks: ruling.newRuleBooks,
-    domainOwners: ruling.domainOwners,
+    ...ruling.owners,
     draftFields: [...models.policy.drafts()].flatMap(fieldsOf),
     pdfPolicy: models.pdf.policy,
     ...(models.webmail.hasServers() && { webmailReset: models.webmail.policy.resetCommand }),

@@ -7,7 +7,7 @@
 import { organisationOfMail } from '#domain/mail/organisation-of-mail.ts';
 import { FIRST_ORGANISATION } from '#domain/people/organisation.ts';
 import type { Settings } from '#node/config/settings.ts';
-import type { DecidingBook, FactsQuestion, SentRuleBook } from '#node/protect/line/facts.ts';
+import type { DecidingBook, FactsAnswer, FactsQuestion, SentRuleBook } from '#node/protect/line/facts.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** The organisation that a listener is bound to by the settings; null: it is for all. */
@@ -23,12 +23,23 @@ export interface Ruling {
   of(recipient: string): DecidingBook;
   /** The address is in a mail domain of the organisation whose mail it is; from outside, of any of them. */
   isOurs(address: string): boolean;
-  /** Mail domain → organisation; empty where there is one organisation only. */
-  readonly domainOwners: Readonly<Record<string, string>>;
+  readonly owners: Pick<FactsAnswer, 'domainOwners' | 'ownersEdition'>;
   /** Mail for this recipient comes in again. */
   comesBack(recipient: string): boolean;
   /** The sender is of another organisation than this recipient. */
   isOther(recipient: string): boolean;
+}
+
+const editions = new WeakMap<object, number>();
+let lastEdition = 0;
+
+/** A data centre has thousands of mail domains: they go to a worker when they change, not with each mail. */
+function ownersFor({ organisations, people }: ReadModels, question: FactsQuestion): Ruling['owners'] {
+  if (!organisations.areSeveral()) return { domainOwners: {} };
+  const owners = people.domainOwners();
+  const ownersEdition = editions.get(owners) ?? ++lastEdition;
+  editions.set(owners, ownersEdition);
+  return { domainOwners: ownersEdition === question.ownersEdition ? {} : owners, ownersEdition };
 }
 
 /** `boundTo`: the organisation whose mail server alone uses the listener; null: the mail itself tells. */
@@ -60,9 +71,7 @@ export function rulingOf(models: ReadModels, question: FactsQuestion, boundTo: s
       const owner = organisationOf(address);
       return writer === null ? owner !== null : owner === writer;
     },
-    domainOwners: models.organisations.areSeveral()
-      ? Object.fromEntries([...models.people.domains()].map((one) => [one.domain, one.organisation]))
-      : {},
+    owners: ownersFor(models, question),
     comesBack: (recipient) => {
       const owner = organisationOf(recipient);
       return writer !== null && owner !== null && owner !== writer;

@@ -124,6 +124,8 @@ export interface FactsQuestion {
   readonly recipients: readonly string[];
   /** Positions of the rule books that the worker has; they are not sent again. */
   readonly ruleBooks: readonly string[];
+  /** Of the `domainOwners` that the worker has; it gets an empty list in their place. */
+  readonly ownersEdition?: number | undefined;
 }
 
 export interface FactsAnswer {
@@ -136,6 +138,8 @@ export interface FactsAnswer {
   readonly newRuleBooks: readonly SentRuleBook[];
   /** Mail domain → organisation; empty where there is one organisation only. */
   readonly domainOwners: Readonly<Record<string, string>>;
+  /** Another one when `domainOwners` change; absent: there is one organisation only. */
+  readonly ownersEdition?: number | undefined;
   /** Header fields that drafts of rules ask for, lower case: recorded, so that they can be tried on this mail. */
   readonly draftFields: readonly string[];
   readonly pdfPolicy: PdfPolicy;

@@ -1,12 +1,12 @@
 /**
  * The rule books that one worker knows, by the log position of their publication. Only a book that it lacks is sent to it:
- * with thousands of rules it is larger than most mails.
+ * with thousands of rules it is larger than most mails. The same holds for the owners of mail domains.
  */
 import { type CompiledRuleBook, compileRuleBook } from '#domain/policy/compile.ts';
 import { fieldsAskedBy } from '#domain/policy/decision-record.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
 import type { AskFacts } from './decision.ts';
-import type { Ask, SentRuleBook } from './facts.ts';
+import type { Ask, FactsAnswer, SentRuleBook } from './facts.ts';
 
 export interface PolicySnapshot {
   readonly book: CompiledRuleBook;
@@ -21,10 +21,14 @@ type Known = ReadonlyMap<string, PolicySnapshot & Pick<SentRuleBook, 'owner'>>;
 
 export function knownRuleBooks(ask: Ask): AskFacts<PolicySnapshot> {
   let latest: Known = new Map();
+  let latestOwners: Pick<FactsAnswer, 'domainOwners' | 'ownersEdition'> = { domainOwners: {} };
   return async (question) => {
     // Held here while the question is under way: another mail may bring newer rule books meanwhile.
     const known = latest;
-    const facts = await ask('facts', { ...question, ruleBooks: [...known.keys()] });
+    const { domainOwners, ownersEdition } = latestOwners;
+    const answer = await ask('facts', { ...question, ruleBooks: [...known.keys()], ownersEdition });
+    const facts = answer.ownersEdition === ownersEdition ? { ...answer, domainOwners } : answer;
+    latestOwners = { domainOwners: facts.domainOwners, ownersEdition: facts.ownersEdition };
     const sent = new Map(facts.newRuleBooks.map((book) => [book.position, snapshotOf(book)]));
     if (sent.size > 0) latest = withNewer(latest, sent);
     const policyAt = (position: string): PolicySnapshot => {

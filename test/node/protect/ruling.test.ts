@@ -4,7 +4,8 @@ import { describe, it } from 'node:test';
 import { plainClaim } from '#domain/mail/author.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import { type Ruling, rulingOf } from '#node/protect/answers/ruling.ts';
-import type { FactsQuestion } from '#node/protect/line/facts.ts';
+import type { Ask, FactsQuestion } from '#node/protect/line/facts.ts';
+import { knownRuleBooks } from '#node/protect/line/rule-books.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { type Happening, recorded } from '../../projections/history.ts';
 
@@ -46,6 +47,35 @@ function rulingFor(question: Partial<FactsQuestion>, boundTo: string | null = nu
   } as const;
   return rulingOf(models, { ...base, recipients: [], ...question }, boundTo);
 }
+
+describe('the owners of mail domains', () => {
+  it('go to a worker once, and again when a domain changes', async () => {
+    const models = new ReadModels();
+    const events = recorded(...HISTORY, ...domain('library.example', 'town'));
+    for (const event of events.slice(0, HISTORY.length)) models.apply(event);
+    const sent: number[] = [];
+    const answer = async (_: 'facts', question: FactsQuestion): Promise<object> => {
+      const { ruleBook, newRuleBooks, owners } = rulingOf(models, question, null);
+      sent.push(Object.keys(owners.domainOwners).length);
+      return { ruleBook, newRuleBooks, ...owners, recipients: [] };
+    };
+    const askFacts = knownRuleBooks(answer as Ask);
+    const mail = {
+      sender: null,
+      claim: plainClaim(null),
+      zone: 'inside',
+      receivedAtMs: 1,
+      recipients: [],
+    } as const;
+    const owners = async (): Promise<object> => (await askFacts(mail)).facts.domainOwners;
+    const before = { 'hospital.example': 'first', 'town.example': 'town', 'school.example': 'school' };
+    assert.deepEqual([await owners(), await owners()], [before, before]);
+    for (const event of events.slice(HISTORY.length)) models.apply(event);
+    const after = { ...before, 'library.example': 'town' };
+    assert.deepEqual([await owners(), await owners()], [after, after]);
+    assert.deepEqual(sent, [3, 0, 4, 0]);
+  });
+});
 
 describe('the rule book that decides', () => {
   it('is that of the author for mail from inside, for each recipient', () => {
