@@ -27,12 +27,18 @@ export interface LineStateTeller {
 
 export function lineStateTeller({ lineState: path }: Pick<Layout, 'lineState'>): LineStateTeller {
   const reasons = new Map<string, string>();
+  const counts = new Map<string, number>();
   let facts = 0;
   let told = '';
 
+  function count(reason: string, more: 1 | -1): void {
+    const mails = (counts.get(reason) ?? 0) + more;
+    if (mails > 0) counts.set(reason, mails);
+    else counts.delete(reason);
+  }
+
   function tell(): void {
-    const byReason = Object.groupBy([...reasons.values()], (reason) => reason);
-    const waits = Object.entries(byReason).map(([reason, all = []]) => ({ reason, mails: all.length }));
+    const waits = [...counts].map(([reason, mails]) => ({ reason, mails }));
     const text = JSON.stringify({ v: 1, facts, waits });
     if (text === told) return;
     mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
@@ -47,9 +53,15 @@ export function lineStateTeller({ lineState: path }: Pick<Layout, 'lineState'>):
       facts = count;
       tell();
     },
-    mail(spoolId, reason) {
-      if (reason === null ? !reasons.delete(spoolId) : reasons.get(spoolId) === reason) return;
-      if (reason !== null) reasons.set(spoolId, reason.slice(0, REASON_CHARS_MAX));
+    mail(spoolId, given) {
+      const [before, reason] = [reasons.get(spoolId), given?.slice(0, REASON_CHARS_MAX)];
+      if (reason === before) return;
+      if (before !== undefined) count(before, -1);
+      if (reason === undefined) reasons.delete(spoolId);
+      else {
+        reasons.set(spoolId, reason);
+        count(reason, 1);
+      }
       tell();
     },
   };
