@@ -81,11 +81,15 @@ export const isDamaged = (holdId: string): boolean => holdId.slice(-DIGEST_CHARS
 
 /** All that are held; null beside those whose sidecar was lost, which costs its texts, not the mail. */
 export function heldMails(layout: HoldFolder): { holdId: string; spoolId: string; held: HeldMail | null }[] {
+  return holdsIn(layout).map((hold) => ({ ...hold, held: sidecar(layout, hold.holdId) }));
+}
+
+function holdsIn(layout: HoldFolder): { holdId: string; spoolId: string }[] {
   return namesIn(layout).flatMap((name) => {
     if (!name.endsWith(SPOOL_FILE_SUFFIX)) return [];
     const holdId = name.slice(0, -SPOOL_FILE_SUFFIX.length);
     const spoolId = spoolIdOfHold(holdId);
-    return spoolId === null ? [] : [{ holdId, spoolId, held: sidecar(layout, holdId) }];
+    return spoolId === null ? [] : [{ holdId, spoolId }];
   });
 }
 
@@ -159,9 +163,10 @@ export function dropStaleHolds(
   recipients: readonly string[],
   kept: ReadonlySet<string>,
 ): void {
-  for (const { holdId, spoolId: of, held } of heldMails(layout)) {
-    if (of !== spoolId || kept.has(holdId) || !held) continue;
-    if (held.recipients.every((address) => recipients.includes(address))) remove(layout, holdId);
+  const tried = new Set(recipients);
+  for (const { holdId, spoolId: of } of holdsIn(layout)) {
+    if (of !== spoolId || kept.has(holdId)) continue;
+    if (sidecar(layout, holdId)?.recipients.every((address) => tried.has(address))) remove(layout, holdId);
   }
 }
 
