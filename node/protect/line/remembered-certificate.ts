@@ -4,7 +4,7 @@
  */
 import { readCertificate, type X509Certificate } from '#node/crypto/x509/certificate.ts';
 
-const REMEMBERED_MAX = 500; // The busy partners and senders of a large house.
+const REMEMBERED_MAX = 1200; // More than the recipients of one mail, or each would push out the next before its turn.
 const REMEMBERED_BYTES_MAX = 8192; // Usual ones have one or two KB; strangers cannot fill the memory with large ones.
 
 /** By their octets, so that whoever asks cannot get the one of another; the one used longest ago first. */
