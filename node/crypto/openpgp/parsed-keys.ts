@@ -10,7 +10,7 @@ import { packetsOf, TAG } from './packets.ts';
 
 export const KEY_BYTES_MAX = 1024 * 1024; // A key of a well-known person with a thousand certifications has about 500 KiB.
 export const KEY_SIGNATURES_MAX = 2_000; // About 0.3 ms each to check: below a second.
-const KEPT_MAX = 500;
+const KEPT_MAX = 1200; // More than the recipients of one mail, or each would push out the next before its turn.
 
 /** A partner's clock may be ahead by so much: a key made just now is no key of the future. */
 export const CLOCK_SKEW_MS = 10 * 60_000;
