@@ -212,8 +212,8 @@ export function withRecord(parts: MailParts, { of, record }: TraceRecord): MailP
 function decidedAnew(parts: MailParts, record: Decided): MailParts {
   const { decided, holds = [] } = parts;
   const earlier = (decided?.recipients ?? []).map((r) => ({ ...r, atMs: r.atMs ?? decided?.atMs ?? 0 }));
-  const isDecided = ({ recipient }: { recipient: string }): boolean =>
-    record.recipients.some((r) => r.recipient === recipient);
+  const again = new Set(record.recipients.map(({ recipient }) => recipient));
+  const isDecided = ({ recipient }: { recipient: string }): boolean => again.has(recipient);
   const ended = earlier
     .filter((r) => r.end === 'hold' && r.atMs < record.atMs && isDecided(r))
     .map(({ atMs, recipient, why }): EarlierHold => ({ atMs, recipient, why }));

@@ -34,12 +34,13 @@ function attemptsOf(sent: readonly Sent[]): DeliveryAttempt[] {
 }
 
 /** What left because of the mail and is no copy of it. */
-function reportsOf({ decided, sent }: MailParts): MailTrace['reports'] {
+function othersSent({ decided, sent }: MailParts): Sent[] {
   const copies = new Set(decided?.recipients.flatMap((r) => r.copies.map((copy) => copy.queueId)));
-  const reports = Object.groupBy(
-    decided ? sent.filter((record) => !copies.has(record.queueId)) : [],
-    (record) => record.queueId,
-  );
+  return decided ? sent.filter((record) => !copies.has(record.queueId)) : [];
+}
+
+function reportsOf(others: readonly Sent[]): MailTrace['reports'] {
+  const reports = Object.groupBy(others, (record) => record.queueId);
   return Object.entries(reports).map(([queueId, records = []]) => ({
     queueId,
     recipients: [...new Set(records.flatMap((record) => record.recipients))],
@@ -47,20 +48,20 @@ function reportsOf({ decided, sent }: MailParts): MailTrace['reports'] {
   }));
 }
 
+type DecidedRecipient = NonNullable<MailParts['decided']>['recipients'][number];
+
 /** Of a mail that went to webmail for this recipient; null: it did not. */
-export function mailboxMarks(
-  { decided, sent, mailbox = [] }: MailParts,
-  recipient: string,
+function mailboxMarks(
+  { mailbox = [] }: MailParts,
+  { recipient, copies }: DecidedRecipient,
+  others: readonly Sent[],
 ): MailboxMark[] | null {
-  const copies = decided?.recipients.find((one) => one.recipient === recipient)?.copies ?? [];
   const readers = copies.flatMap((copy) => (copy.protection === 'webmail' ? [copy.deliverTo] : []));
   const known = mailbox.filter((one) => one.recipient === recipient || readers.includes(one.recipient));
   if (readers.length === 0 && known.length === 0) return null;
-  const ofMail = new Set(decided?.recipients.flatMap((one) => one.copies.map(({ queueId }) => queueId)));
   // The word to her that a letter is there is a mail of its own.
-  const told = sent.find(
-    ({ event, queueId, recipients }) =>
-      event === 'delivered' && !ofMail.has(queueId) && recipients.some((one) => readers.includes(one)),
+  const told = others.find(
+    ({ event, recipients }) => event === 'delivered' && recipients.some((one) => readers.includes(one)),
   );
   return [
     ...(told ? [{ atMs: told.atMs, act: 'announced' as const }] : []),
@@ -81,13 +82,19 @@ export const momentOf = (parts: MailParts, spoolId: string): string =>
   `${timeText(timeOf(parts))}!${spoolId}`;
 export const idOf = (moment: string): string => moment.slice(TIME_HEX_CHARS + 1);
 
-function mailboxOf(parts: MailParts, recipient: string): { mailbox?: MailboxMark[] } {
-  const mailbox = mailboxMarks(parts, recipient);
+function mailboxOf(
+  parts: MailParts,
+  recipient: DecidedRecipient,
+  others: readonly Sent[],
+): { mailbox?: MailboxMark[] } {
+  const mailbox = mailboxMarks(parts, recipient, others);
   return mailbox === null ? {} : { mailbox };
 }
 
 export function traceOf(spoolId: string, parts: MailParts): MailTrace {
   const { received, decided } = parts;
+  const others = othersSent(parts);
+  const whom = new Map([...parts.sent, ...(parts.acts ?? [])].map((one) => [one, new Set(one.recipients)]));
   const decision = decided && {
     atMs: decided.atMs,
     position: decided.position,
@@ -97,16 +104,17 @@ export function traceOf(spoolId: string, parts: MailParts): MailTrace {
     stages: decided.stages,
     recipients: decided.recipients.map((r) => ({
       ...r,
-      ...mailboxOf(parts, r.recipient),
+      ...mailboxOf(parts, r, others),
       acts: (parts.acts ?? [])
-        .filter(({ recipients }) => recipients.includes(r.recipient))
+        .filter((act) => whom.get(act)?.has(r.recipient))
         .map(({ atMs, act, by, reason }) => ({ atMs, act, by, reason })),
       copies: r.copies.map((copy) => ({
         ...copy,
         attempts: attemptsOf(
           parts.sent.filter(
-            ({ queueId, recipients }) =>
-              queueId === copy.queueId && (recipients.length === 0 || recipients.includes(copy.deliverTo)),
+            (one) =>
+              one.queueId === copy.queueId &&
+              (one.recipients.length === 0 || whom.get(one)?.has(copy.deliverTo)),
           ),
         ),
       })),
@@ -130,7 +138,7 @@ export function traceOf(spoolId: string, parts: MailParts): MailTrace {
       ...(received.cloud !== undefined && { cloud: received.cloud }),
     },
     decision,
-    reports: reportsOf(parts),
+    reports: reportsOf(others),
     looks: (parts.looks ?? []).map(({ atMs, by }) => ({ atMs, by })),
     state: stateOf(decision),
   };

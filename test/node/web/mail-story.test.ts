@@ -10,7 +10,7 @@ import {
   readTraceLine,
   withRecord,
 } from '#node/web/mails/trace-records.ts';
-import { mailboxMarks, traceOf } from '#node/web/mails/trace-story.ts';
+import { traceOf } from '#node/web/mails/trace-story.ts';
 import { HELD_ID, journals } from './trace-fixture.ts';
 
 const [, held] = journals.protect;
@@ -81,10 +81,13 @@ describe('a mail in webmail', () => {
     );
   });
 
+  const marksIn = (known: typeof parts) =>
+    traceOf(HELD_ID, known).decision?.recipients.find(({ recipient }) => recipient === otto)?.mailbox;
+
   it('is the same from two gateways, in any order', () => {
     const other = partsOf([['protect', decided], mark('read', 3_000)] as unknown as typeof LINES);
     const marks = [mergedParts(parts, other), mergedParts(other, parts)].map((one) =>
-      mailboxMarks(one, otto)?.map(({ act: what, atMs: at }) => [what, at - atMs]),
+      marksIn(one)?.map(({ act: what, atMs: at }) => [what, at - atMs]),
     );
     assert.deepEqual(marks[0], marks[1]);
     assert.deepEqual(marks[0]?.[1], ['read', 3_000]);
@@ -94,7 +97,7 @@ describe('a mail in webmail', () => {
     const [first] = traceOf(HELD_ID, parts).decision?.recipients ?? [];
     assert.ok(first);
     assert.equal(plainAnswer(first).kind, 'mailbox');
-    assert.equal(mailboxMarks(partsOf(LINES), otto), null);
+    assert.equal(marksIn(partsOf(LINES)), undefined);
   });
 });
 
