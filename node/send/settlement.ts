@@ -15,6 +15,7 @@ import type { PatienceOf } from './patience.ts';
 import type { ReportKind, Reports } from './reports.ts';
 import { nextStep } from './retry-schedule.ts';
 import { noteAnswer, type Round, recipientAt, stateAfter, type Wish, waitingOf } from './round.ts';
+import { roundMarks } from './round-marks.ts';
 import type { SendTrace, SendTraceRecord } from './send-trace.ts';
 import type { StateJournal } from './state-journal.ts';
 
@@ -53,6 +54,7 @@ export interface Settlement {
 
 export function settlement(ports: SettlementPorts): Settlement {
   const { journal, reports, now } = ports;
+  const mark = roundMarks(journal, now);
 
   function trace(
     round: Round,
@@ -164,10 +166,7 @@ export function settlement(ports: SettlementPorts): Settlement {
       for (const [n, index] of failed.entries()) noteAnswer(round, index, failedAnswers[n] as Answer);
     }
     // With other recipients still under way the marks cannot wait for them.
-    if ((round.openJobs > 1 || more) && done.length + failed.length > 0) {
-      const { delayTold } = round;
-      await journal.put(stateAfter(round, { nextAtMs: now(), held: false, delayTold }));
-    }
+    if ((round.openJobs > 1 || more) && done.length + failed.length > 0) await mark(round);
   }
 
   async function ended(round: Round): Promise<void> {
