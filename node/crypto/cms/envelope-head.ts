@@ -13,8 +13,9 @@ import {
   matchRecipient,
   type RecipientMatch,
 } from './recipient-match.ts';
+import { entryFinder, SEEN_BYTES_MAX, type SeenRecipients } from './seen-recipients.ts';
 
-/** Two certificates of a mail to the largest list that an envelope takes; each is looked at and forgotten. */
+/** Two certificates of a mail to the largest list that an envelope takes. */
 const RECIPIENTS_MAX = 20_000;
 const RECIPIENT_BYTES_MAX = 64 * 1024; // One agreement may carry many recipients.
 export const ALGORITHM_BYTES_MAX = 4096;
@@ -33,7 +34,7 @@ export interface Head {
 }
 
 /** Up to the encrypted octets. Throws Asn1Error. */
-export function readHead(stream: BerStream, keys: readonly DecryptionKey[]): Head {
+export function readHead(stream: BerStream, keys: readonly DecryptionKey[], seen: SeenRecipients = {}): Head {
   const type = enterContentInfo(stream);
   if (type !== OID.envelopedData && type !== OID.authEnvelopedData) {
     throw new Asn1Error('malformed', 'not an encrypted message');
@@ -43,7 +44,7 @@ export function readHead(stream: BerStream, keys: readonly DecryptionKey[]): Hea
   stream.enter(TAG.sequence);
   stream.element(ALGORITHM_BYTES_MAX); // The version says nothing that the structure does not.
   if (stream.peek === contextTag(0, true)) stream.element(SKIPPED_BYTES_MAX);
-  const { match, usesDiffieHellman } = readRecipients(stream, keys);
+  const { match, usesDiffieHellman } = readRecipients(stream, keys, seen);
   stream.enter(TAG.sequence);
   const contentType = readType(stream);
   const algorithm = readAlgorithm(new BerCursor(stream.element(ALGORITHM_BYTES_MAX)));
@@ -57,16 +58,29 @@ export function readHead(stream: BerStream, keys: readonly DecryptionKey[]): Hea
 function readRecipients(
   stream: BerStream,
   keys: readonly DecryptionKey[],
+  seen: SeenRecipients,
 ): Pick<Head, 'match' | 'usesDiffieHellman'> {
   let match: RecipientMatch | null = null;
   let usesDiffieHellman = false;
+  if (seen.entriesFor) stream.element(SKIPPED_BYTES_MAX);
+  for (const raw of seen.entriesFor?.(keys) ?? entriesIn(stream, seen)) {
+    match ??= matchRecipient(raw, keys);
+    usesDiffieHellman ||= match === null && isDiffieHellman(raw);
+  }
+  return { match, usesDiffieHellman: usesDiffieHellman && match === null };
+}
+
+function* entriesIn(stream: BerStream, seen: SeenRecipients): Generator<Uint8Array> {
+  const kept: Uint8Array[] = [];
+  let sizeBytes = 0;
   stream.enter(TAG.set);
   for (let count = 0; stream.peek !== null; count++) {
     if (count >= RECIPIENTS_MAX) throw new Asn1Error('too-large', 'too many recipients');
     const raw = stream.element(RECIPIENT_BYTES_MAX);
-    match ??= matchRecipient(raw, keys);
-    usesDiffieHellman ||= match === null && isDiffieHellman(raw);
+    sizeBytes += raw.length;
+    if (sizeBytes <= SEEN_BYTES_MAX) kept.push(raw);
+    yield raw;
   }
   stream.leave();
-  return { match, usesDiffieHellman: usesDiffieHellman && match === null };
+  if (sizeBytes <= SEEN_BYTES_MAX) seen.entriesFor = entryFinder(kept);
 }

@@ -20,6 +20,7 @@ import {
 import { ALGORITHM_BYTES_MAX, type Head, readHead, SKIPPED_BYTES_MAX } from './envelope-head.ts';
 import { keyStrength } from './key-strength.ts';
 import type { DecryptionKey, RecipientMatch, UnwrapPort } from './recipient-match.ts';
+import type { SeenRecipients } from './seen-recipients.ts';
 
 /** Decrypted content that waits in memory for its tag; more is decrypted twice. */
 const HELD_BYTES_MAX = 1024 * 1024;
@@ -29,6 +30,8 @@ export interface OpenRequest {
   readonly cms: () => Iterable<Uint8Array>;
   /** Of the one envelope recipient; the first recipient in the message that is one of them is taken. */
   readonly keys: readonly DecryptionKey[];
+  /** Where the message is opened for several recipients: the same for all of them, empty at first. */
+  readonly seen?: SeenRecipients;
   readonly port: UnwrapPort;
   readonly onContent: (piece: Uint8Array) => void;
   /** The weak ciphers that are read, too. */
@@ -55,7 +58,7 @@ export interface OpenReport {
 export async function openEnvelope(request: OpenRequest): Promise<OpenReport> {
   const stream = new BerStream(request.cms());
   try {
-    const head = readHead(stream, request.keys);
+    const head = readHead(stream, request.keys, request.seen);
     const refusal = refusalOf(head, request.weakCiphers);
     if (refusal !== null) return { ...reportOf(head), ...refusal };
     const { cipher, match } = head as { cipher: ReadCipher; match: RecipientMatch };
@@ -189,7 +192,7 @@ function openAuthenticated(
 function again<T>(request: OpenRequest, read: (stream: BerStream) => T): T {
   const stream = new BerStream(request.cms());
   try {
-    readHead(stream, []);
+    readHead(stream, [], request.seen);
     return read(stream);
   } finally {
     stream.close();

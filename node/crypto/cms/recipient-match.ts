@@ -41,26 +41,36 @@ export interface RecipientMatch {
 
 /** Null when none of the keys is meant. Throws Asn1Error. */
 export function matchRecipient(raw: Uint8Array, keys: readonly DecryptionKey[]): RecipientMatch | null {
-  const info = readBer(raw);
-  if (info.tag === TAG.sequence) return matchTransport(info.children(), keys);
-  if (info.isContext(1)) return matchAgreement(info.children(), keys);
-  return info.isContext(4) ? matchEncapsulation(info.children(), keys) : null; // Others need passwords or shared keys.
+  return matchBy(raw, (name, types) => {
+    const fits = ({ certificate }: DecryptionKey) =>
+      isNamed(certificate, name) && types.includes(certificate.publicKey?.asymmetricKeyType ?? '');
+    return keys.find(fits) ?? null;
+  });
 }
 
-function keyNamed(
-  keys: readonly DecryptionKey[],
-  name: CertificateName,
-  types: readonly string[],
-): DecryptionKey | null {
-  const fits = ({ certificate }: DecryptionKey) =>
-    isNamed(certificate, name) && types.includes(certificate.publicKey?.asymmetricKeyType ?? '');
-  return keys.find(fits) ?? null;
+/** All that `matchRecipient` would compare keys with. Throws Asn1Error. */
+export function namesInRecipient(raw: Uint8Array): CertificateName[] {
+  const names: CertificateName[] = [];
+  matchBy(raw, (name) => {
+    names.push(name);
+    return null;
+  });
+  return names;
+}
+
+type KeyNamed = (name: CertificateName, types: readonly string[]) => DecryptionKey | null;
+
+function matchBy(raw: Uint8Array, keyNamed: KeyNamed): RecipientMatch | null {
+  const info = readBer(raw);
+  if (info.tag === TAG.sequence) return matchTransport(info.children(), keyNamed);
+  if (info.isContext(1)) return matchAgreement(info.children(), keyNamed);
+  return info.isContext(4) ? matchEncapsulation(info.children(), keyNamed) : null; // Others need passwords or shared keys.
 }
 
 /** KeyTransRecipientInfo (RFC 5652 §6.2.1). */
-function matchTransport(fields: BerCursor, keys: readonly DecryptionKey[]): RecipientMatch | null {
+function matchTransport(fields: BerCursor, keyNamed: KeyNamed): RecipientMatch | null {
   fields.number();
-  const key = keyNamed(keys, readCertificateName(fields.next()), ['rsa']);
+  const key = keyNamed(readCertificateName(fields.next()), ['rsa']);
   if (key === null) return null;
   const transport = readTransport(readAlgorithm(fields));
   const ciphertext = fields.octets();
@@ -75,10 +85,10 @@ function matchTransport(fields: BerCursor, keys: readonly DecryptionKey[]): Reci
 }
 
 /** OtherRecipientInfo (RFC 5652 §6.2.5) with a KEMRecipientInfo (RFC 9629 §3); other kinds are not for us. */
-function matchEncapsulation(fields: BerCursor, keys: readonly DecryptionKey[]): RecipientMatch | null {
+function matchEncapsulation(fields: BerCursor, keyNamed: KeyNamed): RecipientMatch | null {
   if (fields.oid() !== OID.kemRecipient) return null;
   const info = readEncapsulation(fields.sequence());
-  const key = keyNamed(keys, info.name, ['ml-kem-512', 'ml-kem-768', 'ml-kem-1024']);
+  const key = keyNamed(info.name, ['ml-kem-512', 'ml-kem-768', 'ml-kem-1024']);
   if (key === null) return null;
   const { ciphertext, unwrap, text } = info;
   if (unwrap === null) return unsupported(key);
@@ -113,7 +123,7 @@ export function isDiffieHellman(raw: Uint8Array): boolean {
 }
 
 /** KeyAgreeRecipientInfo (RFC 5652 §6.2.2). */
-function matchAgreement(fields: BerCursor, keys: readonly DecryptionKey[]): RecipientMatch | null {
+function matchAgreement(fields: BerCursor, keyNamed: KeyNamed): RecipientMatch | null {
   fields.number();
   const originator = fields.next().children().next(); // [0] EXPLICIT
   const userKeying = fields.optionalContext(1)?.children().octets() ?? null;
@@ -122,7 +132,7 @@ function matchAgreement(fields: BerCursor, keys: readonly DecryptionKey[]): Reci
   fields.finish();
   while (!recipients.atEnd) {
     const recipient = recipients.sequence();
-    const key = keyNamed(keys, readRecipientName(recipient.next()), ['ec', 'x25519']);
+    const key = keyNamed(readRecipientName(recipient.next()), ['ec', 'x25519']);
     const wrapped = recipient.octets();
     if (key !== null) return agreement({ key, originator, userKeying, algorithm, wrapped });
   }

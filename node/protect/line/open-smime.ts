@@ -8,10 +8,12 @@ import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail
 import { inspect, lineEndsToCrlf } from '#domain/mime/findings.ts';
 import { windowOf } from '#domain/mime/octets.ts';
 import { decodedBody, decodedFront } from '#domain/mime/transfer.ts';
+import type { MimeEntity } from '#domain/mime/tree.ts';
 import { cmsTypeOf } from '#node/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/crypto/cms/compressed.ts';
 import { openEnvelope } from '#node/crypto/cms/open-envelope.ts';
 import { readSigned, type SignedReport } from '#node/crypto/cms/read-signed.ts';
+import type { SeenRecipients } from '#node/crypto/cms/seen-recipients.ts';
 import { sealedScratch } from '#node/spool/sealed-scratch.ts';
 import { announce } from './announce.ts';
 import { certificateForAnswers } from './certificate-for-answers.ts';
@@ -36,10 +38,16 @@ export async function openCms(mail: OpeningMail, context: OpenContext): Promise<
 
 type Source = () => Iterable<Uint8Array>;
 
+/** An entity is opened once for each recipient of the mail. */
+const seenIn = new WeakMap<MimeEntity, SeenRecipients>();
+
 async function openEncrypted(mail: OpeningMail, cms: Source, context: OpenContext): Promise<LayerEnd> {
   const scratch = sealedScratch(context.ports.settings.layout.scratch);
+  const seen = seenIn.get(mail.entity) ?? {};
+  seenIn.set(mail.entity, seen);
   const report = await openEnvelope({
     cms,
+    seen,
     keys: context.recipient.decryptCertificates.map((own) => ({
       keyId: own.keyId,
       certificate: rememberedCertificate(own.certificate),

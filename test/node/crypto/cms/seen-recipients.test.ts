@@ -1,0 +1,60 @@
+/** A message for several of our people: each is told what they would be told alone, from the entries that concern them. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { wholeOf } from '#node/crypto/cms/content.ts';
+import { envelop } from '#node/crypto/cms/envelope.ts';
+import { type OpenReport, openEnvelope } from '#node/crypto/cms/open-envelope.ts';
+import type { EnvelopeRecipient } from '#node/crypto/cms/recipient-info.ts';
+import type { SeenRecipients } from '#node/crypto/cms/seen-recipients.ts';
+import { contentOf, MAIL } from './messages.ts';
+import { People, type Person } from './people.ts';
+
+const people = new People();
+const named = (['rsa-2048', 'p-256', 'x25519'] as const).map((kind) => people.person(kind));
+const stranger = people.person('p-384');
+
+function enveloped(namedBy: EnvelopeRecipient['namedBy']): Buffer {
+  const recipients = named.map(
+    ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', namedBy }) as const,
+  );
+  return wholeOf(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+}
+
+const opened = (cms: Buffer, { decryption }: Person, seen: SeenRecipients): Promise<OpenReport> =>
+  openEnvelope({
+    cms: () => [cms],
+    keys: [decryption],
+    port: people.port,
+    onContent: () => {},
+    weakCiphers: [],
+    seen,
+  });
+
+describe('a message that was read for another recipient', () => {
+  for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const)
+    it(`opens for those whom it names by ${namedBy}, each by one entry, and for nobody else`, async () => {
+      const [cms, seen]: [Buffer, SeenRecipients] = [enveloped(namedBy), {}];
+      const told: unknown[] = [];
+      for (const one of [...named, stranger])
+        told.push([(await opened(cms, one, seen)).keyId, seen.entriesFor?.([one.decryption]).length]);
+      assert.deepEqual(told, [...named.map(({ name }) => [name, 1]), [null, 0]]);
+    });
+
+  it('fails as it would for each alone, where an entry is damaged', async () => {
+    const whole = enveloped('issuer-and-serial');
+    let differing = 0;
+    for (const { certificate } of named) {
+      const cms = Buffer.from(whole);
+      cms[cms.indexOf(certificate.serialOctets) - 2] = 0x04; // No INTEGER.
+      const seen: SeenRecipients = {};
+      const outcomes = new Set<string>();
+      for (const one of [...named, stranger, ...named]) {
+        const report = await opened(cms, one, seen);
+        assert.deepEqual(report, await opened(cms, one, {}));
+        outcomes.add(report.outcome);
+      }
+      if (outcomes.size > 1) differing += 1;
+    }
+    assert.ok(differing > 0, 'somebody stands before a damaged entry');
+  });
+});
