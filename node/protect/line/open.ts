@@ -20,7 +20,7 @@ import type { UnpackWinmail, WeakCipher } from '#domain/policy/rule-book.ts';
 import { sealedScratch } from '#node/spool/sealed-scratch.ts';
 import { keepAttachedCertificates } from './attached-certificates.ts';
 import { disarmed, disarmUnproven } from './disarm-version.ts';
-import type { FactsAnswer } from './facts.ts';
+import type { FactsAnswer, RecipientKeys } from './facts.ts';
 import { entityOf, type OpenContext } from './layer.ts';
 import type { LinePorts } from './line-ports.ts';
 import { newBudget } from './open-layers.ts';
@@ -51,6 +51,7 @@ export async function openMail(
   };
   const asWritten = { ...asItCame, verdict: withWriter(given) };
   const shared = new Map<string, Version>();
+  const byMeans = new Map<string, Version>();
   const budget = newBudget();
   let forAll: Version | null = null;
   for (const recipient of facts.recipients) {
@@ -64,6 +65,12 @@ export async function openMail(
       continue;
     }
     const { weakCiphers = [], unpackWinmail } = policyFor(recipient.address);
+    const means = facts.recipients.length > 1 ? meansOf(recipient, { weakCiphers, unpackWinmail }) : '';
+    const known = byMeans.get(means);
+    if (known) {
+      versions.set(recipient.address, known);
+      continue;
+    }
     const context: OpenContext = {
       recipient,
       ports,
@@ -82,9 +89,19 @@ export async function openMail(
     const key = facts.recipients.length > 1 ? keyOf(version) : ''; // It reads the whole mail.
     const same = shared.get(key) ?? version;
     shared.set(key, same);
+    byMeans.set(means, same);
     versions.set(recipient.address, same);
   }
   return { ...given, versions };
+}
+
+/** All of a recipient that opening depends on. It is the same for those who have only the keys of their mail domain, or none. */
+function meansOf({ decryptCertificates, decryptOpenPgp }: RecipientKeys, policy: OpenPolicy): string {
+  const hash = createHash('sha256').update(JSON.stringify(policy));
+  for (const { keyId, certificate } of decryptCertificates)
+    hash.update(`smime ${keyId} `).update(certificate);
+  for (const { keyId, publicKey } of decryptOpenPgp) hash.update(`openpgp ${keyId} `).update(publicKey);
+  return hash.digest('base64');
 }
 
 /** What From says must be the same. */
