@@ -6,8 +6,9 @@ import { type FSWatcher, watch } from 'node:fs';
 import { opendir } from 'node:fs/promises';
 import type { Log } from '#node/process/log.ts';
 
-const SCAN_MS = 10_000; // A lost notification costs a mail at most this time.
+const SCAN_MS = 10_000; // A lost notification costs a mail this time, and that of a listing.
 const NAMES_AT_ONCE = 256; // Between two turns of the event loop.
+const PAUSE_MS = 100; // After so many names: a long queue makes a listing last longer, not cost more in a second.
 
 export interface WatchedFolder {
   stop(): void;
@@ -29,23 +30,26 @@ export async function watchedFolder(
   });
   watcher.on('error', (error) => log.error({ folder, error: error.message }, 'folder cannot be watched'));
 
-  async function scan(): Promise<void> {
+  async function scan(isPaced: boolean): Promise<void> {
+    let names = 0;
     for await (const entry of await opendir(folder, { bufferSize: NAMES_AT_ONCE })) {
       if (stopped) return;
       tell(entry.name, true);
+      if (isPaced && ++names % NAMES_AT_ONCE === 0)
+        await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
   }
 
   function again(): void {
     if (stopped) return;
     timer = setTimeout(() => {
-      scan()
+      scan(true)
         .catch((error: Error) => log.error({ folder, error: error.message }, 'folder cannot be read'))
         .finally(again);
     }, SCAN_MS);
   }
 
-  await scan();
+  await scan(false);
   again();
   return {
     stop() {
