@@ -25,7 +25,7 @@ export function questionsAnswered(
       rmSync(path, { force: true });
       const pattern = domainPattern(domain);
       let waiting = 0;
-      scheduler.tryNow((_queueId, mail) => {
+      scheduler.tryNow((mail) => {
         const isMeant = pattern.isWaitedFor(mail);
         if (isMeant) waiting += 1;
         return isMeant;

@@ -72,7 +72,7 @@ export function commandsObeyed(ports: CommandPorts): (name: string) => void {
   }
 
   function tryDomain(domain: DomainPattern): void {
-    ports.scheduler.tryNow((_queueId, mail) => domain.isWaitedFor(mail));
+    ports.scheduler.tryNow((mail) => domain.isWaitedFor(mail));
   }
 
   async function obeyOne(act: Act, command: OneCommand, concerns?: Wish['concerns']): Promise<void> {
@@ -90,7 +90,7 @@ export function commandsObeyed(ports: CommandPorts): (name: string) => void {
         // Who names a held mail wants it to leave: a report that was refused, once its way is mended.
         tell('released', command); // First: it may have left before its mark is written.
         if (act === 'release' || journal.waiting.get(queueId)?.held) await setHeld(queueId, false);
-        ports.scheduler.tryNow((one) => one === queueId);
+        ports.scheduler.tryNow(queueId);
         return;
       case 'hold':
         if (!ports.scheduler.wish(queueId, wishFor('hold'))) await setHeld(queueId, true);

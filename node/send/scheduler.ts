@@ -14,8 +14,9 @@ import { type OpenMail, openMail } from './open-mail.ts';
 import type { OpenBox } from './queue-key.ts';
 import type { RetrySettings } from './retry-schedule.ts';
 import { newRound, type Round, recipientAt, unknownState, type Wish, waitingOf } from './round.ts';
+import { type Group, groupsOf } from './round-groups.ts';
 import { DAMAGED, roundJobs, spoolIdOf } from './round-jobs.ts';
-import { type DestinationSpec, ignoringDemands, type RouteOf } from './routes.ts';
+import type { RouteOf } from './routes.ts';
 import type { SendTrace } from './send-trace.ts';
 import type { Settlement } from './settlement.ts';
 import { type StateJournal, stateOf, type WaitingMail } from './state-journal.ts';
@@ -51,8 +52,8 @@ export interface Scheduler {
   take(queueId: string, listed: boolean): void;
   /** Takes what is due; now and then. */
   tick(): void;
-  /** Tries these mails now, whatever their time; held ones stay. */
-  tryNow(select: (queueId: string, mail: WaitingMail) => boolean): void;
+  /** Tries these mails now, or the one with this id, whatever their time; held ones stay. */
+  tryNow(select: string | ((mail: WaitingMail) => boolean)): void;
   /** For a mail that is under way; false when it is not. */
   wish(queueId: string, wish: Wish): boolean;
   /** For a mail that waits, also a held one: it is opened only for this. */
@@ -60,11 +61,6 @@ export interface Scheduler {
   /** Mails under way that somebody still waits for whom this fits. */
   underWayFor(fits: (address: string) => boolean): string[];
   stop(withinMs: number): Promise<void>;
-}
-
-interface Group {
-  readonly spec: DestinationSpec;
-  readonly indices: number[];
 }
 
 export function scheduler(ports: SchedulerPorts): Scheduler {
@@ -91,6 +87,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     mayCarry: () => journal.writable && !ports.isHalted(), // What could not be marked afterwards is not sent.
     onReachable,
   });
+  const calendar = dueMails({ journal, destinations, longestWaitMs });
   const jobs = roundJobs({ ...ports, now, finish, onUnreachable: (key) => unreachable.add(key) });
   for (const mail of journal.waiting.values())
     if (mail.unreachable !== null) unreachable.add(mail.unreachable);
@@ -143,7 +140,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     underWay.set(queueId, round);
     round.wish = earlyWishes.get(queueId) ?? null;
     earlyWishes.delete(queueId);
-    const groups = round.wish === null ? withRoom(round, groupsOf(round)) : [];
+    const groups = round.wish === null ? withRoom(round, groupsOf(round, ports.routeOf)) : [];
     round.openJobs = Math.max(1, groups.length);
     if (groups.length === 0) finish(round, Promise.resolve());
     // One content serves the only destination; with several each one reads it at its turn.
@@ -169,19 +166,6 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     await journal.put({ ...state, held: true, lastAnswer: DAMAGED });
   }
 
-  function groupsOf(round: Round): Group[] {
-    const groups = new Map<string, Group>();
-    for (const index of waitingOf(round)) {
-      const { address, comesBack } = recipientAt(round, index);
-      const routed = ports.routeOf(address, round.header.envelope.requireTls, comesBack, round.header);
-      const spec = round.header.ignoresTlsDemands ? ignoringDemands(routed) : routed;
-      const group = groups.get(spec.key) ?? { spec, indices: [] };
-      group.indices.push(index);
-      groups.set(spec.key, group);
-    }
-    return [...groups.values()];
-  }
-
   /** Those behind many others go on waiting on disk, for their turn. */
   function withRoom(round: Round, groups: Group[]): Group[] {
     const dialled = eager.get(round.queueId);
@@ -199,7 +183,12 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 
   function onReachable(key: string): void {
     if (!unreachable.delete(key)) return;
-    for (const mail of journal.waiting.values()) if (mail.unreachable === key) mail.nextAtMs = now();
+    for (const [queueId, mail] of journal.waiting) if (mail.unreachable === key) makeDue(queueId, mail);
+  }
+
+  function makeDue(queueId: string, mail: WaitingMail): void {
+    mail.nextAtMs = now();
+    calendar.note(queueId);
   }
 
   /** The link goes on with the next mail while this one is marked. */
@@ -211,6 +200,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       await settlement.ended(round);
       await honourLateWish(round);
       underWay.delete(round.queueId);
+      calendar.note(round.queueId);
     })();
     settling.add(run);
     void run.finally(() => settling.delete(run));
@@ -236,10 +226,10 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 
   function takeDue(): void {
     const nowMs = now();
-    for (const [queueId, mail] of journal.waiting)
-      if (mail.held && mail.heldUntilMs <= nowMs && !underWay.has(queueId)) removeExpired(queueId, mail);
+    for (const [queueId, mail] of calendar.expired(nowMs))
+      if (!underWay.has(queueId)) removeExpired(queueId, mail);
     let room = DUE_AT_ONCE - due.length;
-    for (const queueId of dueMails({ journal, destinations, longestWaitMs }, nowMs)) {
+    for (const queueId of calendar.due(nowMs)) {
       if (room <= 0) break;
       if (!underWay.has(queueId) && begun(queueId, due)) room -= 1;
     }
@@ -267,9 +257,11 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       /** One dial for each destination, not for each mail. */
       const dialled = new Set<string>();
       let room = DUE_AT_ONCE;
-      for (const [queueId, mail] of journal.waiting) {
-        if (mail.held || !select(queueId, mail)) continue;
-        mail.nextAtMs = now();
+      const isOne = typeof select === 'string';
+      for (const queueId of isOne ? [select] : journal.waiting.keys()) {
+        const mail = journal.waiting.get(queueId);
+        if (!mail || mail.held || !(isOne || select(mail))) continue;
+        makeDue(queueId, mail);
         if (room <= 0 || underWay.has(queueId)) continue;
         eager.set(queueId, dialled);
         if (begun(queueId, fresh)) room -= 1;

@@ -50,7 +50,7 @@ import { watchedFolder } from './watched-folder.ts';
 import { startCourier } from './webmail/courier.ts';
 import { openWebmailWays, type WebmailWays, waitsForWebmail } from './webmail-ways.ts';
 
-const TICK_MS = 250; // How late a retry may be; a pass over 100,000 waiting mails takes some milliseconds.
+const TICK_MS = 250; // How late a retry may be.
 const STOP_WITHIN_MS = 10_000; // Half of what the supervisor waits; a mail cut off is sent again after the next start.
 
 export const start: StartProcess = (context) => startSending(context, Date.now);
@@ -104,7 +104,7 @@ export async function startSending(
   };
   const { running, obey } = assemble(context, now, parts);
   const tryWebmail = (server?: string): void =>
-    running.tryNow((_queueId, { unreachable }) => waitsForWebmail(unreachable, server));
+    running.tryNow(({ unreachable }) => waitsForWebmail(unreachable, server));
   const courier = await startCourier({
     ...{ layout, now, log, dial: dialHost, watch: watchedFolder, onBack: tryWebmail },
     gateway: context.settings.node,
