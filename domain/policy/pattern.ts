@@ -23,17 +23,25 @@ function compileAddresses(written: string | readonly string[]): Matcher {
   return only !== undefined && patterns.length === 1 ? compileAddress(only) : compileMany(patterns);
 }
 
+let last = { given: '', lower: '' };
+
+/** One address is shown to rule after rule. */
+function lowerCase(address: string): string {
+  if (address !== last.given) last = { given: address, lower: address.toLowerCase() };
+  return last.lower;
+}
+
 /** Most conditions have one, and there may be a thousand of them. */
 function compileAddress(pattern: string): Matcher {
   const regexp = compileRegExp(pattern);
   if (regexp) return regexp;
   if (/[*?]/.test(pattern)) {
     const matches = compileJokers(pattern);
-    return (value) => matches(value.toLowerCase());
+    return (value) => matches(lowerCase(value));
   }
-  if (pattern.lastIndexOf('@') > 0) return (value) => value.toLowerCase() === pattern;
+  if (pattern.lastIndexOf('@') > 0) return (value) => lowerCase(value) === pattern;
   const end = pattern.startsWith('.') || pattern.startsWith('@') ? pattern : `@${pattern}`;
-  return (value) => value.toLowerCase().endsWith(end);
+  return (value) => lowerCase(value).endsWith(end);
 }
 
 function compileMany(patterns: readonly string[]): Matcher {
@@ -50,7 +58,7 @@ function compileMany(patterns: readonly string[]): Matcher {
     else domains.add(pattern.slice(pattern.indexOf('@') + 1));
   }
   return (value) => {
-    const address = value.toLowerCase();
+    const address = lowerCase(value);
     if (exact.has(address)) return true;
     const domain = domainOf(address);
     return domains.has(domain) || isBelow(domain, parents) || others.some((matches) => matches(address));
