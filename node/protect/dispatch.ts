@@ -7,7 +7,6 @@
  */
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Log } from '#node/process/log.ts';
 import type { SpooledJob } from '#node/protect/line/line.ts';
 import type { JobEnd, WorkerPool } from './worker-pool.ts';
@@ -18,6 +17,10 @@ const DOUBTS_MAX = 8; // With the waits between them almost a minute: a process 
 const FOR_EVER_MS = 600_000; // Time to put the right token in; then the mail is held.
 const LATER_MIN_MS = 200;
 const LATER_MAX_MS = 30_000; // When what was missing is back, mail flows again within half a minute.
+
+const SMALL_BYTES_MAX = 128 * 1024; // Above it the octets are most of the work.
+
+export const isSmallMail = ({ sizeBytes = Infinity }: SpooledJob): boolean => sizeBytes <= SMALL_BYTES_MAX;
 
 export interface DispatchPorts<R> {
   readonly pool: WorkerPool<SpooledJob, R>;
@@ -35,6 +38,7 @@ export interface DispatchPorts<R> {
 export interface Dispatcher {
   /** Takes a mail; the same id again is ignored while it is under way. */
   take(job: SpooledJob): void;
+  has(spoolId: string): boolean;
   /** Resolves when nothing is under way. */
   idle(): Promise<void>;
   /** Takes no more, ends waits; mails under way may still be settled. */
@@ -52,7 +56,7 @@ export function dispatcher<R>(
   let aloneChain: Promise<unknown> = Promise.resolve();
   let stopped = false;
   const waits = new Set<() => void>();
-  const markOf = (job: SpooledJob): string => join(marks, `${job.spoolId}.attempt`);
+  const markOf = (job: SpooledJob): string => `${marks}/${job.spoolId}.attempt`;
 
   async function bring(job: SpooledJob): Promise<void> {
     let crashes = attemptsOf(markOf(job));
@@ -144,6 +148,7 @@ export function dispatcher<R>(
         });
       underWay.set(job.spoolId, run);
     },
+    has: (spoolId) => underWay.has(spoolId),
     async idle() {
       while (underWay.size > 0) await Promise.all(underWay.values());
     },

@@ -62,7 +62,7 @@ import { openJournal } from '#node/trace/journal.ts';
 import { validateClient } from '#node/validate/client.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { challengeAnswers } from './answers/challenges.ts';
-import { dispatcher } from './dispatch.ts';
+import { dispatcher, isSmallMail } from './dispatch.ts';
 import { endMail } from './end-mail.ts';
 import { type LookJob, serveLooks } from './held-looks.ts';
 import { watchHeld } from './held-watch.ts';
@@ -73,16 +73,16 @@ import { type NewsJob, watchPartnerNews } from './partner-news.ts';
 import { tellPolicyUntil } from './policy-until.ts';
 import { publishReceivePolicy } from './receive-policy.ts';
 import { signReports } from './sign-reports.ts';
+import { useSmallPools } from './small-pools.ts';
 import { tellDevices } from './tell-devices.ts';
 import { tellDoor } from './tell-door.ts';
 import { openUnderWay } from './under-way.ts';
 import { workerPool } from './worker-pool.ts';
 import { writeWish } from './write-wish.ts';
 
-const MAILS_PER_WORKER = 8; // Enough to keep both cores busy while others wait for fsync and signatures.
-
 export const start: StartProcess = async (context) => {
   const { settings, layout, log } = context;
+  useSmallPools();
   await loadExtensions(settings.extensions);
   mkdirSync(layout.spoolHold, { recursive: true, mode: FOLDER_MODE });
   const ledger = ledgerClient(layout.ledgerSocket);
@@ -156,14 +156,7 @@ export const start: StartProcess = async (context) => {
     log,
   });
   const stopExternal = keepExternalCertificates({
-    ports: {
-      ledger,
-      keys,
-      fetch,
-      models,
-      nowMs,
-      seen: caughtUp,
-    },
+    ports: { ledger, keys, fetch, models, nowMs, seen: caughtUp },
     settings: caSettingsOf(settings),
     node,
     log,
@@ -180,7 +173,8 @@ export const start: StartProcess = async (context) => {
   const pool = workerPool<SpooledJob | NewsJob | LookJob, LineEnd>({
     entry: new URL('./worker.ts', import.meta.url),
     workers: settings.protect.workers,
-    perWorkerMax: MAILS_PER_WORKER,
+    perWorkerMax: 8, // Enough to keep both cores busy while others wait for fsync and signatures.
+    isSmall: (job) => 'spoolId' in job && isSmallMail(job),
     memoryMb: settings.protect.workerMemoryMb,
     timeoutMs: settings.protect.mailTimeoutMs,
     workerData: {
@@ -258,7 +252,7 @@ export const start: StartProcess = async (context) => {
   const stopReports = signReports({ layout, keys, finish, log });
   const runLevel = followRunLevel(layout, log);
   const isHalted = (): boolean => runLevel() === 'stopped';
-  const reader = spoolReader(layout, (mail) => dispatch.take(mail), isHalted);
+  const reader = spoolReader(layout, dispatch.take, isHalted, dispatch.has);
   return {
     async stop() {
       // Together: no mail is begun from here on, while the last ones end.

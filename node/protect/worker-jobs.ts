@@ -1,5 +1,6 @@
 /** A worker thread's side of `worker-pool.ts`: takes jobs, asks the main thread, tells how each job ended. */
-import { parentPort } from 'node:worker_threads';
+import { parentPort, receiveMessageOnPort } from 'node:worker_threads';
+import { inTurns } from '#node/process/in-turns.ts';
 import type { Ask } from '#node/protect/line/facts.ts';
 import { faultOf, mayBeForEver, waitReason } from './fault.ts';
 import type { FromWorker, ToWorker } from './worker-pool.ts';
@@ -7,7 +8,7 @@ import type { FromWorker, ToWorker } from './worker-pool.ts';
 export function serveJobs<Job>(begin: (ask: Ask) => (job: Job) => Promise<unknown>): void {
   const port = parentPort;
   if (!port) throw new Error('jobs are served in a worker thread');
-  const post = (message: FromWorker): void => port.postMessage(message);
+  const post = inTurns<FromWorker>((messages) => port.postMessage(messages));
 
   let nextAsk = 1;
   const asked = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
@@ -19,7 +20,12 @@ export function serveJobs<Job>(begin: (ask: Ask) => (job: Job) => Promise<unknow
     });
   const run = begin(ask);
 
-  port.on('message', (message: ToWorker) => {
+  port.on('message', (first: ToWorker[]) => {
+    for (let all: ToWorker[] | undefined = first; all; all = receiveMessageOnPort(port)?.message)
+      all.forEach(take);
+  });
+
+  function take(message: ToWorker): void {
     if ('job' in message) {
       run(message.input as Job).then(
         (report) => post({ done: message.job, report }),
@@ -42,5 +48,5 @@ export function serveJobs<Job>(begin: (ask: Ask) => (job: Job) => Promise<unknow
     asked.delete(message.answer);
     if (message.error === undefined) waiting?.resolve(message.value);
     else waiting?.reject(Object.assign(new Error(message.error.text), { code: message.error.code }));
-  });
+  }
 }

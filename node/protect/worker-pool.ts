@@ -6,13 +6,17 @@
  * Errors: `run` never rejects.
  */
 import { Worker } from 'node:worker_threads';
+import { inTurns } from '#node/process/in-turns.ts';
 import { isProgramAway } from './fault.ts';
+import { choosePlace, type WorkerLoad } from './worker-places.ts';
 
 export interface PoolOptions<J> {
   readonly entry: URL;
   readonly workers: number;
   /** Mails at once in one worker: they wait for fsync and signatures most of the time. */
   readonly perWorkerMax: number;
+  /** Several such jobs count as one (worker-places.ts); absent: none is. */
+  readonly isSmall?: (job: J) => boolean;
   readonly memoryMb: number;
   readonly timeoutMs: number;
   readonly workerData: unknown;
@@ -44,7 +48,7 @@ export interface WorkerPool<J, R> {
   stop(): Promise<void>;
 }
 
-/** Thread → main. */
+/** Thread → main; those of one turn of the event loop travel as one list, in both directions. */
 export type FromWorker =
   | { done: number; report: unknown }
   | { ask: number; question: string; params: unknown }
@@ -55,12 +59,11 @@ export type ToWorker =
   | { job: number; input: unknown }
   | { answer: number; value?: unknown; error?: { code?: string | undefined; text: string } };
 
-interface Slot {
+interface Slot extends WorkerLoad {
   readonly worker: Worker;
+  readonly post: (message: ToWorker) => void;
   readonly jobs: Map<number, (end: JobEnd<never>) => void>;
   readonly alone: boolean;
-  /** Places given away; counted at once, since a job is entered a moment after it got its place. */
-  taken: number;
 }
 
 export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
@@ -70,17 +73,21 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
   let draining = false;
   const shared: (Slot | null)[] = new Array(options.workers).fill(null);
   const all = new Set<Slot>();
-  const waiting: (() => void)[] = [];
+  const waiting: { readonly isSmall: boolean; enter(slot: Slot | null): void }[] = [];
 
   function open(alone: boolean): Slot {
     const worker = new Worker(options.entry, {
       workerData: options.workerData,
       resourceLimits: { maxOldGenerationSizeMb: options.memoryMb },
     });
-    const slot: Slot = { worker, jobs: new Map(), alone, taken: 0 };
+    const post = inTurns<ToWorker>((messages) => worker.postMessage(messages));
+    const slot: Slot = { worker, post, jobs: new Map(), alone, small: 0, large: 0, heardAtMs: 0 };
     all.add(slot);
     let end: JobEnd<never> = { kind: 'crashed', reason: 'worker ended' };
-    worker.on('message', (message: FromWorker) => receive(slot, message));
+    worker.on('message', (messages: FromWorker[]) => {
+      slot.heardAtMs = performance.now();
+      for (const message of messages) receive(slot, message);
+    });
     worker.on('error', (error) => {
       const reason = error.message;
       end = isProgramAway(error) ? { kind: 'later', reason, doubtful: false } : { kind: 'crashed', reason };
@@ -96,7 +103,7 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
 
   function receive(slot: Slot, message: FromWorker): void {
     if ('ask' in message) {
-      const post = (reply: ToWorker): void => slot.worker.postMessage(reply);
+      const { post } = slot;
       options.answer(message.question, message.params).then(
         (value) => post({ answer: message.ask, value }),
         ({ code, message: text }: Error & { code?: string }) =>
@@ -116,37 +123,39 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
     }
   }
 
-  function freeSlot(): Slot | null {
-    let best: Slot | null = null;
-    for (let i = 0; i < shared.length; i++) {
-      const slot = shared[i] ?? null;
-      if (slot === null) {
-        if (best === null || best.taken > 0) {
-          const opened = open(false);
-          shared[i] = opened;
-          best = opened;
-        }
-      } else if (slot.taken < options.perWorkerMax && (best === null || slot.taken < best.taken)) best = slot;
+  function freeSlot(isSmall: boolean): Slot | null {
+    const at = choosePlace(shared, { isSmall, perWorkerMax: options.perWorkerMax, nowMs: performance.now() });
+    if (at === null) return null;
+    const slot = shared[at] ?? open(false);
+    shared[at] = slot;
+    return slot;
+  }
+
+  /** Gives places to those who wait, in their order. */
+  function admit(): void {
+    for (let first = waiting[0]; first !== undefined; first = waiting[0]) {
+      const slot = freeSlot(first.isSmall);
+      if (slot === null) return;
+      waiting.shift();
+      if (slot.small + slot.large === 0) slot.heardAtMs = performance.now();
+      slot[first.isSmall ? 'small' : 'large'] += 1;
+      first.enter(slot);
     }
-    return best;
   }
 
   /** Null: none any more. */
-  async function place(mode: 'together' | 'alone'): Promise<Slot | null> {
-    for (;;) {
-      if (draining) return null;
-      if (mode === 'alone') return open(true);
-      const slot = freeSlot();
-      if (slot) {
-        slot.taken += 1;
-        return slot;
-      }
-      await new Promise<void>((resolve) => waiting.push(resolve));
-    }
+  async function place(mode: 'together' | 'alone', isSmall: boolean): Promise<Slot | null> {
+    if (draining) return null;
+    if (mode === 'alone') return open(true);
+    return new Promise((enter) => {
+      waiting.push({ isSmall, enter });
+      admit();
+    });
   }
 
   async function run(job: J, mode: 'together' | 'alone'): Promise<JobEnd<R>> {
-    const slot = await place(mode);
+    const isSmall = options.isSmall?.(job) ?? false;
+    const slot = await place(mode, isSmall);
     if (!slot) return { kind: 'later', reason: 'stopping', doubtful: false };
     if (stopped) return { kind: 'later', reason: 'stopping', doubtful: false };
     const id = nextJob++;
@@ -163,13 +172,13 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
         slot.jobs.delete(id);
         resolve(e as JobEnd<R>);
       });
-      slot.worker.postMessage({ job: id, input: job } satisfies ToWorker);
+      slot.post({ job: id, input: job });
     });
     busy -= 1;
-    slot.taken -= 1;
     leave?.();
     if (slot.alone) void slot.worker.terminate();
-    waiting.shift()?.();
+    else slot[isSmall ? 'small' : 'large'] -= 1;
+    admit();
     return end;
   }
 
@@ -180,7 +189,7 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
     },
     drain() {
       draining = true;
-      for (const wake of waiting.splice(0)) wake();
+      for (const { enter } of waiting.splice(0)) enter(null);
     },
     async stop() {
       stopped = true;

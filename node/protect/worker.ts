@@ -17,8 +17,10 @@ import { lookAt } from '#node/protect/line/look-at.ts';
 import type { NewsJob } from '#node/protect/partner-news.ts';
 import { renderClient } from '#node/render/client.ts';
 import type { LookJob } from './held-looks.ts';
+import { useSmallPools } from './small-pools.ts';
 import { serveJobs } from './worker-jobs.ts';
 
+useSmallPools();
 const settings = workerData as LineSettings;
 await loadExtensions(settings.extensions ?? []);
 const pdf: MakePdf = settings.render

@@ -2,12 +2,11 @@
  * The reading side of the spool, for `protect`: tells every sealed mail that lies in `ready`, soon after it came.
  *
  * `fs.watch` rings the door; a scan at the start and every SCAN_MS finds what it missed (its queue may overflow). The
- * same mail is told again by each scan until it is removed: the dispatcher knows what is under way.
+ * same mail is told again by each scan until it is under way or removed.
  */
 
-import { existsSync, mkdirSync, watch } from 'node:fs';
+import { mkdirSync, statSync, watch } from 'node:fs';
 import { opendir } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { Layout } from '#node/config/layout.ts';
 import { FOLDER_MODE } from '#node/files/modes.ts';
 import { spoolIdOfFile } from './spool-id.ts';
@@ -17,6 +16,8 @@ const SCAN_MS = 2000; // What the door bell missed waits this long at most.
 export interface SpooledFile {
   readonly spoolId: string;
   readonly path: string;
+  /** Of the file. */
+  readonly sizeBytes: number;
   /** It was there before this process: an earlier one may have begun with it. */
   readonly again: boolean;
 }
@@ -25,11 +26,12 @@ export interface SpoolReader {
   stop(): void;
 }
 
-/** While `isHalted`, nothing is told. */
+/** While `isHalted`, nothing is told; nor is a mail that `isUnderWay`. */
 export function spoolReader(
   layout: Layout,
   onMail: (mail: SpooledFile) => void,
   isHalted: () => boolean = () => false,
+  isUnderWay: (spoolId: string) => boolean = () => false,
 ): SpoolReader {
   const folder = layout.spoolReady;
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
@@ -39,8 +41,10 @@ export function spoolReader(
   /** A listing or an event may be older than the end of its mail: what is gone is not told. */
   function tell(name: string, again: boolean): void {
     const spoolId = spoolIdOfFile(name);
-    const path = join(folder, name);
-    if (spoolId !== null && !stopped && existsSync(path)) onMail({ spoolId, path, again });
+    if (spoolId === null || stopped || isUnderWay(spoolId)) return;
+    const path = `${folder}/${name}`;
+    const sizeBytes = sizeOf(path);
+    if (sizeBytes !== null) onMail({ spoolId, path, sizeBytes, again });
   }
 
   async function scan(first = false): Promise<void> {
@@ -63,4 +67,13 @@ export function spoolReader(
       if (timer) clearTimeout(timer);
     },
   };
+}
+
+/** Null: it is gone, or cannot be looked at now. */
+function sizeOf(path: string): number | null {
+  try {
+    return statSync(path, { throwIfNoEntry: false })?.size ?? null;
+  } catch {
+    return null;
+  }
 }

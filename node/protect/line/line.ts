@@ -54,6 +54,8 @@ const NOTHING: ReadonlySet<string> = new Set();
 export interface SpooledJob {
   readonly spoolId: string;
   readonly path: string;
+  /** Of the file; absent: not known. */
+  readonly sizeBytes?: number;
   /** It was under way before, in this run or an earlier one, and may have left something behind. */
   readonly again?: boolean;
 }

@@ -6,11 +6,13 @@ import type { FromWorker, ToWorker } from '#node/protect/worker-pool.ts';
 
 const port = parentPort;
 if (!port) throw new Error('runs in a worker thread');
-const post = (message: FromWorker): void => port.postMessage(message);
+const post = (message: FromWorker): void => port.postMessage([message]);
 let times = 0;
 const asked = new Map<number, number>();
 
-port.on('message', (message: ToWorker) => {
+port.on('message', (messages: ToWorker[]) => messages.forEach(take));
+
+function take(message: ToWorker): void {
   if (!('job' in message)) {
     const job = asked.get(message.answer);
     if (job !== undefined) post({ done: job, report: message.error ?? message.value });
@@ -33,4 +35,4 @@ port.on('message', (message: ToWorker) => {
     post({ ask: message.job, question: 'facts', params: 'x' });
   } else if (path === 'slow') setTimeout(() => post({ done: message.job, report: 'slow done' }), 50);
   else post({ done: message.job, report: `did ${path}` });
-});
+}

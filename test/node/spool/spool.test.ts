@@ -142,7 +142,7 @@ describe('the spool', () => {
     const late = await put(randomBytes(10), 10);
     await until(3);
     const path = join(folder.layout.spoolReady, `${late}.sgf`);
-    assert.deepEqual(told.at(-1), { spoolId: late, path, again: false });
+    assert.deepEqual(told.at(-1), { spoolId: late, path, sizeBytes: 4096, again: false });
     assert.deepEqual(
       told.slice(0, 2).map((mail) => mail.again),
       [true, true],
