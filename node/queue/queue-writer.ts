@@ -10,7 +10,6 @@
  */
 
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Layout } from '#node/config/layout.ts';
 import { FOLDER_MODE } from '#node/files/modes.ts';
 import { FolderSync } from '#node/spool/folder-sync.ts';
@@ -57,14 +56,15 @@ export function queueWriter(layout: Layout): QueueWriter {
   if (publicKey.length !== PUBLIC_KEY_BYTES) throw new Error(`${layout.queuePublicKey} is not a public key`);
   mkdirSync(layout.queueIncoming, { recursive: true, mode: FOLDER_MODE });
   const spares = new SpareFiles(layout.queueSpare);
+  const own = randomOctets(4).toString('hex');
+  let drafts = 0;
   let ready: Promise<FolderSync> | null = null;
 
   /** Null when the copy is queued already. */
   async function draftOf(copy: QueueCopy): Promise<Draft | null> {
-    const target = join(layout.queueReady, queueFileOf(copy.header.queueId));
+    const target = `${layout.queueReady}/${queueFileOf(copy.header.queueId)}`;
     if (existsSync(target)) return null;
-    const name = `${copy.header.queueId}.${randomOctets(4).toString('hex')}.tmp`;
-    const path = join(layout.queueIncoming, name);
+    const path = `${layout.queueIncoming}/${copy.header.queueId}.${own}-${drafts++}.tmp`;
     const sealer = new Sealer(publicKey);
     const pieces = copy.pieces[Symbol.iterator]();
     const front = gathered(pieces);
@@ -75,10 +75,10 @@ export function queueWriter(layout: Layout): QueueWriter {
 
   async function draftsOf(copies: readonly QueueCopy[]): Promise<Draft[]> {
     const ends = await Promise.allSettled(copies.map(draftOf));
-    const drafts = ends.flatMap((end) => (end.status === 'fulfilled' ? (end.value ?? []) : []));
+    const made = ends.flatMap((end) => (end.status === 'fulfilled' ? (end.value ?? []) : []));
     const failed = ends.find((end) => end.status === 'rejected');
-    if (!failed) return drafts;
-    for (const draft of drafts) rmSync(draft.path, { force: true });
+    if (!failed) return made;
+    for (const draft of made) rmSync(draft.path, { force: true });
     throw failed.reason;
   }
 

@@ -7,7 +7,7 @@
  */
 
 import { mkdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { FOLDER_MODE } from '#node/files/modes.ts';
 import type { OwnSocket } from '#node/ipc/own-socket.ts';
 import { servePulse } from '#node/ipc/pulse.ts';
@@ -179,7 +179,7 @@ function assemble(
 ): { running: Scheduler; obey: (name: string) => void } {
   const { settings, layout, log } = context;
   const { send, hostname } = settings;
-  const pathOf = (queueId: string): string => join(layout.queueReady, queueFileOf(queueId));
+  const pathOf = (queueId: string): string => `${layout.queueReady}/${queueFileOf(queueId)}`;
   const headerOf = async (queueId: string): Promise<Uint8Array | null> => {
     try {
       const mail = await openMail(pathOf(queueId), openBox);

@@ -8,11 +8,11 @@
 
 import { renameSync, rmSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/smtp/envelope.ts';
 import type { LetterHeader } from '#domain/webmail/letter.ts';
 import type { WrittenHeader } from '#domain/webmail/written.ts';
 import { FILE_MODE } from '#node/files/modes.ts';
+import { endOfTurn } from '#node/process/in-turns.ts';
 import type { FolderSync } from './folder-sync.ts';
 import { Sealer } from './sealed-file.ts';
 import type { SpareFiles } from './spare-files.ts';
@@ -62,7 +62,7 @@ export class IncomingMail {
     this.spoolId = spoolId;
     this.#folders = folders;
     this.#headerBytesMax = headerBytesMax;
-    this.#path = join(folders.incoming, `${spoolId}.tmp`);
+    this.#path = `${folders.incoming}/${spoolId}.tmp`;
     this.#sealer = new Sealer(folders.publicKey());
   }
 
@@ -89,7 +89,7 @@ export class IncomingMail {
 
   /** Rejects with the error of the file system, or that of `beside`; nothing of the mail is left then. */
   async commit(header: SealedHeader, beside: WhileSpooling | null = null): Promise<void> {
-    const target = join(this.#folders.ready, `${this.spoolId}${SPOOL_FILE_SUFFIX}`);
+    const target = `${this.#folders.ready}/${this.spoolId}${SPOOL_FILE_SUFFIX}`;
     try {
       if (this.#file === null) await this.#writeSmall(header, beside);
       else await this.#finishLarge(this.#file, header, beside);
@@ -108,6 +108,7 @@ export class IncomingMail {
   }
 
   async #writeSmall(header: SealedHeader, beside: WhileSpooling | null): Promise<void> {
+    await endOfTurn();
     const whole = Buffer.concat(this.#sealer.whole(header, this.#held));
     this.#held = [];
     const writing = writeSynced(this.#path, whole, this.#folders.spares);

@@ -15,12 +15,12 @@ import {
   createSecretKey,
   diffieHellman,
   generateKeyPairSync,
-  hkdfSync,
   type KeyObject,
 } from 'node:crypto';
 import { randomOctets } from './random-octets.ts';
+import { shortHkdf } from './short-hkdf.ts';
 
-const INFO = Buffer.from('sealgate sealed box 1');
+const INFO = 'sealgate sealed box 1';
 const PUBLIC_KEY_BYTES = 32;
 const SALT_BYTES = 16; // Random 128 bits never meet among the few boxes of one shared secret.
 const TAG_BYTES = 16;
@@ -87,10 +87,9 @@ function agreeWith(recipient: Uint8Array): Agreement {
 }
 
 // Keys go in as key objects: with octets Node 24 throws and catches an exception of its own, 15 µs each time.
-function keyAndNonce(shared: Uint8Array, front: Uint8Array, recipient: Uint8Array): [Buffer, Buffer] {
-  const salt = Buffer.concat([front, recipient]);
-  const okm = Buffer.from(hkdfSync('sha256', createSecretKey(shared), salt, INFO, KEY_BYTES + NONCE_BYTES));
-  return [okm.subarray(0, KEY_BYTES), okm.subarray(KEY_BYTES)];
+function keyAndNonce(shared: Uint8Array, front: Uint8Array, recipient: Uint8Array): [KeyObject, Buffer] {
+  const okm = shortHkdf(shared, Buffer.concat([front, recipient]), INFO, KEY_BYTES + NONCE_BYTES);
+  return [createSecretKey(okm.subarray(0, KEY_BYTES)), okm.subarray(KEY_BYTES)];
 }
 
 export function sealToPublicKey(recipientPublicKey: Uint8Array, secret: Uint8Array): Buffer {
@@ -98,7 +97,7 @@ export function sealToPublicKey(recipientPublicKey: Uint8Array, secret: Uint8Arr
   agreed.boxes += 1;
   const front = Buffer.concat([agreed.ephemeral, randomOctets(SALT_BYTES)]);
   const [key, nonce] = keyAndNonce(agreed.shared, front, recipientPublicKey);
-  const cipher = createCipheriv('aes-256-gcm', createSecretKey(key), nonce);
+  const cipher = createCipheriv('aes-256-gcm', key, nonce);
   return Buffer.concat([front, cipher.update(secret), cipher.final(), cipher.getAuthTag()]);
 }
 
@@ -159,7 +158,7 @@ export function openWithSecret({ shared, recipient }: BoxSecret, box: Uint8Array
   const front = box.subarray(0, PUBLIC_KEY_BYTES + SALT_BYTES);
   const [key, nonce] = keyAndNonce(shared, front, recipient);
   const split = box.length - TAG_BYTES;
-  const decipher = createDecipheriv('aes-256-gcm', createSecretKey(key), nonce, { authTagLength: TAG_BYTES });
+  const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
   decipher.setAuthTag(box.subarray(split));
   return Buffer.concat([decipher.update(box.subarray(front.length, split)), decipher.final()]);
 }

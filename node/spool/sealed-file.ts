@@ -19,6 +19,7 @@ const MAGIC = Buffer.from('SGF1');
 export const CHUNK_BYTES = 64 * 1024; // One GCM call per 64 KiB costs 0.03 % tags and keeps a range read small.
 const TAG_BYTES = 16;
 const KEY_BYTES = 32;
+const SPACE = 0x20;
 /** Where the chunks begin in a file that a `Sealer` makes: behind magic, length and box. */
 const BOX_END = 6 + BOX_OVERHEAD_BYTES + KEY_BYTES;
 /** Small files are multiples of a block: one fits over another without a change of its size (spare-files.ts). */
@@ -28,8 +29,11 @@ export class SealedFileError extends Error {
   readonly code = 'sealed-file-damaged';
 }
 
+/** For one chunk on its way into or out of the cipher; nothing waits while it is in use. A mail would leave its size in garbage. */
+const passing = Buffer.allocUnsafeSlow(CHUNK_BYTES + TAG_BYTES);
+
 function nonceOf(index: number, last: boolean): Buffer {
-  const nonce = Buffer.alloc(12);
+  const nonce = Buffer.allocUnsafe(12).fill(0);
   nonce.writeUInt32BE(index, 7);
   nonce[11] = last ? 1 : 0;
   return nonce;
@@ -65,7 +69,7 @@ export class Sealer {
   whole(header: unknown, pieces: readonly Uint8Array[]): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
     const mailBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    const front = Buffer.alloc(steppedBytes(4 + json.length + mailBytes) - mailBytes, ' ');
+    const front = Buffer.allocUnsafe(steppedBytes(4 + json.length + mailBytes) - mailBytes).fill(SPACE);
     front.writeUInt32BE(front.length - 4);
     json.copy(front, 4);
     const out = [...this.#box(), ...this.push(front)];
@@ -87,7 +91,7 @@ export class Sealer {
   /** After `end`, once. Throws when the header is longer than `beginLate` was told. */
   front(header: unknown): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
-    const plain = Buffer.alloc(this.#lateChunks * CHUNK_BYTES, ' ');
+    const plain = Buffer.alloc(this.#lateChunks * CHUNK_BYTES, SPACE);
     if (json.length > plain.length - 4) throw new RangeError(`header of ${json.length} octets`);
     plain.writeUInt32BE(plain.length - 4);
     json.copy(plain, 4);
@@ -127,7 +131,13 @@ export class Sealer {
   }
 
   end(): Buffer[] {
-    const last = this.#chunk(Buffer.concat(this.#pending), true);
+    let at = 0;
+    for (const piece of this.#pending) {
+      passing.set(piece, at);
+      at += piece.length;
+    }
+    const last = this.#chunk(passing.subarray(0, at), true);
+    passing.fill(0, 0, at);
     this.#pending = [];
     return last;
   }
@@ -183,10 +193,9 @@ export async function openSealedFile<H>(
   const { fd, box } = readBox(path);
   try {
     const reader = new ChunkReader(fd, 6 + box.length, await openBox(box));
-    const lengthBytes = reader.range(0, 4);
-    const headerLength = Buffer.from(lengthBytes).readUInt32BE(0);
+    const headerLength = reader.range(0, 4).readUInt32BE(0);
     if (headerLength > reader.plainBytes - 4) throw new SealedFileError('header longer than file');
-    const header = JSON.parse(Buffer.from(reader.range(4, 4 + headerLength)).toString('utf8')) as H;
+    const header = JSON.parse(reader.range(4, 4 + headerLength).toString('utf8')) as H;
     return { header, octets: mailOctets(reader, 4 + headerLength), close: () => closeSync(fd) };
   } catch (error) {
     closeSync(fd);
@@ -219,10 +228,8 @@ class ChunkReader {
   readonly #key: KeyObject;
   readonly #chunkCount: number;
   readonly #sealedBytes: number;
-  /** Read into again and again: a large mail would leave its size in garbage. */
-  #sealed: Buffer | null = null;
   #cachedIndex = -1;
-  #cached: Buffer = Buffer.alloc(0);
+  #cached: Buffer | null = null;
 
   constructor(fd: number, start: number, key: Uint8Array) {
     this.#fd = fd;
@@ -237,11 +244,10 @@ class ChunkReader {
   }
 
   #chunk(index: number): Buffer {
-    if (index === this.#cachedIndex) return this.#cached;
+    if (this.#cached && index === this.#cachedIndex) return this.#cached;
     const at = index * (CHUNK_BYTES + TAG_BYTES);
     const length = Math.min(CHUNK_BYTES + TAG_BYTES, this.#sealedBytes - at);
-    this.#sealed ??= Buffer.allocUnsafe(Math.min(CHUNK_BYTES + TAG_BYTES, this.#sealedBytes));
-    const sealed = this.#sealed.subarray(0, length);
+    const sealed = passing.subarray(0, length);
     if (readSync(this.#fd, sealed, 0, sealed.length, this.#start + at) !== sealed.length) {
       throw new SealedFileError('sealed file cut off');
     }
@@ -265,12 +271,12 @@ class ChunkReader {
     return plain;
   }
 
-  range(start: number, end: number): Uint8Array {
+  range(start: number, end: number): Buffer {
     const pieces = [...this.pieces(start, end)];
-    return pieces.length === 1 ? (pieces[0] as Uint8Array) : Buffer.concat(pieces);
+    return pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces);
   }
 
-  *pieces(start: number, end: number): Iterable<Uint8Array> {
+  *pieces(start: number, end: number): Iterable<Buffer> {
     let at = start;
     while (at < end) {
       const index = Math.floor(at / CHUNK_BYTES);

@@ -79,7 +79,7 @@ export function keepSpares(folder: string): SpareKeeper {
     const sizeBytes = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
     if (sizeBytes === 0 || sizeBytes > SPARE_BYTES_MAX) return false;
     try {
-      renameSync(path, join(folder, spareName(sizeBytes, `${run}-${serial++}`)));
+      renameSync(path, `${folder}/${spareName(sizeBytes, `${run}-${serial++}`)}`);
       room -= 1;
       return true;
     } catch {
@@ -132,7 +132,7 @@ export class SpareFiles {
   take(path: string, sizeBytes: number): number | null {
     for (let name = this.#next(sizeBytes); name !== null; name = this.#next(sizeBytes)) {
       try {
-        renameSync(join(this.#folder, name), path);
+        renameSync(`${this.#folder}/${name}`, path);
       } catch {
         continue; // Taken by another, or removed.
       }

@@ -1,0 +1,43 @@
+/**
+ * HKDF with SHA-256 (RFC 5869) for the few octets of a sealed box, from OpenSSL's hash alone.
+ *
+ * The result is that of `hkdfSync`. That one makes native objects and a context of OpenSSL at each call, which costs a mail
+ * more than encrypting it does, and a mail needs it four times.
+ */
+import { hash } from 'node:crypto';
+
+const BLOCK_BYTES = 64; // Of SHA-256.
+const HASH_BYTES = 32;
+const TEXT_BYTES_MAX = 128;
+const [INNER, OUTER] = [0x36, 0x5c]; // RFC 2104 §2
+
+/** Erased after each use. */
+const room = Buffer.alloc(BLOCK_BYTES + TEXT_BYTES_MAX);
+
+/** One character for each octet, here and below: as a Buffer the result would cost three times as much. */
+const sha256 = (octets: Uint8Array): string => hash('sha256', octets, 'binary');
+
+function hashBehind(key: string, pad: number, text: string): string {
+  if (text.length > TEXT_BYTES_MAX) throw new RangeError(`${text.length} octets for a short HKDF`);
+  for (let at = 0; at < BLOCK_BYTES; at++) room[at] = (at < key.length ? key.charCodeAt(at) : 0) ^ pad;
+  for (let at = 0; at < text.length; at++) room[BLOCK_BYTES + at] = text.charCodeAt(at);
+  return sha256(room.subarray(0, BLOCK_BYTES + text.length));
+}
+
+/** `key`: a block at most. */
+const hmac = (key: string, text: string): string => hashBehind(key, OUTER, hashBehind(key, INNER, text));
+
+const textOf = (octets: Uint8Array): string => Reflect.apply(String.fromCharCode, null, octets);
+
+/** `secret`: 128 octets at most; `info`: ASCII, 95 characters at most. */
+export function shortHkdf(secret: Uint8Array, salt: Uint8Array, info: string, sizeBytes: number): Buffer {
+  const key = hmac(salt.length > BLOCK_BYTES ? sha256(salt) : textOf(salt), textOf(secret));
+  const made = Buffer.alloc(sizeBytes);
+  let block = '';
+  for (let at = 0; at < sizeBytes; at += HASH_BYTES) {
+    block = hmac(key, `${block}${info}${String.fromCharCode(at / HASH_BYTES + 1)}`);
+    made.write(block, at, 'latin1');
+  }
+  room.fill(0);
+  return made;
+}
