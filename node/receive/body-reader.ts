@@ -17,6 +17,14 @@ export interface BodyPieces {
   readonly end: number;
 }
 
+/** Nearly all octets of a mail. */
+function endOfText(octets: Uint8Array, start: number): number {
+  const { length } = octets;
+  let end = start;
+  while (end < length && octets[end]! > CR) end += 1;
+  return end;
+}
+
 /** Sees the same octets in every cut; `bareLineEnd` says whether one was found up to now. */
 export class BodyReader {
   bareLineEnd = false;
@@ -38,8 +46,8 @@ export class BodyReader {
     for (let i = 0; i < octets.length; i += 1) {
       const octet = octets[i]!;
       if (state === 'text') {
-        if (octet > CR) continue; // Nearly all octets of a mail.
-        if (octet === CR) state = 'cr';
+        if (octet > CR) i = endOfText(octets, i) - 1;
+        else if (octet === CR) state = 'cr';
         else if (octet === LF) this.bareLineEnd = true;
       } else if (state === 'cr') {
         if (octet === LF) state = 'start';

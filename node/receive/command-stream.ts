@@ -12,6 +12,7 @@ const COMMAND_OCTETS_MAX = 2048;
 const SYNC_COMMANDS_MAX = 100; // Then other connections get their turn.
 const LF = 0x0a;
 const CR = 0x0d;
+const NOTHING = Buffer.alloc(0);
 
 /** Takes octets that are no commands. */
 export interface OctetTaker {
@@ -31,7 +32,7 @@ export interface CommandTaker {
 export class CommandStream extends SMTPStream {
   readonly #commands: CommandTaker;
   #octets: OctetTaker | null = null;
-  #partial: Buffer = Buffer.alloc(0);
+  #partial: Buffer = NOTHING;
   #skipsLine = false;
   #restBytes = 0;
   #sinceTurn = 0;
@@ -83,7 +84,7 @@ export class CommandStream extends SMTPStream {
     if (!this.#skipsLine && this.#partial.length + part.length > COMMAND_OCTETS_MAX) {
       this.#skipsLine = true;
       const start = Buffer.concat([this.#partial, part]).subarray(0, COMMAND_OCTETS_MAX);
-      this.#partial = Buffer.alloc(0);
+      this.#partial = NOTHING;
       this.#commands.lineTooLong(start);
     }
     if (lf === -1) {
@@ -93,7 +94,7 @@ export class CommandStream extends SMTPStream {
     }
     const line = this.#partial.length === 0 ? part : Buffer.concat([this.#partial, part]);
     const skipped = this.#skipsLine;
-    this.#partial = Buffer.alloc(0);
+    this.#partial = NOTHING;
     this.#skipsLine = false;
     this.#restBytes = rest.length - lf - 1;
     if (line.at(-1) !== CR) this.#commands.bareLineFeed();

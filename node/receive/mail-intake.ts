@@ -7,6 +7,7 @@
 
 import { inspect } from '#domain/mime/findings.ts';
 import { HEADER_BYTES_MAX, HEADER_FIELDS_MAX } from '#domain/mime/header.ts';
+import { bufferOver } from '#domain/mime/text.ts';
 import type { Envelope, SessionFacts, SpoolHeader } from '#domain/smtp/envelope.ts';
 import type { IncomingMail } from '#node/spool/incoming-mail.ts';
 import { newSpoolId } from '#node/spool/spool-id.ts';
@@ -90,7 +91,7 @@ export class MailIntake implements MessageSink {
     const end = this.#headerEnd.find(piece);
     if (end === -1 && this.#headBytes <= HEADER_BYTES_MAX) return undefined;
     if (end === -1 || end > HEADER_BYTES_MAX) return this.refuse(REPLIES.headerTooLong);
-    return this.#begin(Buffer.concat(this.#head), end);
+    return this.#begin(this.#head.length === 1 ? bufferOver(piece) : Buffer.concat(this.#head), end);
   }
 
   /** The first refusal stands. Releases what the mail holds. */

@@ -12,6 +12,7 @@ import { isIPv6 } from 'node:net';
 import { FROM_OUTSIDE } from '#domain/mail/passed-on.ts';
 import { isKnownName } from '#domain/mime/field-names.ts';
 import { isMailboxLine } from '#domain/mime/header.ts';
+import { bufferOver } from '#domain/mime/text.ts';
 import type { Envelope, SessionFacts } from '#domain/smtp/envelope.ts';
 
 export interface HeaderFacts {
@@ -26,16 +27,17 @@ export interface HeaderFacts {
 }
 
 const CRLF = Buffer.from('\r\n');
+const NOTHING = Buffer.alloc(0);
 const FIELD = /^([!-9;-~]+)[ \t]*:/; // RFC 5322 §2.2, with white space before the colon (§4.5)
 
 /** Finds the empty line behind the header while the mail comes in pieces, each looked at once. */
 export class HeaderEnd {
   #seen = 0;
-  #tail: Buffer = Buffer.alloc(0);
+  #tail: Buffer = NOTHING;
 
   /** Offset in the mail behind the header's last line (before the empty line), or -1 when it is not there yet. */
   find(piece: Uint8Array): number {
-    const window = Buffer.concat([this.#tail, piece]);
+    const window = this.#seen === 0 ? bufferOver(piece) : Buffer.concat([this.#tail, piece]);
     const base = this.#seen - this.#tail.length;
     if (base === 0 && window.subarray(0, 2).equals(CRLF)) return 0;
     this.#seen += piece.length;

@@ -1,6 +1,7 @@
 /**
  * One mail transaction up to its message: MAIL FROM and RCPT TO, their limits, and what the trace says of its end.
  */
+import { isUtf8 } from 'node:buffer';
 import type { EnvelopeRecipient, SessionFacts } from '#domain/smtp/envelope.ts';
 import { type CloudConnection, recogniseCloud } from './cloud/cloud-connection.ts';
 import type { ReceiveContext } from './context.ts';
@@ -89,8 +90,8 @@ export class Transaction {
    * proves and the sender said is part of it, so that nobody else goes on with the message, nor with other rights.
    */
   get checkpoint(): string | null {
+    if (this.#sender.transactionId === undefined) return null;
     const { declaredBytes: _, ...sender } = this.#sender;
-    if (sender.transactionId === undefined) return null;
     const { sessionId: _id, peerPort: _port, tls, ...proof } = this.#session;
     return JSON.stringify({ ...proof, tls: tls !== null, ...sender });
   }
@@ -250,9 +251,6 @@ function traced(session: Facts, reply: Reply, event: 'received' | 'refused') {
 
 /** Null when the octets are no UTF-8 (RFC 6531 §3.1 allows nothing else beyond ASCII). */
 function utf8(command: Buffer): string | null {
-  try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(command.subarray(COMMAND_CHARS));
-  } catch {
-    return null;
-  }
+  const said = command.subarray(COMMAND_CHARS);
+  return isUtf8(said) ? said.toString('utf8') : null;
 }
