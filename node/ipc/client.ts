@@ -38,6 +38,9 @@ interface Pending {
   item?(value: unknown): Promise<void> | void;
 }
 
+/** All clients of a thread read into it. Otherwise Node gets as much memory from the system for each answer, and gives it back. */
+const arriving = Buffer.allocUnsafeSlow(64 * 1024);
+
 /** `tokenFile` holds the server's access token: who may not read that file may not call (see server.ts). */
 export function ipcClient(socketPath: string, tokenFile: string): IpcClient {
   let socket: Socket | null = null;
@@ -45,6 +48,7 @@ export function ipcClient(socketPath: string, tokenFile: string): IpcClient {
   const pending = new Map<number, Pending>();
 
   function lost(error: Error): void {
+    socket?.uncork();
     socket?.destroy();
     socket = null;
     const waiting = [...pending.values()];
@@ -79,16 +83,20 @@ export function ipcClient(socketPath: string, tokenFile: string): IpcClient {
 
   function open(): Socket {
     if (socket) return socket;
-    const s = connect(socketPath);
-    socket = s;
     const read = frameReader(receive);
-    s.on('data', (chunk) => {
+    const take = (count: number): boolean => {
+      const chunk = Buffer.allocUnsafeSlow(count); // Of its own: answers keep parts of it, and some are secrets.
+      arriving.copy(chunk, 0, 0, count);
+      arriving.fill(0, 0, count);
       try {
         read(chunk);
       } catch (error) {
         lost(new IpcError('disconnected', (error as Error).message));
       }
-    });
+      return true;
+    };
+    const s = connect({ path: socketPath, onread: { buffer: arriving, callback: take } });
+    socket = s;
     s.on('error', (error) => {
       if (socket === s) lost(new IpcError('disconnected', error.message));
     });
@@ -104,6 +112,10 @@ export function ipcClient(socketPath: string, tokenFile: string): IpcClient {
     try {
       const s = open();
       pending.set(id, entry);
+      if (s.writableCorked === 0) {
+        s.cork(); // The calls of mails that take a step together are one write.
+        process.nextTick(() => s.uncork());
+      }
       s.write(encodeFrame({ id, method, params }));
     } catch (error) {
       pending.delete(id);
