@@ -8,6 +8,8 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 
 const READ_BYTES = 1024 * 1024;
+/** The journals have about a line each for a mail, of different lengths: pieces of so many lines tell of the same mails. */
+const PIECE_LINES = 256;
 const OLD_FILES_MAX = 64; // More than any journal keeps; ends the search for the oldest.
 
 export interface TailCheckpoint {
@@ -78,12 +80,24 @@ function* linesOf({ fd, inode }: OpenFile, start: number): Generator<TailPiece> 
     const read = readSync(fd, buffer, 0, READ_BYTES, restAt + rest.length);
     if (read === 0) return;
     const bytes = Buffer.concat([rest, buffer.subarray(0, read)]);
-    const end = bytes.lastIndexOf(0x0a) + 1;
-    if (end > 0) {
-      const lines = bytes.toString('utf8', 0, end - 1).split('\n');
+    let end = 0;
+    for (let next = endOfLines(bytes, end); next > end; next = endOfLines(bytes, end)) {
+      const lines = bytes.toString('utf8', end, next - 1).split('\n');
+      end = next;
       yield { lines, checkpoint: { inode, offset: restAt + end } };
     }
     rest = bytes.subarray(end);
     restAt += end;
   }
+}
+
+/** Behind the complete lines of one piece. */
+function endOfLines(bytes: Buffer, start: number): number {
+  let end = start;
+  for (let lines = 0; lines < PIECE_LINES; lines++) {
+    const lf = bytes.indexOf(0x0a, end);
+    if (lf === -1) break;
+    end = lf + 1;
+  }
+  return end;
 }

@@ -128,11 +128,21 @@ async function takeIn(store: Store, folder: string): Promise<void> {
         marks.push({ type: 'put', key: `tail!${journal}`, value: JSON.stringify(checkpoint) });
       }
       if (marks.length === 0) return;
-      await store.batch([...(await writesOf(store, records)), ...marks]);
+      await writeAll(store, [...(await writesOf(store, records)), ...marks]);
     }
   } finally {
     for (const { pieces } of tails) pieces.return(undefined); // Closes its files.
   }
+}
+
+/** All or none. Given as a list, each would be copied twice on its way. */
+async function writeAll(store: Store, writes: readonly Write[]): Promise<void> {
+  const batch = store.batch();
+  for (const write of writes) {
+    if (write.type === 'put') batch.put(write.key, write.value);
+    else batch.del(write.key);
+  }
+  await batch.write();
 }
 
 async function writesOf(store: Store, records: readonly TraceRecord[]): Promise<Write[]> {
