@@ -80,6 +80,15 @@ export const fileWord = (entity: MimeEntity): string =>
 
 /** RFC 2183 §2.3 `filename`, else the older `name`; encoded words in them are against RFC 2047 and common. */
 export function fileNameOf(entity: MimeEntity): string {
+  const name = fileNames.get(entity) ?? readFileName(entity);
+  fileNames.set(entity, name);
+  return name;
+}
+
+/** Nearly every stage asks for it. */
+const fileNames = new WeakMap<MimeEntity, string>();
+
+function readFileName(entity: MimeEntity): string {
   const disposition = firstValue(entity.header, 'content-disposition');
   const given =
     (disposition === null ? undefined : parseParameterised(disposition).parameters.get('filename')) ??

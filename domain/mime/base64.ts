@@ -37,13 +37,14 @@ function encodeLines(bytes: Buffer): Buffer {
   const endsBytes = 2 * Math.ceil(text.length / 76);
   const out = Buffer.allocUnsafe(endsBytes + text.length);
   out.write(text, endsBytes, 'latin1'); // At the end: each line moves forward by the line ends that follow it.
+  const view = new DataView(out.buffer, out.byteOffset, out.length);
   let to = 0;
-  for (let from = endsBytes; from < out.length; from += 76) {
-    out.copyWithin(to, from, from + 76);
-    to += Math.min(76, out.length - from);
-    out[to] = 0x0d;
-    out[to + 1] = 0x0a;
-    to += 2;
+  for (let from = endsBytes; from < out.length; to += 2) {
+    // Group by group: a call of `copyWithin` costs as much as three lines.
+    for (const end = Math.min(from + 76, out.length); from < end; from += 4, to += 4) {
+      view.setUint32(to, view.getUint32(from, true), true);
+    }
+    view.setUint16(to, 0x0d0a);
   }
   return out;
 }

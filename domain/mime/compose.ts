@@ -43,55 +43,59 @@ export function multipartSigned(
 
 type SmimeType = 'enveloped-data' | 'authEnveloped-data' | 'signed-data' | 'compressed-data' | 'certs-only';
 
-/** RFC 8551 §3.2; also RFC 8551 §3.3.. for `certs-only` the name ends with p7c. */
-export function pkcs7Mime(outer: Uint8Array, smimeType: SmimeType, der: Pieces): Generator<Uint8Array> {
-  const name =
-    smimeType === 'certs-only' ? 'smime.p7c' : smimeType === 'compressed-data' ? 'smime.p7z' : 'smime.p7m';
-  return base64Entity(outer, `application/pkcs7-mime; smime-type=${smimeType}; name=${name}`, name, der);
-}
-
-/** The second part of a multipart/signed (RFC 8551 §3.5.3). */
-export function pkcs7SignaturePart(der: Pieces): Generator<Uint8Array> {
-  return base64Entity(new Uint8Array(0), 'application/pkcs7-signature; name=smime.p7s', 'smime.p7s', der);
-}
-
-function base64Entity(outer: Uint8Array, type: string, name: string, content: Pieces): Generator<Uint8Array> {
-  const fields = Buffer.concat([
-    outer,
+function base64Fields(type: string, name: string): Uint8Array {
+  return Buffer.concat([
     structuredField('Content-Type', type),
     structuredField('Content-Disposition', `attachment; ${formatParameter('filename', name)}`),
     structuredField('Content-Transfer-Encoding', 'base64'),
   ]);
-  return entityPieces(fields, encodeBase64(content));
+}
+
+const pkcs7Fields = (type: SmimeType, name: string): Uint8Array =>
+  base64Fields(`application/pkcs7-mime; smime-type=${type}; name=${name}`, name);
+
+/** The same in every mail, so written once. Their names: RFC 8551 §3.2.1. */
+const PKCS7_FIELDS: Readonly<Record<SmimeType, Uint8Array>> = {
+  'enveloped-data': pkcs7Fields('enveloped-data', 'smime.p7m'),
+  'authEnveloped-data': pkcs7Fields('authEnveloped-data', 'smime.p7m'),
+  'signed-data': pkcs7Fields('signed-data', 'smime.p7m'),
+  'compressed-data': pkcs7Fields('compressed-data', 'smime.p7z'),
+  'certs-only': pkcs7Fields('certs-only', 'smime.p7c'),
+};
+const PKCS7_SIGNATURE_FIELDS = base64Fields('application/pkcs7-signature; name=smime.p7s', 'smime.p7s');
+const PGP_SIGNATURE_FIELDS = Buffer.concat([
+  structuredField('Content-Type', 'application/pgp-signature; name=signature.asc'),
+  structuredField('Content-Description', 'OpenPGP digital signature'),
+  structuredField('Content-Disposition', 'attachment; filename=signature.asc'),
+]);
+const PGP_VERSION_FIELDS = Buffer.concat([
+  structuredField('Content-Type', 'application/pgp-encrypted'),
+  structuredField('Content-Description', 'PGP/MIME version identification'),
+]);
+const PGP_MESSAGE_FIELDS = Buffer.concat([
+  structuredField('Content-Type', 'application/octet-stream; name=encrypted.asc'),
+  structuredField('Content-Description', 'OpenPGP encrypted message'),
+  structuredField('Content-Disposition', 'inline; filename=encrypted.asc'),
+]);
+
+/** RFC 8551 §3.2. */
+export function pkcs7Mime(outer: Uint8Array, smimeType: SmimeType, der: Pieces): Generator<Uint8Array> {
+  return entityPieces(Buffer.concat([outer, PKCS7_FIELDS[smimeType]]), encodeBase64(der));
+}
+
+/** The second part of a multipart/signed (RFC 8551 §3.5.3). */
+export function pkcs7SignaturePart(der: Pieces): Generator<Uint8Array> {
+  return entityPieces(PKCS7_SIGNATURE_FIELDS, encodeBase64(der));
 }
 
 /** RFC 3156 §5. `armour` is the ASCII armour of the detached signature. */
 export function pgpSignaturePart(armour: Pieces): Generator<Uint8Array> {
-  const fields = Buffer.concat([
-    structuredField('Content-Type', 'application/pgp-signature; name=signature.asc'),
-    structuredField('Content-Description', 'OpenPGP digital signature'),
-    structuredField('Content-Disposition', 'attachment; filename=signature.asc'),
-  ]);
-  return entityPieces(fields, armour);
+  return entityPieces(PGP_SIGNATURE_FIELDS, armour);
 }
 
 /** RFC 3156 §4. `armour` is the ASCII armour of the encrypted message. */
 export function pgpEncrypted(outer: Uint8Array, boundary: string, armour: Pieces): Generator<Uint8Array> {
-  const version = entityPieces(
-    Buffer.concat([
-      structuredField('Content-Type', 'application/pgp-encrypted'),
-      structuredField('Content-Description', 'PGP/MIME version identification'),
-    ]),
-    [asciiBytes('Version: 1\r\n')],
-  );
-  const content = entityPieces(
-    Buffer.concat([
-      structuredField('Content-Type', 'application/octet-stream; name=encrypted.asc'),
-      structuredField('Content-Description', 'OpenPGP encrypted message'),
-      structuredField('Content-Disposition', 'inline; filename=encrypted.asc'),
-    ]),
-    armour,
-  );
+  const version = entityPieces(PGP_VERSION_FIELDS, [asciiBytes('Version: 1\r\n')]);
   const type = 'multipart/encrypted; protocol="application/pgp-encrypted"';
-  return multipart(outer, type, boundary, [version, content]);
+  return multipart(outer, type, boundary, [version, entityPieces(PGP_MESSAGE_FIELDS, armour)]);
 }

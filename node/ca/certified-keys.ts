@@ -1,5 +1,5 @@
 /** Certificates of one of our people with the private keys for them, and which of them the person signs with. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { fromBase64Url } from '#domain/canonical-json.ts';
 import { isOnlyInDirectory } from '#domain/certificates/certificate.ts';
@@ -20,7 +20,7 @@ interface CertifiedOwnKey {
 export function certifiedKeys(models: ReadModels, address: string): CertifiedOwnKey[] {
   // By the public key: a certificate may have been known before its private key was imported. Only keys of this
   // person: a certificate that names a key of another must not open mail with it.
-  const keys = new Map(models.ownKeys.ofAddress(address).map((key) => [publicKeySha256(key), key]));
+  const keys = new Map(models.ownKeys.ofAddress(address).map((key) => [publicKeyOf(key).sha256, key]));
   return models.certificates.naming(address).flatMap((certificate) => {
     const key = keys.get(certificate.facts.publicKeySha256);
     return key === undefined ? [] : [{ certificate, key }];
@@ -33,20 +33,31 @@ export function ownKeyFor(
   { addresses, publicKeySha256: wanted }: Pick<KnownCertificate['facts'], 'addresses' | 'publicKeySha256'>,
 ): { readonly keyId: string; readonly address: string } | null {
   for (const address of addresses) {
-    const key = models.ownKeys.ofAddress(address).find((one) => publicKeySha256(one) === wanted);
+    const key = models.ownKeys.ofAddress(address).find((one) => publicKeyOf(one).sha256 === wanted);
     if (key) return { keyId: key.facts.keyId, address };
   }
   return null;
 }
 
-const hashes = new WeakMap<OwnKey['facts'], string>();
+interface PublicKeyFacts {
+  /** Hex, of the SubjectPublicKeyInfo, as certificates record it. */
+  readonly sha256: string;
+  readonly isPostQuantum: boolean;
+}
 
-/** Hex SHA-256 of the SubjectPublicKeyInfo, as certificates record it. */
-function publicKeySha256({ facts }: OwnKey): string {
-  const known =
-    hashes.get(facts) ?? createHash('sha256').update(fromBase64Url(facts.publicKey)).digest('hex');
-  hashes.set(facts, known);
-  return known;
+/** Each mail asks for them. */
+const publicKeys = new WeakMap<OwnKey['facts'], PublicKeyFacts>();
+
+function publicKeyOf({ facts }: OwnKey): PublicKeyFacts {
+  const known = publicKeys.get(facts);
+  if (known) return known;
+  const octets = fromBase64Url(facts.publicKey);
+  const read = {
+    sha256: hash('sha256', octets),
+    isPostQuantum: facts.technology !== 'openpgp' && isPostQuantum(octets),
+  };
+  publicKeys.set(facts, read);
+  return read;
 }
 
 /**
@@ -71,7 +82,7 @@ export function smimeEquipmentOf(
     return origin !== 'own-ca' || (ours.has(facts.sha256) && at + renewBeforeMs <= facts.notAfter);
   });
   // Most partners could not read them.
-  const isNew = ({ key }: CertifiedOwnKey): boolean => isPostQuantum(fromBase64Url(key.facts.publicKey));
+  const isNew = ({ key }: CertifiedOwnKey): boolean => publicKeyOf(key).isPostQuantum;
   const good = all.filter((one) => !isNew(one));
   const signature = best(good, 'sign');
   const encrypting = best(good, 'encrypt');

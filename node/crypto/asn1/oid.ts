@@ -32,11 +32,18 @@ function base128(arc: bigint): number[] {
   return digits;
 }
 
+const textOf = (octets: Uint8Array): string => Reflect.apply(String.fromCharCode, null, octets);
+const knownOctets = new Map([...known].map(([dotted, octets]) => [textOf(octets), dotted]));
+
 /** Dotted text of content octets. Throws Asn1Error. */
 export function decodedOid(content: Uint8Array): string {
   if (content.length === 0 || content.length > OID_BYTES_MAX || (content.at(-1) as number) >= 0x80) {
     throw new Asn1Error('malformed', 'object identifier of impossible length');
   }
+  return knownOctets.get(textOf(content)) ?? decode(content);
+}
+
+function decode(content: Uint8Array): string {
   const arcs: (number | bigint)[] = [];
   let arc = 0;
   let big: bigint | null = null; // Arcs beyond 2^53 exist (UUIDs under 2.25).

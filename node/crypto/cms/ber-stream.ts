@@ -197,6 +197,10 @@ export class BerStream {
   /** So many octets as an array of their own. */
   #take(count: number): Uint8Array {
     this.#inside(count);
+    if (count <= this.#piece.length - this.#at) {
+      this.#at += count;
+      return new Uint8Array(this.#piece.subarray(this.#at - count, this.#at));
+    }
     const parts: Uint8Array[] = [];
     for (const piece of this.#pieces(count)) parts.push(Uint8Array.prototype.slice.call(piece));
     return parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);

@@ -19,3 +19,18 @@ export function wholeOf(content: Content): Buffer {
   if (position !== content.sizeBytes) throw new RangeError('content is not of the size it claims');
   return whole;
 }
+
+const KEPT_BYTES_MAX = 128 * 1024;
+
+/** The size costs a first walk. Small content is kept from it in one piece, so that it is made and encrypted once. */
+export function measuredContent(chunks: () => Iterable<Uint8Array>): Content {
+  const kept: Uint8Array[] = [];
+  let sizeBytes = 0;
+  for (const piece of chunks()) {
+    sizeBytes += piece.length;
+    if (sizeBytes <= KEPT_BYTES_MAX) kept.push(Buffer.from(piece));
+  }
+  if (sizeBytes > KEPT_BYTES_MAX) return { sizeBytes, chunks };
+  const whole = [Buffer.concat(kept)];
+  return { sizeBytes, chunks: () => whole };
+}

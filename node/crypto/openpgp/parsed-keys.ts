@@ -3,7 +3,7 @@
  *
  * What is too large or carries too many signatures is refused before the library sees it.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { type Key, readKey } from 'openpgp';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packetsOf, TAG } from './packets.ts';
@@ -22,7 +22,7 @@ const kept = new Map<string, Promise<Key>>();
 
 /** `publicKey`: one binary transferable public key. Throws `malformed` or `too-large`. */
 export async function parsedKey(publicKey: Uint8Array): Promise<Key> {
-  const id = createHash('sha256').update(publicKey).digest('base64');
+  const id = hash('sha256', publicKey, 'base64');
   const known = kept.get(id);
   const key = known ?? parse(publicKey);
   kept.delete(id);

@@ -2,7 +2,7 @@
  * The key of the status MAC that gateways share which are no cluster: one stands before a content scanner, one behind it. In
  * a cluster the key is among the secrets of the cluster (cluster-secrets.ts).
  */
-import { createHash, createHmac } from 'node:crypto';
+import { createHash, createHmac, createSecretKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 
 const CHARACTERS_MIN = 32; // `openssl rand -base64 32` gives 44.
@@ -16,4 +16,4 @@ export function readStatusKey(path: string): Buffer {
 }
 
 export const macBy = (key: Buffer, data: Uint8Array): Buffer =>
-  createHmac('sha256', key).update(data).digest();
+  createHmac('sha256', createSecretKey(key)).update(data).digest();

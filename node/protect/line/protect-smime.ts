@@ -3,11 +3,10 @@
  */
 import type { PlannedMail, Version } from '#domain/mail/line.ts';
 import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/mime/compose.ts';
-import { sizeOf } from '#domain/mime/text.ts';
 import type { DomainSigns, TimeStampDemand } from '#domain/policy/plan.ts';
 import { newBoundary } from '#node/crypto/boundary.ts';
 import { chooseScheme, chooseSending, readPostQuantum } from '#node/crypto/cms/choose-algorithms.ts';
-import type { Content } from '#node/crypto/cms/content.ts';
+import { type Content, measuredContent } from '#node/crypto/cms/content.ts';
 import { isAuthenticated } from '#node/crypto/cms/content-cipher.ts';
 import { envelop } from '#node/crypto/cms/envelope.ts';
 import { RecipientKeyError } from '#node/crypto/cms/recipient-info.ts';
@@ -134,10 +133,7 @@ export function smimeProtector(mail: PlannedMail, ports: LinePorts): Protector {
 
 const capabilitiesOf = (recipients: readonly RecipientKeys[]) => recipients.map((r) => r.capabilities);
 
-/** The entity as content of known size; the size costs a first walk. */
-function contentOf(inner: InnerEntity): Content {
-  return { sizeBytes: sizeOf(inner.pieces()), chunks: () => inner.pieces() };
-}
+const contentOf = (inner: InnerEntity): Content => measuredContent(() => inner.pieces());
 
 async function signedClear(inner: InnerEntity, request: SignRequest): Promise<Content> {
   const signature = await signDetached(inner.pieces(), request);
@@ -146,15 +142,14 @@ async function signedClear(inner: InnerEntity, request: SignRequest): Promise<Co
     micalg: micalgOf(request.scheme),
     boundary: newBoundary(),
   };
-  const chunks = (): Iterable<Uint8Array> =>
-    multipartSigned(NO_FIELDS, parameters, inner.pieces(), pkcs7SignaturePart([signature]));
-  return { sizeBytes: sizeOf(chunks()), chunks };
+  return measuredContent(() =>
+    multipartSigned(NO_FIELDS, parameters, inner.pieces(), pkcs7SignaturePart([signature])),
+  );
 }
 
 async function signedOpaque(inner: InnerEntity, request: SignRequest): Promise<Content> {
   const der = await signOpaque(contentOf(inner), request);
-  const chunks = (): Iterable<Uint8Array> => pkcs7Mime(NO_FIELDS, 'signed-data', der.chunks());
-  return { sizeBytes: sizeOf(chunks()), chunks };
+  return measuredContent(() => pkcs7Mime(NO_FIELDS, 'signed-data', der.chunks()));
 }
 
 function* withOuterFields(fields: Uint8Array, entity: Iterable<Uint8Array>): Iterable<Uint8Array> {
