@@ -67,6 +67,9 @@ const { output } = await bundle.write({
   format: 'esm',
   entryFileNames: '[name].js',
   chunkFileNames: '[name]-[hash].js',
+  // V8 keeps the text of every file for as long as the process lives, and with two octets a letter if one of them is no Latin-1.
+  charset: 'ascii',
+  comments: false,
 });
 
 /** Name, version and licence of the package in this folder. A few come without a file for it, and name it in their manifest only. */
