@@ -18,6 +18,7 @@ import { followLogLevel } from '#node/levels/log-level.ts';
 import { OwnedError, ownPart } from '#node/owner/own-part.ts';
 import type { ProcessName } from '#node/owner/process-table.ts';
 import { type SupervisorLink, supervisorLink } from '#node/owner/supervisor-link.ts';
+import { AFTER_START_MS, giveBackAtRest } from '#node/process/give-back-at-rest.ts';
 import { processLog, writeLogLine } from '#node/process/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/process/running-process.ts';
 import { isAbandoned, isSupervised, isUnit, STOP_WAIT_MS } from '#node/process/started-by.ts';
@@ -117,6 +118,7 @@ async function runProcess(name: ProcessName, args: string[], link: SupervisorLin
   });
   stop = stopOnSignals(running, context);
   void link?.tell('ready');
+  giveBackAtRest(AFTER_START_MS);
 }
 
 async function main(): Promise<void> {
@@ -144,6 +146,7 @@ async function main(): Promise<void> {
       };
       const { superviseGateway } = await import('./supervisor.ts');
       stopOnSignals(await superviseGateway(context, args, readSettings), context);
+      giveBackAtRest(AFTER_START_MS);
     } else {
       const { commandLine } = await import('#node/cli/command-line.ts');
       process.exitCode = await commandLine([word, ...args]);

@@ -43,6 +43,9 @@ function heapOf(name: ProcessName): string[] {
   return ['--max-semi-space-size=4', `--initial-old-space-size=${oldMb}`];
 }
 
+/** Its worker threads give back memory at rest, too (node/process/collect-garbage.ts). */
+const collectorOf = (name: ProcessName): string[] => (name === 'protect' ? ['--expose-gc'] : []);
+
 /**
  * Environment of a process. The compile cache keeps what Node made of the sources: a later start is quicker, and each
  * process rests with 15 MB less, since the compiler of TypeScript is not loaded. One folder a process, and none where the
@@ -82,7 +85,7 @@ export function keptProcess(
     const { promise: gone, resolve: isGone } = Promise.withResolvers<void>();
     const launched = (isPackaged() ? launchUnit : launchChild)({
       name,
-      words: [...heapOf(name), ...options, main, name, ...args],
+      words: [...heapOf(name), ...collectorOf(name), ...options, main, name, ...args],
       environment: environmentOf(name, context, options.length > 0),
       forwards: forwardLog(context),
       onNews(news) {

@@ -9,6 +9,7 @@ import { loadExtensions } from '#node/extensions/load-extensions.ts';
 import { keysClient } from '#node/keys/client.ts';
 import { makePdf } from '#node/pdf/make-pdf.ts';
 import { mailPrinter } from '#node/pdf/print-mail.ts';
+import { giveBackAtRest } from '#node/process/give-back-at-rest.ts';
 import { findNews } from '#node/protect/line/find-keys.ts';
 import type { SpooledJob } from '#node/protect/line/line.ts';
 import { openLine } from '#node/protect/line/line.ts';
@@ -26,6 +27,7 @@ await loadExtensions(settings.extensions ?? []);
 const pdf: MakePdf = settings.render
   ? mailPrinter(renderClient(settings.layout))
   : async (request) => makePdf(request);
+giveBackAtRest([]);
 
 serveJobs<SpooledJob | NewsJob | LookJob>((ask) => {
   const line = openLine(settings, ask, pdf);
