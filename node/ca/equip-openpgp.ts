@@ -12,7 +12,7 @@ import { foldStream } from '#domain/decider.ts';
 import { isImported, keyRecordDecider, keyStream } from '#domain/keys/key-record.ts';
 import { recordSecret } from '#domain/keys/sealed-secret.ts';
 import { type PersonEvent, type PersonRefusal, personDecider, personStream } from '#domain/people/person.ts';
-import { certifiedKey } from '#node/crypto/openpgp/certify-key.ts';
+import { certifiedKey } from '#node/crypto/openpgp/keys-at-need.ts';
 import { appendSurely, type CommandMeta, draftOf, errorCode, RETRIES_MAX } from '#node/ledger/execute.ts';
 import { type CompanyKeyPorts, companyCertifier } from './company-key.ts';
 import { renewOneOpenPgp, VALIDITY_MS } from './renew-one-openpgp.ts';

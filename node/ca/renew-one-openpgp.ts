@@ -20,9 +20,7 @@ import {
 } from '#domain/keys/key-record.ts';
 import { recordSecret } from '#domain/keys/sealed-secret.ts';
 import { type PersonEvent, personDecider, personStream } from '#domain/people/person.ts';
-import { certifiedKey } from '#node/crypto/openpgp/certify-key.ts';
-import { describeKey } from '#node/crypto/openpgp/public-key.ts';
-import { keyWithSubkey, prolongedKey } from '#node/crypto/openpgp/renew-key.ts';
+import { certifiedKey, describeKey, keyWithSubkey, prolongedKey } from '#node/crypto/openpgp/keys-at-need.ts';
 import { appendSurely, type CommandMeta, draftOf, errorCode, RETRIES_MAX } from '#node/ledger/execute.ts';
 import { type CompanyKeyPorts, companyCertifier } from './company-key.ts';
 

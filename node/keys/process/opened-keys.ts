@@ -13,7 +13,8 @@ import { secretOfRecord } from '#domain/keys/sealed-secret.ts';
 import { KeysError } from '#node/keys/keys-error.ts';
 import type { SealedSecret, SecretPlace } from '#node/keys/secret-shapes.ts';
 import type { LedgerPort } from '#node/ledger/port.ts';
-import { readOpenPgpSecret } from './openpgp-make.ts';
+import { ProgramAwayError } from '#node/process/at-need.ts';
+import { readOpenPgpSecret } from './openpgp-at-need.ts';
 import { type ResidentKey, residentKey } from './resident-keys.ts';
 import { openSecret, type SecretForm, sealSecret } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
@@ -222,6 +223,7 @@ async function openForm(form: SecretForm, secret: Buffer): Promise<OpenedKey> {
     if (form === 'openpgp') return { form, key: await readOpenPgpSecret(Uint8Array.from(secret)) };
     return { form, key: createPrivateKey({ key: secret, format: 'der', type: 'pkcs8' }) };
   } catch (error) {
+    if (error instanceof ProgramAwayError) throw error;
     throw new KeysError('malformed', `not a private key: ${(error as Error).message}`);
   } finally {
     secret.fill(0);

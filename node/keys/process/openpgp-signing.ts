@@ -1,18 +1,12 @@
 /**
  * Signature values for OpenPGP: what stands at the end of a signature packet (RFC 9580 §5.2.3), made with one private key.
  */
-import {
-  constants,
-  createHash,
-  type KeyObject,
-  privateEncrypt,
-  type SignKeyObjectInput,
-  sign,
-} from 'node:crypto';
+import { constants, createHash, type KeyObject, privateEncrypt } from 'node:crypto';
 import { enums } from 'openpgp';
 import { DIGEST_INFO } from '#node/crypto/digest-info.ts';
 import { KeysError } from '#node/keys/keys-error.ts';
 import type { HashName } from '#node/keys/port.ts';
+import { signAsync } from './sign-async.ts';
 
 type SigningHash = Exclude<HashName, 'sha1'>; // RFC 9580 §9.5: no signature is made with SHA-1.
 
@@ -60,20 +54,6 @@ function digestOf(hash: SigningHash, request: SigningInput): Uint8Array {
   if (request.input.length !== wanted)
     throw new KeysError('malformed', `a ${hash} digest has ${wanted} octets`);
   return request.input;
-}
-
-/**
- * In libuv's pool: the event loop goes on meanwhile, and both cores sign.
- * A bare key signs by PKCS#1 v1.5 if it is RSA, and in DER if it is EC. With options Node 24 throws and catches two exceptions.
- */
-export function signAsync(
-  hash: string | null,
-  data: Uint8Array,
-  key: KeyObject | SignKeyObjectInput,
-): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    sign(hash, data, key, (error, signature) => (error ? reject(error) : resolve(signature)));
-  });
 }
 
 /** RFC 9580 §3.2: bit count, then the octets without leading zeros. */

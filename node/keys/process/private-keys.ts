@@ -15,13 +15,17 @@ import type { KeyReplacing } from './key-replacing.ts';
 import { checkedPrivateKey, makeKey } from './make-key.ts';
 import type { NodeAuthorities } from './node-authorities.ts';
 import { keyIdOf, type OpenedKey, type OpenedKeys } from './opened-keys.ts';
-import { lockedOpenPgpKey } from './openpgp-export.ts';
+import {
+  importOpenPgpKey,
+  keyObjectOf,
+  lockedOpenPgpKey,
+  makeOpenPgpKey,
+  sessionKeyOf,
+  signatureValue,
+} from './openpgp-at-need.ts';
 import { extendedOpenPgpKey } from './openpgp-extend.ts';
-import { keyObjectOf } from './openpgp-key-object.ts';
-import { importOpenPgpKey, type MadeOpenPgpKey, makeOpenPgpKey } from './openpgp-make.ts';
+import type { MadeOpenPgpKey } from './openpgp-make.ts';
 import { openPackets } from './openpgp-packet.ts';
-import { sessionKeyOf } from './openpgp-session.ts';
-import { signatureValue } from './openpgp-signing.ts';
 import { pdfMailboxName } from './pdf-mailboxes.ts';
 import type { PdfPasswords } from './pdf-passwords.ts';
 import { keyFromPkcs12, keysToPkcs12, listPkcs12 } from './pkcs12-files.ts';
@@ -155,7 +159,7 @@ export function privateKeys(parts: KeysParts): KeysPort {
     openPgpSign: async (request) => {
       const key = openPgpOf(await keys.get(request.keyId));
       const packet = openPackets(key).find((p) => p.getFingerprint() === request.fingerprint);
-      const signer = packet && keyObjectOf(packet);
+      const signer = packet && (await keyObjectOf(packet));
       if (!signer) throw new KeysError('no-such-key', 'no signing key of this fingerprint in the key');
       return signatureValue(packet.algorithm, signer, request);
     },

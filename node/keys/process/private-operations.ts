@@ -5,7 +5,7 @@ import { constants, createPublicKey, decapsulate, diffieHellman, type KeyObject 
 import { KeysError } from '#node/keys/keys-error.ts';
 import type { SignatureScheme } from '#node/keys/port.ts';
 import type { OpenedKey } from './opened-keys.ts';
-import { signAsync } from './openpgp-signing.ts';
+import { signAsync } from './sign-async.ts';
 
 export type SoftwareKey = Exclude<OpenedKey, { form: 'resident' }>;
 
