@@ -5,6 +5,7 @@
 import { fastify } from 'fastify';
 import type { ProcessContext } from '#node/process/running-process.ts';
 import { type Publications, servePublications } from '#node/publish/lists/serve-publications.ts';
+import { NO_ROUTE_SCHEMAS } from './no-route-schemas.ts';
 
 const REQUEST_TIMEOUT_MS = 10_000; // A request has no body; whoever needs longer is no partner.
 const CONNECTIONS_MAX = 200;
@@ -16,7 +17,12 @@ export async function startPublicServer(
 ): Promise<{ stop(): Promise<void> } | null> {
   const { crl } = settings.web;
   if (!crl) return null;
-  const app = fastify({ requestTimeout: REQUEST_TIMEOUT_MS, forceCloseConnections: true, bodyLimit: 1024 });
+  const app = fastify({
+    requestTimeout: REQUEST_TIMEOUT_MS,
+    forceCloseConnections: true,
+    bodyLimit: 1024,
+    schemaController: NO_ROUTE_SCHEMAS,
+  });
   app.server.maxConnections = CONNECTIONS_MAX;
   servePublications(app, '/*', find);
   const url = await app.listen({ host: crl.address, port: crl.port });

@@ -34,6 +34,7 @@ import { SignIn } from '#node/web/operators/sign-in.ts';
 import type { Reach } from '#node/web/organisations/scoped-ports.ts';
 import { ADMIN_PROCEDURES, adminRouter } from './admin-router.ts';
 import { serveHealth } from './health.ts';
+import { NO_ROUTE_SCHEMAS } from './no-route-schemas.ts';
 import { servePage } from './page.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000; // An import of 10 MB over a slow line.
@@ -143,6 +144,7 @@ function newApp(
     requestTimeout: REQUEST_TIMEOUT_MS,
     trustProxy: trustedProxies.length > 0 ? [...trustedProxies] : false,
     forceCloseConnections: true,
+    schemaController: NO_ROUTE_SCHEMAS,
     routerOptions: { maxParamLength: PARAMETER_CHARS_MAX },
   };
   // The type of an app over TLS differs in its raw server only, which nobody here touches.

@@ -1,10 +1,13 @@
 /** Rows in the order that a request names. */
 
-const { compare } = new Intl.Collator('en', { numeric: true });
+/** Made at the first need: it reads 2 MB of ICU's tables. */
+let collator: Intl.Collator | undefined;
 
 /** `order`: a field, with `-` before it for downwards; absent: as they are. Rows without a value come last. */
 export function sortedRows<Row>(rows: readonly Row[], order: string | undefined): readonly Row[] {
   if (order === undefined) return rows;
+  collator ??= new Intl.Collator('en', { numeric: true });
+  const { compare } = collator;
   const sign = order.startsWith('-') ? -1 : 1;
   const field = order.replace(/^-/, '') as keyof Row;
   return rows.toSorted((a, b) => {

@@ -1,0 +1,10 @@
+/** Input is checked by `zod`, so no route has a JSON schema. Told so, Fastify does not load its two compilers for them: 2 MB. */
+import type { FastifyServerOptions } from 'fastify';
+
+function refuse(): never {
+  throw new Error('routes of the management have no JSON schemas');
+}
+
+export const NO_ROUTE_SCHEMAS: NonNullable<FastifyServerOptions['schemaController']> = {
+  compilersFactory: { buildValidator: refuse, buildSerializer: refuse },
+};
