@@ -1,10 +1,10 @@
 /** `sealgate witness …`: a third vote on a machine without mail; and the end of an etcd that outlives its gateway. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { certificatesEndMs } from '#node/cluster/authorities/node-certificates.ts';
-import { readClusterFile } from '#node/cluster/cluster-file.ts';
+import { isWitness, readClusterFile } from '#node/cluster/cluster-file.ts';
 import { runningEtcd, stopEtcd } from '#node/cluster/engine/etcd-process.ts';
 import { engineFolder, startOwnEngine } from '#node/cluster/engine/own-engine.ts';
-import { isWitness, joinWitness, WITNESS_CERTIFICATES } from '#node/cluster/join/join-witness.ts';
+import { joinWitness, WITNESS_CERTIFICATES } from '#node/cluster/join/join-witness.ts';
 import { answers } from '#node/ipc/answers.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, timeText, UsageError } from './command.ts';

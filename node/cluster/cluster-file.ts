@@ -91,6 +91,12 @@ export function writeClusterFile({ clusterFile }: Pick<Layout, 'clusterFile'>, c
   writeDurable(clusterFile, `${JSON.stringify(clusterFileSchema.parse(content), null, 2)}\n`, SHOWN_MODE);
 }
 
+/** A folder of a witness must never become one of a gateway. */
+export function isWitness(layout: Layout): boolean {
+  const file = readClusterFile(layout);
+  return file?.members.find(({ node }) => node === file.node)?.role === 'witness';
+}
+
 export function knownMemberOf(member: KnownMember): KnownMember {
   const { node, name, role, site, peerAddress, etcdClient, etcdPeer } = member;
   return { node, name, role, site, peerAddress, etcdClient, etcdPeer };

@@ -2,7 +2,7 @@
  * The primary group of accounts: it stands neither in their `memberOf` nor among its own members. Active Directory has its number in
  * `primaryGroupID`, accounts of Unix in `gidNumber` (RFC 2307).
  */
-import { EqualityFilter, OrFilter } from 'ldapts';
+import { filterText } from './filter-text.ts';
 import type { DirectoryEnd, DirectoryEntry } from './port.ts';
 import { securityId } from './security-id.ts';
 
@@ -29,8 +29,8 @@ async function withWindowsGroups(entries: readonly DirectoryEntry[], search: Sea
   const names = new Map<string, Uint8Array>();
   for (let at = 0; at < ids.length; at += GROUPS_AT_ONCE) {
     const some = ids.slice(at, at + GROUPS_AT_ONCE);
-    const filters = some.map((value) => new EqualityFilter({ attribute: 'objectSid', value }));
-    const end = await search(new OrFilter({ filters }).toString(), ['objectSid']);
+    const asked = some.map((id) => `(objectSid=${filterText(id)})`);
+    const end = await search(`(|${asked.join('')})`, ['objectSid']);
     if (end.kind !== 'ok') return end;
     for (const { dn, attributes } of end.entries) {
       const id = securityId(attributes.objectsid?.[0] ?? new Uint8Array());

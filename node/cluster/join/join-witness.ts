@@ -71,12 +71,6 @@ export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> 
   return { node, clusterId: answer.clusterId, pid };
 }
 
-/** A folder of a witness must never become one of a gateway. */
-export function isWitness(layout: Layout): boolean {
-  const file = readClusterFile(layout);
-  return file?.members.find(({ node }) => node === file.node)?.role === 'witness';
-}
-
 /** The name is kept from the first attempt on: the cluster may know it already. */
 function ownNode(layout: Layout, name: string): string {
   const path = join(layout.cluster, 'node');

@@ -6,8 +6,8 @@
  * Two processes on one data folder: the second fails, LevelDB is locked.
  */
 import type { LocalLog } from '#consensus/local-log.ts';
+import { isWitness } from '#node/cluster/cluster-file.ts';
 import { brokenJoin } from '#node/cluster/join/begun-join.ts';
-import { isWitness } from '#node/cluster/join/join-witness.ts';
 import { ipcServer } from '#node/ipc/server.ts';
 import { loadIdentity } from '#node/ledger/log/identity.ts';
 import type { Log } from '#node/process/log.ts';

@@ -1,0 +1,47 @@
+/** What the processes of `dist/` load at their start, and so keep in memory for as long as they run. */
+import assert from 'node:assert/strict';
+import { isAscii } from 'node:buffer';
+import { readdirSync, readFileSync } from 'node:fs';
+import { before, describe, it } from 'node:test';
+import { buildProgram } from '../build-program.ts';
+
+const read = (file: string): string => readFileSync(`dist/${file}`, 'utf8');
+
+/** Files of `dist/` as `./name.js`, packages, and parts of Node as `node:name`. */
+function loadedBy(name: string): string[] {
+  const main = `./${readdirSync('dist').find((file) => file.startsWith('main-'))}`;
+  const [, start] =
+    new RegExp(`\\b${name}: \\(\\) => import\\("(.*?)"`).exec(read(main)) ?? assert.fail(name);
+  const loaded = new Set([main, start!]);
+  const imports = /^import (?:.* from )?"(.*)";$|^const .* = process\.getBuiltinModule\(['"](.*)['"]\);$/gm;
+  for (const file of loaded) {
+    if (!file.startsWith('./')) continue;
+    for (const [, other, builtIn] of read(file).matchAll(imports)) loaded.add(other ?? builtIn!);
+  }
+  return [...loaded];
+}
+
+describe('a process of the built program', () => {
+  before(() => assert.ok(buildProgram()));
+
+  it('starts without large libraries that it may never need', () => {
+    const large = ['openpgp', 'ldapts', 'node:http2'];
+    const of = (name: string): string[] => large.filter((library) => loadedBy(name).includes(library));
+    assert.deepEqual(['ledger', 'keys', 'protect', 'web', 'fetch'].map(of), [
+      [],
+      [],
+      [],
+      ['node:http2'],
+      ['ldapts'],
+    ]);
+  });
+
+  it('has its code in ASCII, which V8 keeps with one octet a letter', () => {
+    const names = ['ledger', 'keys', 'receive', 'protect', 'send', 'fetch', 'validate', 'web'];
+    const files = [...new Set(names.flatMap(loadedBy))].filter((file) => file.startsWith('./'));
+    assert.deepEqual(
+      files.filter((file) => !isAscii(readFileSync(`dist/${file}`))),
+      [],
+    );
+  });
+});
