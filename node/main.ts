@@ -10,7 +10,8 @@
 
 import { parseArgs } from 'node:util';
 import { layoutOf } from '#node/config/layout.ts';
-import { loadSettings, SettingsError } from '#node/config/load-settings.ts';
+import { loadSettings } from '#node/config/load-settings.ts';
+import { SettingsError } from '#node/config/settings-error.ts';
 import { portProblem } from '#node/config/start-problem.ts';
 import { ExtensionError } from '#node/extensions/extension-error.ts';
 import { tryExtensions } from '#node/extensions/try-extensions.ts';

@@ -10,7 +10,7 @@ import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { request } from 'node:http';
 import type { Layout } from '#node/config/layout.ts';
-import { SETTINGS_FILE } from '#node/config/load-settings.ts';
+import { SETTINGS_FILE } from '#node/config/settings-path.ts';
 import { startCommandOf } from '#node/process/unit.ts';
 import { AT_HEADER } from '#node/web/api/past-answers.ts';
 import { CODE_HEADER, REQUEST_HEADER, SYSTEM_USER_HEADER } from '#node/web/api/request-guard.ts';

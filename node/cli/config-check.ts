@@ -1,9 +1,9 @@
 /** `sealgate config check`: a `sealgate.yaml` before a gateway is started with it. Nothing else is opened. */
 import { existsSync, statSync } from 'node:fs';
-import { SETTINGS_FILE } from '#node/config/load-settings.ts';
 import { readPasswordFile } from '#node/config/read-text-file.ts';
 import { type Settings, settingsSchema } from '#node/config/settings.ts';
 import { pathsIn } from '#node/config/settings-files.ts';
+import { SETTINGS_FILE } from '#node/config/settings-path.ts';
 import { PACKAGE_SETTINGS } from '#node/process/unit.ts';
 import { givenCertificate, TLS_PARTS } from '#node/tls/given-certificate.ts';
 import { isClosedToUser, noGateway } from './admin-client.ts';

@@ -23,8 +23,10 @@ import {
 } from 'node:fs';
 import { basename, dirname, relative, resolve } from 'node:path';
 import { changedYaml, type EntryChange } from './changed-yaml.ts';
-import { readSettingsText, SETTINGS_FILE, SettingsError, settingsOfText } from './load-settings.ts';
+import { readSettingsText, settingsOfText } from './load-settings.ts';
 import type { Settings } from './settings.ts';
+import { SettingsError } from './settings-error.ts';
+import { SETTINGS_FILE } from './settings-path.ts';
 
 export interface SettingsDraft {
   readonly file: string;

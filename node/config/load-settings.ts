@@ -12,15 +12,10 @@ import { openToStrangers } from './never-inside.ts';
 import { TextFileError } from './read-text-file.ts';
 import { readYaml } from './read-yaml.ts';
 import { type IgnoredSetting, type Settings, settingsSchema } from './settings.ts';
+import { SettingsError } from './settings-error.ts';
 import { withFilesFrom } from './settings-files.ts';
+import { SETTINGS_FILE } from './settings-path.ts';
 import { readWrittenText } from './written-text.ts';
-
-/** Wrong configuration; the message is for the administrator and names file and line. */
-export class SettingsError extends Error {}
-
-const IN_FOLDER = 'sealgate.yaml';
-/** A package for a whole machine names the machine's file; otherwise it is the one in this folder. */
-export const SETTINGS_FILE = process.env.SEALGATE_CONFIG || IN_FOLDER;
 
 /** The promise of the try-out: whatever the file says, everything that leaves ends in the mailbox of this machine. */
 function keptHere(settings: Settings): Settings {

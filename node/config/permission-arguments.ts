@@ -13,8 +13,8 @@ import { mkdirSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { layoutOf } from './layout.ts';
-import { SETTINGS_FILE } from './load-settings.ts';
 import type { Settings } from './settings.ts';
+import { SETTINGS_FILE } from './settings-path.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** Never the whole root: the try-out's data folder may lie in it. */

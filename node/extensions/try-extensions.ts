@@ -1,9 +1,9 @@
 /** Before a gateway starts: each extension is what the settings say, and works without any right. */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { SettingsError } from '#node/config/load-settings.ts';
 import { permissionArguments } from '#node/config/permission-arguments.ts';
 import type { Settings } from '#node/config/settings.ts';
+import { SettingsError } from '#node/config/settings-error.ts';
 import { settingPlace } from '#node/config/start-problem.ts';
 
 const TRIAL = fileURLToPath(new URL('./trial.ts', import.meta.url));

@@ -7,7 +7,7 @@
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
-import { SettingsError } from '#node/config/load-settings.ts';
+import { SettingsError } from '#node/config/settings-error.ts';
 import { ipcServer } from '#node/ipc/server.ts';
 import { processLog } from '#node/process/log.ts';
 import { NetworkRefusal } from './apply-network.ts';

@@ -1,8 +1,8 @@
 /** The PEM files that `sealgate.yaml` names for a TLS server, or the setting whose file is not what it should be. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { SettingsError } from '#node/config/load-settings.ts';
 import { readPemFile } from '#node/config/read-text-file.ts';
 import type { IgnoredSetting, Settings } from '#node/config/settings.ts';
+import { SettingsError } from '#node/config/settings-error.ts';
 import { settingPlace } from '#node/config/start-problem.ts';
 import type { ServerCertificate } from './certificate-folder.ts';
 

@@ -6,8 +6,9 @@
  */
 import { chmodSync, chownSync, existsSync, lstatSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { loadSettings, SettingsError } from '#node/config/load-settings.ts';
+import { loadSettings } from '#node/config/load-settings.ts';
 import { settingsSchema } from '#node/config/settings.ts';
+import { SettingsError } from '#node/config/settings-error.ts';
 import { type NamedPath, pathsIn } from '#node/config/settings-files.ts';
 import type { Users } from './acl-text.ts';
 import { EVERYBODY, TLS_SERVERS, type Who } from './rights-table.ts';

@@ -4,7 +4,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { SettingsError } from '#node/config/load-settings.ts';
+import { SettingsError } from '#node/config/settings-error.ts';
 import { readTextIfThere } from '#node/files/read-if-there.ts';
 import { writeDurable } from '#node/files/write-durable.ts';
 import type { StartProcess } from '#node/process/running-process.ts';

@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { bracketed } from '#node/config/bracketed.ts';
 import { type Layout, layoutOf } from '#node/config/layout.ts';
-import { loadSettings, SETTINGS_FILE } from '#node/config/load-settings.ts';
+import { loadSettings } from '#node/config/load-settings.ts';
+import { SETTINGS_FILE } from '#node/config/settings-path.ts';
 
 /** The message is for the administrator. */
 export class ContainerError extends Error {}

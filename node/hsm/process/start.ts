@@ -5,8 +5,8 @@
  * Without a compiler or the vendor's library it runs all the same, says what is missing, and goes on when that is there.
  */
 import { join } from 'node:path';
-import { SettingsError } from '#node/config/load-settings.ts';
 import type { Settings } from '#node/config/settings.ts';
+import { SettingsError } from '#node/config/settings-error.ts';
 import { serveKeys } from '#node/keys/process/serve.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/process/running-process.ts';
 import { ensureAddon, requireAddon } from '../addon.ts';

@@ -2,9 +2,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { EntryChange } from '#node/config/changed-yaml.ts';
 import { draftSettings, type SettingsDraft } from '#node/config/edit-settings.ts';
-import { SettingsError } from '#node/config/load-settings.ts';
 import { readYaml } from '#node/config/read-yaml.ts';
 import { type Settings, settingsSchema } from '#node/config/settings.ts';
+import { SettingsError } from '#node/config/settings-error.ts';
 import { pathsIn } from '#node/config/settings-files.ts';
 import { isLoopback } from '#node/config/written-settings.ts';
 import { isHostName } from '#node/crypto/x509/issue-server-certificate.ts';

@@ -3,8 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { loadSettings, SettingsError } from '#node/config/load-settings.ts';
+import { loadSettings } from '#node/config/load-settings.ts';
 import { NEVER_INSIDE_VARIABLE } from '#node/config/never-inside.ts';
+import { SettingsError } from '#node/config/settings-error.ts';
 import { besideTryOut } from '#node/webmail/beside-try-out.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-settings-'));
