@@ -10,11 +10,9 @@
 
 import { parseArgs } from 'node:util';
 import { layoutOf } from '#node/config/layout.ts';
-import { loadSettings } from '#node/config/load-settings.ts';
+import type { Settings } from '#node/config/settings.ts';
 import { SettingsError } from '#node/config/settings-error.ts';
-import { portProblem } from '#node/config/start-problem.ts';
 import { ExtensionError } from '#node/extensions/extension-error.ts';
-import { tryExtensions } from '#node/extensions/try-extensions.ts';
 import { followLogLevel } from '#node/levels/log-level.ts';
 import { OwnedError, ownPart } from '#node/owner/own-part.ts';
 import type { ProcessName } from '#node/owner/process-table.ts';
@@ -54,9 +52,14 @@ function optionsIn(word: string, args: string[]): { readonly config?: string; re
   }
 }
 
-function contextOf(word: string, args: string[]): ProcessContext {
-  const values = optionsIn(word, args);
-  const settings = loadSettings(values.config, values.data);
+/** Loaded at need: the schema and the YAML parser take 3 MB, which a process saves that gets its settings from the supervisor. */
+async function settingsReader(word: string, args: string[]): Promise<() => Settings> {
+  const { config, data } = optionsIn(word, args);
+  const { loadSettings } = await import('#node/config/load-settings.ts');
+  return () => loadSettings(config, data);
+}
+
+function contextOf(word: string, settings: Settings): ProcessContext {
   const log = processLog(word);
   // The supervisor has said it for its processes.
   if (!isSupervised())
@@ -109,16 +112,32 @@ async function runProcess(name: ProcessName, args: string[], link: SupervisorLin
     stop();
     setTimeout(() => process.exit(1), STOP_WAIT_MS).unref();
   });
-  const context = contextOf(name, args);
+  const context = contextOf(name, (await link?.settings) ?? (await settingsReader(name, args))());
   await ownPart(context, name, isSupervised());
   const { start } = await PROCESSES[name]();
-  const running = await start(context).catch((error: Error) => {
+  const running = await start(context).catch(async (error: Error) => {
     if (error instanceof ExtensionError) throw new SettingsError(error.message);
+    const { portProblem } = await import('#node/config/start-problem.ts');
     const problem = portProblem(error, context.settings);
     throw problem === null ? error : new SettingsError(problem);
   });
   stop = stopOnSignals(running, context);
   void link?.tell('ready');
+  giveBackAtRest(AFTER_START_MS);
+}
+
+async function runSupervisor(args: string[]): Promise<void> {
+  const read = await settingsReader('start', args);
+  const context = contextOf('start', read());
+  const { tryExtensions } = await import('#node/extensions/try-extensions.ts');
+  tryExtensions(context.settings);
+  const readSettings = (): Settings => {
+    const settings = read();
+    tryExtensions(settings);
+    return settings;
+  };
+  const { superviseGateway } = await import('./supervisor.ts');
+  stopOnSignals(await superviseGateway(context, args, readSettings), context);
   giveBackAtRest(AFTER_START_MS);
 }
 
@@ -137,17 +156,7 @@ async function main(): Promise<void> {
       // It runs as root, and so reads no settings.
       await (await import('#node/network/serve-network.ts')).serveNetwork(args.slice(1));
     } else if (word === 'start' && !asksForHelp(words)) {
-      const context = contextOf(word, args);
-      tryExtensions(context.settings);
-      const { config, data } = optionsIn(word, args);
-      const readSettings = (): ProcessContext['settings'] => {
-        const settings = loadSettings(config, data);
-        tryExtensions(settings);
-        return settings;
-      };
-      const { superviseGateway } = await import('./supervisor.ts');
-      stopOnSignals(await superviseGateway(context, args, readSettings), context);
-      giveBackAtRest(AFTER_START_MS);
+      await runSupervisor(args);
     } else {
       const { commandLine } = await import('#node/cli/command-line.ts');
       process.exitCode = await commandLine([word, ...args]);

@@ -53,7 +53,7 @@ export async function superviseGateway(
   }, MEMBER_LOOK_MS).unref();
 
   // All at once: whoever needs another waits for its socket or file, and two cores are busy instead of one.
-  const started = Promise.all(wanted.map(([, kept]) => kept.start(true)));
+  const started = Promise.all(wanted.map(([, kept]) => kept.start(true, settings)));
   const restarts = await serveRestarts(context, {
     processes,
     started,

@@ -6,6 +6,7 @@
  */
 
 import { join } from 'node:path';
+import type { Settings } from '#node/config/settings.ts';
 import type { ProcessContext } from '#node/process/running-process.ts';
 import { STOP_WAIT_MS } from '#node/process/started-by.ts';
 import { isPackaged } from '#node/process/unit.ts';
@@ -27,8 +28,9 @@ export interface KeptProcess {
   /**
    * Resolves with null once it serves, else with what is wrong; it is tried again all the same.
    * `patient`: a wrong setting does not end the wait, for it may be mended meanwhile.
+   * `justRead`: the first run takes these. Any later one reads the file, which may have changed by then, as may the program.
    */
-  start(patient: boolean): Promise<string | null>;
+  start(patient: boolean, justRead?: Settings): Promise<string | null>;
   stop(): Promise<void>;
 }
 
@@ -78,7 +80,7 @@ export function keptProcess(
   let tell: (news: StartNews) => void = () => {};
   const served = Promise.withResolvers<void>();
 
-  function launch(): void {
+  function launch(settings: Settings | null): void {
     const context = current();
     const startedAtMs = performance.now();
     const options = permissionsOf(name, context.settings, context.layout);
@@ -88,6 +90,7 @@ export function keptProcess(
       words: [...heapOf(name), ...collectorOf(name), ...options, main, name, ...args],
       environment: environmentOf(name, context, options.length > 0),
       forwards: forwardLog(context),
+      settings,
       onNews(news) {
         // `systemctl status sealgate` shows only the lines of the supervisor.
         if (news === 'ready') served.resolve();
@@ -105,7 +108,7 @@ export function keptProcess(
       if (performance.now() - startedAtMs > STEADY_MS) backoffMs = BACKOFF_MIN_MS;
       log.warn({ process: name, ...how, againInMs: backoffMs }, 'process ended, starting it again');
       // One that waited in vain for another at its first attempt is ready with the next.
-      timer = setTimeout(launch, backoffMs);
+      timer = setTimeout(launch, backoffMs, null);
       backoffMs = Math.min(backoffMs * 2, BACKOFF_MAX_MS);
     }
   }
@@ -113,7 +116,7 @@ export function keptProcess(
   return {
     isKept: () => kept,
     served: served.promise,
-    start(patient) {
+    start(patient, justRead) {
       kept = true;
       backoffMs = BACKOFF_MIN_MS;
       const { promise, resolve } = Promise.withResolvers<string | null>();
@@ -124,7 +127,7 @@ export function keptProcess(
         problem = String(news.problem);
         if (!patient) resolve(problem);
       };
-      launch();
+      launch(justRead ?? null);
       return promise.finally(() => clearTimeout(given));
     },
     async stop() {

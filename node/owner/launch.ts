@@ -1,11 +1,17 @@
 /** One run of a process, as the supervisor sees it: a child of its own, or a service of systemd (node/process/unit.ts). */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import type { Settings } from '#node/config/settings.ts';
 import { encodeFrame, frameReader } from '#node/ipc/frame.ts';
 import { SUPERVISOR_VARIABLE } from '#node/process/started-by.ts';
 import { connectToUnit, unitNameOf, writeUnitWords } from '#node/process/unit.ts';
 import { passLine, passLines } from '#node/syslog/forward-log.ts';
-import type { StartNews, UnitNews, UnitOrder } from './supervisor-link.ts';
+import {
+  SETTINGS_FOLLOW_VARIABLE,
+  type StartNews,
+  type UnitNews,
+  type UnitOrder,
+} from './supervisor-link.ts';
 
 /** Of `sealgate.service`; each process may read it. */
 const WORDS_FOLDER = '/run/sealgate';
@@ -21,6 +27,8 @@ export interface LaunchOrder {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Its log lines have to pass the supervisor. */
   readonly forwards: boolean;
+  /** Null: it reads the file itself. */
+  readonly settings: Settings | null;
   onNews(news: StartNews): void;
   onFault(error: Error): void;
   /** Once, and never before the launch has returned. */
@@ -32,11 +40,25 @@ export interface Launched {
   kill(): void;
 }
 
-export function launchChild({ words, environment, forwards, onNews, onFault, onEnd }: LaunchOrder): Launched {
+export function launchChild({
+  words,
+  environment,
+  forwards,
+  settings,
+  onNews,
+  onFault,
+  onEnd,
+}: LaunchOrder): Launched {
   const child = spawn(process.execPath, words, {
     stdio: ['ignore', 'inherit', forwards ? 'pipe' : 'inherit', 'ipc'],
-    env: { ...process.env, ...environment, [SUPERVISOR_VARIABLE]: String(process.pid) },
+    env: {
+      ...process.env,
+      ...environment,
+      [SUPERVISOR_VARIABLE]: String(process.pid),
+      [SETTINGS_FOLLOW_VARIABLE]: settings ? '1' : undefined,
+    },
   });
+  if (settings && child.connected) child.send(settings, () => {}); // Only a child that has ended does not get them.
   if (child.stderr) passLines(child.stderr);
   child.once('message', (news) => onNews(news as StartNews));
   const { pid } = child;
@@ -53,6 +75,7 @@ export function launchUnit({
   words,
   environment,
   forwards,
+  settings,
   onNews,
   onFault,
   onEnd,
@@ -67,7 +90,7 @@ export function launchUnit({
     const own = connectToUnit(name);
     socket = own;
     const read = frameReader(take, () => NEWS_BYTES_MAX);
-    own.write(encodeFrame({ forwards } satisfies UnitOrder));
+    own.write(encodeFrame({ forwards, settings } satisfies UnitOrder));
     own.on('data', (piece) => {
       try {
         read(piece);

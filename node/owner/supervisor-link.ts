@@ -1,4 +1,5 @@
 /** A process's side of launch.ts: it tells its supervisor how its start went, and ends when the supervisor has gone. */
+import type { Settings } from '#node/config/settings.ts';
 import { encodeFrame, frameReader } from '#node/ipc/frame.ts';
 import { copyLogLines } from '#node/process/log.ts';
 import { isStartedBySocket, unitCallers } from '#node/process/unit.ts';
@@ -7,16 +8,22 @@ import { isStartedBySocket, unitCallers } from '#node/process/unit.ts';
 const UNREAD_BYTES_MAX = 1024 * 1024;
 const LINE_CHARS_MAX = 32_768;
 
+/** Set for a child whose first message will be its settings. A supervisor of an earlier version sends none. */
+export const SETTINGS_FOLLOW_VARIABLE = 'SEALGATE_SETTINGS_FOLLOW';
+
 /** That it serves, or which setting keeps it from starting. */
 export type StartNews = 'ready' | { readonly problem: string };
 
 export interface UnitOrder {
   readonly forwards: boolean;
+  readonly settings: Settings | null;
 }
 
 export type UnitNews = { readonly pid: number } | { readonly line: string } | { readonly news: StartNews };
 
 export interface SupervisorLink {
+  /** As the supervisor has read them a moment ago; null: the process reads the file itself. */
+  readonly settings: Promise<Settings | null>;
   tell(news: StartNews): Promise<unknown>;
   /** The supervisor has died, or wants the end of a service. */
   readonly lost: Promise<unknown>;
@@ -27,6 +34,10 @@ export async function supervisorLink(): Promise<SupervisorLink | null> {
   if (isStartedBySocket()) return unitLink();
   if (!process.channel) return null;
   return {
+    settings: new Promise((given) => {
+      if (process.env[SETTINGS_FOLLOW_VARIABLE]) process.once('message', (told) => given(told as Settings));
+      else given(null);
+    }),
     tell: (news) => new Promise((sent) => process.send?.(news, sent)),
     lost: new Promise((lost) => process.once('disconnect', lost)),
   };
@@ -45,5 +56,5 @@ async function unitLink(): Promise<SupervisorLink> {
       if (socket.writableLength < UNREAD_BYTES_MAX) void send({ line: line.slice(0, LINE_CHARS_MAX) });
     });
   }
-  return { tell: (news) => send({ news }), lost };
+  return { settings: Promise.resolve(order?.settings ?? null), tell: (news) => send({ news }), lost };
 }

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { isAscii } from 'node:buffer';
 import { readdirSync, readFileSync } from 'node:fs';
-import { before, describe, it } from 'node:test';
-import { buildProgram } from '../build-program.ts';
+import { describe, it } from 'node:test';
+
+const NAMES = ['ledger', 'keys', 'receive', 'protect', 'send', 'fetch', 'validate', 'web'];
 
 const read = (file: string): string => readFileSync(`dist/${file}`, 'utf8');
 
@@ -22,8 +23,6 @@ function loadedBy(name: string): string[] {
 }
 
 describe('a process of the built program', () => {
-  before(() => assert.ok(buildProgram()));
-
   it('starts without large libraries that it may never need', () => {
     const large = ['openpgp', 'ldapts', 'node:http2'];
     const of = (name: string): string[] => large.filter((library) => loadedBy(name).includes(library));
@@ -36,9 +35,14 @@ describe('a process of the built program', () => {
     ]);
   });
 
+  it('starts without the reader of the settings, unless it changes them', () => {
+    const reads = (name: string): boolean =>
+      loadedBy(name).some((file) => file.startsWith('./load-settings-'));
+    assert.deepEqual(NAMES.filter(reads), ['web']);
+  });
+
   it('has its code in ASCII, which V8 keeps with one octet a letter', () => {
-    const names = ['ledger', 'keys', 'receive', 'protect', 'send', 'fetch', 'validate', 'web'];
-    const files = [...new Set(names.flatMap(loadedBy))].filter((file) => file.startsWith('./'));
+    const files = [...new Set(NAMES.flatMap(loadedBy))].filter((file) => file.startsWith('./'));
     assert.deepEqual(
       files.filter((file) => !isAscii(readFileSync(`dist/${file}`))),
       [],
