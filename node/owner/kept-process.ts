@@ -48,6 +48,18 @@ function heapOf(name: ProcessName): string[] {
 /** Its worker threads give back memory at rest, too (node/process/collect-garbage.ts). */
 const collectorOf = (name: ProcessName): string[] => (name === 'protect' ? ['--expose-gc'] : []);
 
+/** No mail passes through them, so they may allocate thriftily: 5 MB less at rest. */
+const BESIDE_MAIL: readonly ProcessName[] = ['web', 'fetch', 'validate'];
+
+/**
+ * Pieces of this size go back to the system at once, not into a heap that they leave full of holes (mallopt(3)). In `protect` these are
+ * the pieces of large mails: 70 MB less at the peak. Elsewhere a read of a socket, 64 KB, must not be such a piece.
+ */
+function largePieceBytesOf(name: ProcessName): string | undefined {
+  if (name === 'protect') return '65536';
+  return BESIDE_MAIL.includes(name) ? '73728' : undefined;
+}
+
 /**
  * Environment of a process. The compile cache keeps what Node made of the sources: a later start is quicker, and each
  * process rests with 15 MB less, since the compiler of TypeScript is not loaded. One folder a process, and none where the
@@ -58,10 +70,8 @@ function environmentOf(name: ProcessName, { layout }: ProcessContext, confined: 
     NODE_COMPILE_CACHE: confined ? undefined : join(layout.root, 'cache', name),
     UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? '16',
     // Otherwise each of these threads keeps freed pieces of large mails for itself: 25 MB more at the peak.
-    MALLOC_ARENA_MAX: process.env.MALLOC_ARENA_MAX ?? '2',
-    // The pieces of large mails go back to the system at once, not into a heap that they leave full of holes: 70 MB less
-    // at the peak. Elsewhere each read of a socket would be such a piece.
-    ...(name === 'protect' ? { MALLOC_MMAP_THRESHOLD_: process.env.MALLOC_MMAP_THRESHOLD_ ?? '65536' } : {}),
+    MALLOC_ARENA_MAX: process.env.MALLOC_ARENA_MAX ?? (BESIDE_MAIL.includes(name) ? '1' : '2'),
+    MALLOC_MMAP_THRESHOLD_: process.env.MALLOC_MMAP_THRESHOLD_ ?? largePieceBytesOf(name),
     NODE_NO_WARNINGS: '1',
   };
 }
