@@ -5,13 +5,13 @@
  * run for STEADY_MS. Nothing of a mail is lost meanwhile: it is on disk.
  */
 
-import { join } from 'node:path';
 import type { Settings } from '#node/config/settings.ts';
 import type { ProcessContext } from '#node/process/running-process.ts';
 import { STOP_WAIT_MS } from '#node/process/started-by.ts';
 import { isPackaged } from '#node/process/unit.ts';
 import { forwardLog } from '#node/syslog/forward-log.ts';
 import { type Launched, launchChild, launchUnit } from './launch.ts';
+import { environmentOf, heapOf } from './process-memory.ts';
 import { type ProcessName, permissionsOf } from './process-table.ts';
 import type { StartNews } from './supervisor-link.ts';
 
@@ -32,48 +32,6 @@ export interface KeptProcess {
    */
   start(patient: boolean, justRead?: Settings): Promise<string | null>;
   stop(): Promise<void>;
-}
-
-/**
- * Scavenged more often, a process rests with some megabytes less, which is not felt mail by mail; and the first full
- * collection comes early instead of after half the heap's limit, which buffers of large mails would fill (35 MB).
- * The old space must be at least twice of what lives in it under load: 20 MB in each thread of `protect`, 13 in `send`;
- * `receive` is like `send`. With less, full collections follow each other three times a second and take a tenth of a mail's time.
- */
-function heapOf(name: ProcessName): string[] {
-  const oldMb = name === 'protect' ? 48 : name === 'send' || name === 'receive' ? 32 : 16;
-  return ['--max-semi-space-size=4', `--initial-old-space-size=${oldMb}`];
-}
-
-/** Its worker threads give back memory at rest, too (node/process/collect-garbage.ts). */
-const collectorOf = (name: ProcessName): string[] => (name === 'protect' ? ['--expose-gc'] : []);
-
-/** No mail passes through them, so they may allocate thriftily: 5 MB less at rest. */
-const BESIDE_MAIL: readonly ProcessName[] = ['web', 'fetch', 'validate'];
-
-/**
- * Pieces of this size go back to the system at once, not into a heap that they leave full of holes (mallopt(3)). In `protect` these are
- * the pieces of large mails: 70 MB less at the peak. Elsewhere a read of a socket, 64 KB, must not be such a piece.
- */
-function largePieceBytesOf(name: ProcessName): string | undefined {
-  if (name === 'protect') return '65536';
-  return BESIDE_MAIL.includes(name) ? '73728' : undefined;
-}
-
-/**
- * Environment of a process. The compile cache keeps what Node made of the sources: a later start is quicker, and each
- * process rests with 15 MB less, since the compiler of TypeScript is not loaded. One folder a process, and none where the
- * permission model holds: what a stranger could take over must not write what it will run at the next start.
- */
-function environmentOf(name: ProcessName, { layout }: ProcessContext, confined: boolean): NodeJS.ProcessEnv {
-  return {
-    NODE_COMPILE_CACHE: confined ? undefined : join(layout.root, 'cache', name),
-    UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? '16',
-    // Otherwise each of these threads keeps freed pieces of large mails for itself: 25 MB more at the peak.
-    MALLOC_ARENA_MAX: process.env.MALLOC_ARENA_MAX ?? (BESIDE_MAIL.includes(name) ? '1' : '2'),
-    MALLOC_MMAP_THRESHOLD_: process.env.MALLOC_MMAP_THRESHOLD_ ?? largePieceBytesOf(name),
-    NODE_NO_WARNINGS: '1',
-  };
 }
 
 /** `words`: the program, and what follows the name of the process. `current`: with the settings that hold now. */
@@ -97,7 +55,7 @@ export function keptProcess(
     const { promise: gone, resolve: isGone } = Promise.withResolvers<void>();
     const launched = (isPackaged() ? launchUnit : launchChild)({
       name,
-      words: [...heapOf(name), ...collectorOf(name), ...options, main, name, ...args],
+      words: [...heapOf(name), ...options, main, name, ...args],
       environment: environmentOf(name, context, options.length > 0),
       forwards: forwardLog(context),
       settings,

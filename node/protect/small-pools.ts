@@ -1,6 +1,6 @@
 /**
  * Node cuts small Buffers from pools of 64 KiB. From that size on `protect` gets memory from the system piece by piece, and
- * gives it back at once, for the sake of large mails (node/owner/kept-process.ts): a small mail would pay for a pool or two.
+ * gives it back at once, for the sake of large mails (node/owner/process-memory.ts): a small mail would pay for a pool or two.
  */
 
 /** For this thread. */
