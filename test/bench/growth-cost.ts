@@ -1,17 +1,15 @@
 /**
  * What all parts of P27 measure: processor time of one mail over all processes of a running gateway, and how it grows with a size.
  */
-import { readFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import SMTPConnection from 'nodemailer/lib/smtp-connection/index.js';
 import type { MailPage } from '#node/web/mails/all-traces.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import { until } from '../gateway/until.ts';
-import { processesOf } from './bench-gateway.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 import type { CountingSink } from './mail-load.ts';
+import { costOf } from './processor-time.ts';
 
-const TICK_MS = 10; // USER_HZ. Unlike the finer times of threads, it keeps what a thread took that has ended.
 const CONNECTIONS = 4;
 const ARRIVAL_MS = 90_000;
 const TRACED_MS = 50; // Journals gather their lines.
@@ -42,33 +40,6 @@ export const textOf = (sizeBytes: number): string => LINE.repeat(Math.ceil(sizeB
 export function mailOf(from: string, named: readonly string[], sizeBytes = 10_000): Buffer {
   const head = `From: ${from}\r\nTo: ${named.join(',\r\n ')}\r\nSubject: Minutes\r\nMIME-Version: 1.0\r\n`;
   return Buffer.from(`${head}Content-Type: text/plain\r\n\r\n${textOf(sizeBytes)}`);
-}
-
-/** Milliseconds of processor time so far, by process. */
-function spent(gateway: Gateway): Map<string, number> {
-  return new Map(
-    [...processesOf(gateway)].map(([name, pid]) => {
-      const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-      const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-      return [name, (Number(fields[11]) + Number(fields[12])) * TICK_MS];
-    }),
-  );
-}
-
-/** Milliseconds of all processes for each of `count` things that `work` does; prints them by process. */
-export async function costOf(
-  what: string,
-  gateway: Gateway,
-  count: number,
-  work: () => Promise<unknown>,
-): Promise<number> {
-  const before = spent(gateway);
-  await work();
-  const own = [...spent(gateway)].map(([name, ms]) => ({ name, ms: (ms - (before.get(name) ?? 0)) / count }));
-  const sum = own.reduce((all, { ms }) => all + ms, 0);
-  const parts = own.filter(({ ms }) => ms >= sum / 100).map(({ name, ms }) => `${name} ${ms.toFixed(2)}`);
-  console.error(`${what}: ${sum.toFixed(2)} ms (${parts.join(', ')})`);
-  return sum;
 }
 
 /** Resolves when all have arrived, and their traces are indexed and counted. */

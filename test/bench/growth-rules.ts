@@ -3,9 +3,10 @@ import type { RuleBook } from '#domain/policy/rule-book.ts';
 import { PASS_THROUGH, publish, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { conditionOf } from './decision.ts';
-import { type Costs, carry, costOf, mailCost, mailOf, slopeRow } from './growth-cost.ts';
+import { type Costs, carry, mailCost, mailOf, slopeRow } from './growth-cost.ts';
 import { onStand } from './growth-stand.ts';
 import { addressOfPartner } from './many-partners.ts';
+import { costOf } from './processor-time.ts';
 
 const SIZES = [10, 100, 1000, 5000];
 const RECIPIENTS = 20;

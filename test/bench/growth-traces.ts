@@ -1,8 +1,9 @@
 /** P27: a mail, and a search, at a gateway that has the traces of a day to a year, with a thousand mails on each day. */
 import { PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
-import { type Costs, carry, costOf, mailCost, mailOf, slopeRow } from './growth-cost.ts';
+import { type Costs, carry, mailCost, mailOf, slopeRow } from './growth-cost.ts';
 import { onStand } from './growth-stand.ts';
+import { costOf } from './processor-time.ts';
 import { appendTraces, question } from './traces.ts';
 
 const MAILS_A_DAY = 1000;

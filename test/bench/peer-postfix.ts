@@ -7,7 +7,16 @@
  */
 
 import { execFileSync } from 'node:child_process';
-import { chmodSync, chownSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../free-port.ts';
@@ -45,7 +54,10 @@ const idOf = (flag: string, user: string): number =>
   Number(execFileSync('id', [flag, user], { encoding: 'utf8' }));
 
 /** `filter` reads the mail on its standard input and writes the new one to its standard output. */
-export async function postfixPeer(sinkPort: number, filter?: string): Promise<Peer> {
+export async function postfixPeer(
+  sinkPort: number,
+  filter?: string,
+): Promise<Peer & { readonly pid: number }> {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-bench-postfix-'));
   chmodSync(root, 0o755);
   const at = (name: string): string => join(root, name);
@@ -100,6 +112,7 @@ MAIL_CONFIG=${at('client')} /usr/sbin/sendmail -G -i "$@" < out.$$
   return {
     name: 'Postfix',
     port,
+    pid: Number(readFileSync(at('queue/pid/master.pid'), 'latin1')),
     async stop() {
       execFileSync('postfix', ['-c', at('config'), 'stop'], { env: POSTFIX_ENV, stdio: 'ignore' });
       rmSync(root, { recursive: true, force: true });

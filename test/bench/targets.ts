@@ -39,6 +39,7 @@ const TARGETS: readonly Target[] = [
   more('P5', '', 6, 15),
   more('P6', '', 1, 1.3),
   // Processor time of a mail, all processes.
+  less('P26', 'against Postfix', 1, 0.67),
   less('P26', 'passed on', 3.3, 1.8),
   less('P26', 'S/MIME', 4.9, 3),
   less('P26', 'OpenPGP', 4.9, 3),
@@ -60,7 +61,7 @@ const TARGETS: readonly Target[] = [
   // Memory for large mails; at rest.
   less('P13', 'above idle', 150, 64),
   less('P13', '100 MB', 1.1, 1.1),
-  less('P14', '', 390, 250),
+  less('P14', '', 280, 250),
   // Replay of the log.
   less('P15', 'replay', 2, 1.2),
   less('P15', 'snapshot', 1, 1),
