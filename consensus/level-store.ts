@@ -8,7 +8,8 @@
  * reopening once there is space, any other failure only by a restart, since after a failed fsync the kernel may have
  * dropped the pages and a second fsync would lie.
  */
-import { mkdir, statfs } from 'node:fs/promises';
+import { statfsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { markClosed, markOpen } from './clean-close.ts';
 import { checkedEvent, damaged } from './event-codec.ts';
@@ -23,9 +24,6 @@ import { type Change, writeOf } from './store-change.ts';
 
 /** Two write buffers and a compaction of LevelDB fit; refusing here spares it the half-written record. */
 const FREE_BYTES_MIN = 16 * 1024 * 1024;
-
-/** So long a look at the free space serves the write it was for: others take a few megabytes meanwhile. */
-const ADMITTED_MS = 200;
 
 /** In a tenth of a second, at the rate of a replay: what a crash may leave the head file behind by. */
 const TRAILS_WRITES_MAX = 2000n;
@@ -57,7 +55,6 @@ export class LevelStore {
   #state: LogState = EMPTY_STATE;
   #damage: Damage | null = null;
   #failure: Failure | null = null;
-  #admittedMs = Number.NEGATIVE_INFINITY;
   #writing: Promise<unknown> = Promise.resolve();
   #waiters: (() => void)[] = [];
 
@@ -121,22 +118,16 @@ export class LevelStore {
    */
   write<T>(build: () => Promise<{ change: Change | null; result: T }>): Promise<T> {
     return this.exclusive(async () => {
-      if (!this.#takeAdmission()) await this.#admit();
+      await this.#admit();
       const { change, result } = await build();
       if (change) await this.#commit(change);
       return result;
     });
   }
 
-  /**
-   * Rejects with what a write would be refused for now; leaves a full disk behind when there is space again. The next
-   * write, if it comes soon, does not ask for the space once more.
-   */
+  /** Rejects with what a write would be refused for now; leaves a full disk behind when there is space again. */
   admit(): Promise<void> {
-    return this.exclusive(async () => {
-      await this.#admit();
-      this.#admittedMs = performance.now();
-    });
+    return this.exclusive(() => this.#admit());
   }
 
   /** Runs between two writes. */
@@ -228,17 +219,10 @@ export class LevelStore {
     }
   }
 
-  /** Of one `admit`, once. */
-  #takeAdmission(): boolean {
-    const isFresh = performance.now() - this.#admittedMs < ADMITTED_MS;
-    this.#admittedMs = Number.NEGATIVE_INFINITY;
-    return isFresh && this.refusal === '';
-  }
-
   async #admit(): Promise<void> {
     if (this.#damage) throw new LogError('log-damaged', this.#damage.reason, this.#damage.position);
     if (this.#failure?.kind === 'storage') throw new LogError('log-damaged', this.#failure.reason);
-    const { bavail, bsize } = await statfs(this.#options.folder);
+    const { bavail, bsize } = statfsSync(this.#options.folder); // Microseconds; by the thread pool a hundred.
     const min = this.#options.freeBytesMin ?? FREE_BYTES_MIN;
     if (bavail * bsize < min) {
       throw new LogError('quota-full', `less than ${min} octets are free for the event log`);
