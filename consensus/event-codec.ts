@@ -25,10 +25,8 @@ export const NO_HASH: Uint8Array = new Uint8Array(HASH_BYTES);
 export type PlacedEvent = Omit<StoredEvent, 'hash' | 'signature'>;
 
 export function encodeCanonical(event: PlacedEvent): Buffer {
-  const texts = [event.id, event.stream, event.kind, event.actor, event.node, event.reason].map((text) =>
-    Buffer.from(text, 'utf8'),
-  );
-  const textBytes = texts.reduce((sum, text) => sum + 4 + text.length, 0);
+  const texts = [event.id, event.stream, event.kind, event.actor, event.node, event.reason];
+  const textBytes = texts.reduce((sum, text) => sum + 4 + Buffer.byteLength(text), 0);
   const out = Buffer.allocUnsafe(FIXED_BYTES + textBytes + HASH_BYTES + 4 + event.payload.length);
   let at = out.writeUInt8(FORMAT, 0);
   at = out.writeBigUInt64BE(event.position, at);
@@ -37,8 +35,8 @@ export function encodeCanonical(event: PlacedEvent): Buffer {
   at = out.writeBigUInt64BE(BigInt(event.atMs), at);
   at = out.writeUInt32BE(event.schema, at);
   for (const text of texts) {
-    at = out.writeUInt32BE(text.length, at);
-    at += text.copy(out, at);
+    const length = out.write(text, at + 4);
+    at = out.writeUInt32BE(length, at) + length;
   }
   out.set(event.prev, at);
   at = out.writeUInt32BE(event.payload.length, at + HASH_BYTES);
@@ -54,34 +52,40 @@ export function recordOf(canonical: Buffer, hash: Uint8Array, signature: Uint8Ar
   return Buffer.concat([canonical, hash, signature]);
 }
 
-/** Plain octets: a Buffer for each costs twice as much, and a replay makes four of them an event. */
-const view = (record: Buffer, from: number, to: number): Uint8Array =>
-  new Uint8Array(record.buffer, record.byteOffset + from, to - from);
+/** What is known of a record before it is read. Where it says the same, the event shares it instead of making its own. */
+interface Likely {
+  readonly position: Position;
+  readonly prev: Uint8Array | null;
+  /** Its texts are mostly those of the next event. */
+  readonly before: StoredEvent | null;
+}
 
-/**
- * Reads a record without judging it. Throws RangeError when its lengths do not fit together. `prev`: the octets that it
- * probably follows; when it does, it has these very octets.
- */
-export function decodeRecord(record: Buffer, prev: Uint8Array | null = null): StoredEvent {
+/** Reads a record without judging it. Throws RangeError when its lengths do not fit together. */
+export function decodeRecord(record: Buffer, likely: Likely | null = null): StoredEvent {
   const end = record.length - SEAL_BYTES;
   if (end < FIXED_BYTES || record[0] !== FORMAT) throw new RangeError('not an event record');
   let at = FIXED_BYTES;
-  const text = (): string => {
+  const text = (known?: string): string => {
     const from = at + 4;
     at = from + record.readUInt32BE(at);
     if (at > end) throw new RangeError('event record: text beyond its end');
-    return record.toString('utf8', from, at);
+    return known !== undefined && spells(record, from, at, known) ? known : record.toString('utf8', from, at);
   };
+  const before = likely?.before;
   const id = text();
   const stream = text();
-  const kind = text();
-  const actor = text();
-  const node = text();
-  const reason = text();
+  const kind = text(before?.kind);
+  const actor = text(before?.actor);
+  const node = text(before?.node);
+  const reason = text(before?.reason);
   const payloadAt = at + HASH_BYTES + 4;
   if (payloadAt > end || record.readUInt32BE(payloadAt - 4) !== end - payloadAt) {
     throw new RangeError('event record: payload length');
   }
+  // Plain octets: a Buffer for each costs twice as much. Asking for `buffer` is a call into the runtime.
+  const { buffer, byteOffset } = record;
+  const view = (from: number, to: number): Uint8Array => new Uint8Array(buffer, byteOffset + from, to - from);
+  const isThere = likely !== null && readSafe(record, POSITION_AT) === Number(likely.position);
   return {
     id,
     stream,
@@ -90,15 +94,25 @@ export function decodeRecord(record: Buffer, prev: Uint8Array | null = null): St
     atMs: readSafe(record, 21),
     actor,
     reason,
-    payload: view(record, payloadAt, end),
-    position: record.readBigUInt64BE(POSITION_AT),
+    payload: view(payloadAt, end),
+    position: isThere ? likely.position : record.readBigUInt64BE(POSITION_AT),
     generation: record.readUInt32BE(9),
     version: readSafe(record, 13),
     node,
-    prev: prev !== null && standsAt(record, at, prev) ? prev : view(record, at, at + HASH_BYTES),
+    prev: likely?.prev && standsAt(record, at, likely.prev) ? likely.prev : view(at, at + HASH_BYTES),
     hash: record.subarray(end, end + HASH_BYTES), // As the writer has it: it becomes the head's.
-    signature: view(record, end + HASH_BYTES, record.length),
+    signature: view(end + HASH_BYTES, record.length),
   };
+}
+
+/** Are these octets this text? False for any text beyond ASCII. */
+function spells(record: Buffer, from: number, to: number, text: string): boolean {
+  if (to - from !== text.length) return false;
+  for (let i = 0; i < text.length; i++) {
+    const code = text.charCodeAt(i);
+    if (code > 0x7f || record[from + i] !== code) return false;
+  }
+  return true;
 }
 
 /** Is this hash there? */
@@ -112,21 +126,29 @@ function readSafe(record: Buffer, at: number): number {
   return record.readUInt32BE(at) * 0x1_0000_0000 + record.readUInt32BE(at + 4);
 }
 
+/** As text: a hash in a Buffer of its own costs twice as much, and a replay does this a million times. */
+function hasItsHash(record: Buffer, end: number): boolean {
+  const hash = digestOf('sha256', new Uint8Array(record.buffer, record.byteOffset, end), 'binary');
+  for (let i = 0; i < HASH_BYTES; i++) if (record[end + i] !== hash.charCodeAt(i)) return false;
+  return true;
+}
+
 /**
  * Reads a record that must stand at `position` and follow `prev` (null: not known here). Throws `log-damaged` when its
- * hash, its place or its link is wrong, so that nothing altered is ever served.
+ * hash, its place or its link is wrong, so that nothing altered is ever served. `before` only makes it quicker.
  */
-export function checkedEvent(record: Buffer, position: Position, prev: Uint8Array | null): StoredEvent {
+export function checkedEvent(
+  record: Buffer,
+  position: Position,
+  prev: Uint8Array | null,
+  before: StoredEvent | null = null,
+): StoredEvent {
   const end = record.length - SEAL_BYTES;
   if (end < FIXED_BYTES) throw damaged(position, 'is too short');
-  // As text: a hash in a Buffer of its own costs twice as much, and a replay does this a million times.
-  const hash = digestOf('sha256', view(record, 0, end), 'binary');
-  if (hash !== record.toString('latin1', end, end + HASH_BYTES)) {
-    throw damaged(position, 'does not have its hash');
-  }
+  if (!hasItsHash(record, end)) throw damaged(position, 'does not have its hash');
   let event: StoredEvent;
   try {
-    event = decodeRecord(record, prev);
+    event = decodeRecord(record, { position, prev, before });
   } catch (error) {
     throw damaged(position, (error as Error).message);
   }

@@ -11,7 +11,20 @@ const WRITE_BUFFER_BYTES = 4 * 1024 * 1024; // LevelDB's default: keeps a recove
 /** What can be in write-ahead logs only, not yet in tables: the buffer being filled and the one being written out. */
 export const UNSETTLED_BYTES = 2 * WRITE_BUFFER_BYTES;
 const READ_BYTES = 1024 * 1024; // One read of a range; enough for 1,000 usual events.
-const READ_VALUES_BYTES = 4 * READ_BYTES; // A replay holds two of them.
+/** Filters in memory answer for so many keys sooner than the thread pool wakes up. */
+const KEYS_AT_ONCE_MAX = 4;
+
+const NO_KEY = Buffer.alloc(0);
+/**
+ * For a read of values alone. The binding makes an empty key for each all the same: as text that costs nothing, as a
+ * Buffer two fifths of the read. It takes the bounds of a range as octets in any format.
+ */
+const UNREAD_KEYS = {
+  name: 'unread',
+  format: 'utf8',
+  encode: (bound: Buffer) => bound as unknown as string,
+  decode: () => NO_KEY,
+} as const;
 
 export interface KeyRange {
   readonly gte: Buffer;
@@ -57,9 +70,10 @@ export class LevelDatabase {
   /** As `entries`, without the keys. */
   values(range: KeyRange, limit: number): Promise<Buffer[]> {
     return this.#read(async (db) => {
-      const iterator = db.values({ ...range, limit, highWaterMarkBytes: READ_VALUES_BYTES });
+      const how = { keys: false, keyEncoding: UNREAD_KEYS, highWaterMarkBytes: READ_BYTES };
+      const iterator = db.iterator({ ...range, limit, ...how });
       try {
-        return await iterator.nextv(limit);
+        return (await iterator.nextv(limit)).map(([, value]) => value);
       } finally {
         await iterator.close();
       }
@@ -84,7 +98,9 @@ export class LevelDatabase {
   }
 
   getMany(keys: Buffer[]): Promise<(Buffer | undefined)[]> {
-    return keys.length === 0 ? Promise.resolve([]) : this.#read((db) => db.getMany(keys));
+    return this.#read(async (db) =>
+      keys.length > KEYS_AT_ONCE_MAX ? db.getMany(keys) : keys.map((key) => db.getSync(key)),
+    );
   }
 
   /** All or nothing, on stable storage when resolved. Rejects with LevelDB's own error. */

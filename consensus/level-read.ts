@@ -2,7 +2,6 @@
  * Verified reads of the local log: ranges, streams, request ids. Everything is checked against the hash it must have
  * before it is handed on; what does not hold is `log-damaged`, and remembered by the store.
  */
-import { setImmediate } from 'node:timers/promises';
 import { checkedEvent, damaged, NO_HASH } from './event-codec.ts';
 import type { LogFacts } from './event-group.ts';
 import type { Position, StoredEvent } from './event-log.ts';
@@ -10,8 +9,7 @@ import { eventKey, idKey, readPosition, streamKey, versionOfStreamKey } from './
 import type { LevelStore } from './level-store.ts';
 import { damageOf } from './open-check.ts';
 
-const READ_EVENTS = 4000; // One trip to the thread pool: on a busy machine the wait for it costs more than the reading.
-const PIECE_EVENTS = 1000; // Some three milliseconds of checking, then the loop has its turn.
+const PIECE_EVENTS = 1000; // Some four milliseconds of checking, then the loop has its turn.
 const STREAM_EVENTS = 500;
 
 /** Events [from, to] in pieces of PIECE_EVENTS at most, each verified and linked to the one before; the end is cut at the head of now. */
@@ -25,9 +23,9 @@ export async function* verifiedPieces(
   let next = from < 1n ? 1n : from;
   if (next > last) return;
   const fetch = (at: Position): Promise<Buffer[]> =>
-    store.db.values({ gte: eventKey(at), lte: eventKey(last) }, READ_EVENTS);
+    store.db.values({ gte: eventKey(at), lte: eventKey(last) }, PIECE_EVENTS);
   try {
-    let prev: Uint8Array = next === 1n ? NO_HASH : (await store.eventAt(next - 1n)).hash;
+    let before = next === 1n ? null : await store.eventAt(next - 1n);
     let coming = fetch(next);
     while (next <= last) {
       const records = await coming;
@@ -38,17 +36,13 @@ export async function* verifiedPieces(
         coming = fetch(after);
         coming.catch(() => {}); // Seen when it is awaited; a reader that stops early does not care.
       }
-      for (let at = 0; at < records.length; at += PIECE_EVENTS) {
-        if (at > 0) await setImmediate();
-        const events: StoredEvent[] = [];
-        for (const record of records.slice(at, at + PIECE_EVENTS)) {
-          const event = checkedEvent(record, next, prev);
-          prev = event.hash;
-          events.push(event);
-          next += 1n;
-        }
-        yield events;
+      const events: StoredEvent[] = [];
+      for (const record of records) {
+        before = checkedEvent(record, next, before?.hash ?? NO_HASH, before);
+        events.push(before);
+        next += 1n;
       }
+      yield events;
     }
   } catch (error) {
     throw remembered(store, error, next);
