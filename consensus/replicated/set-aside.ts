@@ -8,14 +8,15 @@
  */
 import { mkdir, open, readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { decodeRecord, NO_HASH } from '../event-codec.ts';
+import { NO_HASH } from '../event-codec.ts';
 import { type Head, LogError, type Position, type StoredEvent } from '../event-log.ts';
 import { syncFolder } from '../head-file.ts';
 import { verifiedPieces } from '../level-read.ts';
 import { LevelStore, type StoreOptions } from '../level-store.ts';
 import type { PeerLog } from '../peer-log.ts';
+import { decodeRecordList, encodeRecordList } from '../record-list.ts';
 import { finishRebuild, rebuildLog } from './rebuild-log.ts';
-import { followingEvent, recordOfEvent } from './replica-store.ts';
+import { followingEvent } from './replica-store.ts';
 
 const FOLDER = 'diverged';
 const NAME = /^(\d+)-(\d+)-(\d+)\.events$/;
@@ -74,14 +75,7 @@ export async function divergences(folder: string): Promise<Divergence[]> {
 
 /** The events that were set aside, in order; unverified. */
 export async function divergedEvents(folder: string, divergence: Divergence): Promise<StoredEvent[]> {
-  const octets = await readFile(pathOf(folder, divergence));
-  const events: StoredEvent[] = [];
-  for (let at = 0; at < octets.length; ) {
-    const end = at + 4 + octets.readUInt32BE(at);
-    events.push(decodeRecord(octets.subarray(at + 4, end)));
-    at = end;
-  }
-  return events;
+  return decodeRecordList(await readFile(pathOf(folder, divergence)));
 }
 
 /** The last event that the others have, too: where they have one, they have all before it. */
@@ -116,12 +110,7 @@ async function keep(store: LevelStore, folder: string, divergence: Divergence): 
   const file = await open(`${path}.new`, 'w', 0o640);
   try {
     for await (const events of verifiedPieces(store, divergence.first, divergence.last)) {
-      for (const event of events) {
-        const record = recordOfEvent(event);
-        const length = Buffer.alloc(4);
-        length.writeUInt32BE(record.length);
-        await file.writeFile(Buffer.concat([length, record]));
-      }
+      await file.writeFile(encodeRecordList(events));
     }
     await file.sync();
   } finally {

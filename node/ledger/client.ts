@@ -14,6 +14,7 @@ import {
   type StoredEvent,
   type Subscription,
 } from '#consensus/event-log.ts';
+import { decodeRecordList } from '#consensus/record-list.ts';
 import type { SignedHead } from '#consensus/signed-head.ts';
 import { type IpcStream, ipcClient } from '#node/ipc/client.ts';
 import { tokenFileOf } from '#node/ipc/server.ts';
@@ -26,7 +27,7 @@ import {
   RETRY_MIN_MS,
   repeated,
 } from './repeated-call.ts';
-import type { EventPiece, LedgerCalls, LedgerStreams } from './wire.ts';
+import type { EventPiece, LedgerCalls, LedgerStreams, RecordPiece } from './wire.ts';
 
 export interface LedgerClient extends LedgerPort {
   close(): void;
@@ -47,7 +48,9 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
     params: LedgerStreams[M],
     onPiece: (piece: EventPiece) => Promise<void> | void,
   ): IpcStream {
-    return ipc.stream<EventPiece>(method, params, onPiece);
+    return ipc.stream<RecordPiece>(method, params, ({ records, caughtUp }) =>
+      onPiece({ events: decodeRecordList(records), caughtUp }),
+    );
   }
 
   return {
@@ -62,7 +65,7 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
       const all: StoredEvent[] = [];
       while (all.length < limit) {
         const at = { from: from + BigInt(all.length), limit: limit - all.length };
-        const events = await call<'read', StoredEvent[]>('read', at);
+        const events = decodeRecordList(await call<'read', Buffer>('read', at));
         if (events.length === 0) break;
         all.push(...events);
       }

@@ -43,9 +43,15 @@ export interface LedgerStreams {
   'cluster.follow': null;
 }
 
-/** Events as they are sent; `caughtUp` has a meaning in `subscribe` only. */
+/** `caughtUp` has a meaning in `subscribe` only. */
 export interface EventPiece {
   readonly events: readonly StoredEvent[];
+  readonly caughtUp: boolean;
+}
+
+/** The same as it is sent: a list of records (consensus/record-list.ts) costs a third of what events cost as JSON. */
+export interface RecordPiece {
+  readonly records: Buffer;
   readonly caughtUp: boolean;
 }
 

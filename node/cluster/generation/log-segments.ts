@@ -2,12 +2,12 @@
  * Segments of the log between gateways: `GET log/segments/<from>` gives the events from there on, at most
  * SEGMENT_EVENTS or SEGMENT_BYTES, compressed; none at the end of the log.
  *
- * Shape: gzip of records, each `u32 length | record` (event-codec.ts). Whoever gets them checks chain and signatures.
+ * Shape: gzip of a list of records (record-list.ts). Whoever gets them checks chain and signatures.
  */
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
-import { encodeCanonical, recordOf } from '#consensus/event-codec.ts';
-import type { Position, StoredEvent } from '#consensus/event-log.ts';
+import type { Position } from '#consensus/event-log.ts';
+import { encodeRecordList, recordsIn } from '#consensus/record-list.ts';
 import type { LedgerPort } from '#node/ledger/port.ts';
 import type { PeerClient } from '#node/peer/link/peer-client.ts';
 import { jsonAnswer, type PeerRoute } from '#node/peer/link/peer-route.ts';
@@ -40,23 +40,15 @@ async function segmentFrom(ledger: Pick<LedgerPort, 'read'>, from: Position): Pr
   while (next < end && bytes < SEGMENT_BYTES) {
     const events = await ledger.read(next, Math.min(Number(end - next), READ_EVENTS));
     if (events.length === 0) break;
-    for (const event of events) {
-      const record = recordOfEvent(event);
-      const length = Buffer.alloc(4);
-      length.writeUInt32BE(record.length);
-      pieces.push(length, record);
-      bytes += 4 + record.length;
-    }
+    const piece = encodeRecordList(events);
+    pieces.push(piece);
+    bytes += piece.length;
     next += BigInt(events.length);
   }
   return Buffer.concat(pieces);
 }
 
 const READ_EVENTS = 300; // A piece of the ledger.
-
-function recordOfEvent(event: StoredEvent): Buffer {
-  return recordOf(encodeCanonical(event), event.hash, event.signature);
-}
 
 /** Event records from `from` on, from one gateway, until it has no more. Rejects with PeerError or on a wrong answer. */
 export async function* segmentsFrom(
@@ -73,10 +65,8 @@ export async function* segmentsFrom(
     if (answer.status !== 200) throw new Error(`${node} gives no log: status ${answer.status}`);
     const segment = await expand(answer.body, { maxOutputLength: SEGMENT_BYTES_MAX });
     if (segment.length === 0) return;
-    for (let at = 0; at < segment.length; ) {
-      const end = at + 4 + segment.readUInt32BE(at);
-      yield segment.subarray(at + 4, end);
-      at = end;
+    for (const record of recordsIn(segment)) {
+      yield record;
       next += 1n;
     }
   }

@@ -6,10 +6,17 @@
 
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
+import { encodeRecordList } from '#consensus/record-list.ts';
 import type { IpcService } from '#node/ipc/server.ts';
 import type { LedgerIdentity } from '#node/ledger/log/identity.ts';
 import type { OpenedLedger } from '#node/ledger/log/opened-ledger.ts';
-import { type LedgerCalls, type LedgerStreams, PIECE_BYTES, PIECE_EVENTS } from '#node/ledger/wire.ts';
+import {
+  type LedgerCalls,
+  type LedgerStreams,
+  PIECE_BYTES,
+  PIECE_EVENTS,
+  type RecordPiece,
+} from '#node/ledger/wire.ts';
 import { collectGarbage } from '#node/process/collect-garbage.ts';
 import { clusterCalls, pushViews } from './serve-cluster.ts';
 
@@ -17,7 +24,7 @@ const LARGE_BYTES = 8 * 1024 * 1024; // Of a snapshot: two copies of it stay beh
 const SENT_MS = 1000;
 const CHECKPOINTS_MAX = 1000; // Of one answer, about 300 octets each.
 
-type Push = (item: unknown) => Promise<void>;
+type Push = (piece: RecordPiece) => Promise<void>;
 
 /** Strangers can cause the question, so one is under way at a time. Who comes meanwhile shares the next: no answer is too old. */
 function shared<T>(ask: () => Promise<T>): () => Promise<T> {
@@ -91,40 +98,40 @@ class Piece {
     return this.events.length >= PIECE_EVENTS || this.#bytes >= PIECE_BYTES;
   }
 
-  take(): StoredEvent[] {
-    const { events } = this;
+  take(): Buffer {
+    const records = encodeRecordList(this.events);
     this.events = [];
     this.#bytes = 0;
-    return events;
+    return records;
   }
 }
 
 /** The first events of [from, from + limit): fewer when they are large, none only at the end of the log. */
-async function readPiece(log: LocalLog, from: bigint, limit: number): Promise<StoredEvent[]> {
+async function readPiece(log: LocalLog, from: bigint, limit: number): Promise<Buffer> {
   const piece = new Piece();
-  if (limit <= 0) return [];
+  if (limit <= 0) return piece.take();
   for await (const event of log.read(from, from + BigInt(limit) - 1n)) if (piece.add(event)) break;
-  return piece.events;
+  return piece.take();
 }
 
 async function pushStream(log: LocalLog, stream: string, push: Push): Promise<void> {
   const piece = new Piece();
   for await (const event of log.readStream(stream)) {
-    if (piece.add(event)) await push({ events: piece.take(), caughtUp: false });
+    if (piece.add(event)) await push({ records: piece.take(), caughtUp: false });
   }
-  if (piece.events.length > 0) await push({ events: piece.take(), caughtUp: true });
+  if (piece.events.length > 0) await push({ records: piece.take(), caughtUp: true });
 }
 
 const LONG_TAIL_EVENTS = 5_000n; // So many leave a hundred megabytes that nobody would collect.
 
 async function pushTail(log: LocalLog, from: bigint, push: Push, signal: AbortSignal): Promise<void> {
-  if (from > log.status().localHead) await push({ events: [], caughtUp: true });
   const piece = new Piece();
+  if (from > log.status().localHead) await push({ records: piece.take(), caughtUp: true });
   let behind = log.status().localHead - from > LONG_TAIL_EVENTS;
   const subscription = log.subscribe(from, async (event) => {
     const full = piece.add(event);
     const caughtUp = event.position === log.status().localHead;
-    if (full || caughtUp) await push({ events: piece.take(), caughtUp });
+    if (full || caughtUp) await push({ records: piece.take(), caughtUp });
     if (!caughtUp || !behind) return;
     behind = false;
     collectGarbage();
