@@ -171,6 +171,8 @@ function answerOf(stream: ClientHttp2Stream): Promise<PeerResponse> {
       else resolve({ status, headers, body: Buffer.concat(pieces) });
     });
     stream.on('error', reject);
-    stream.on('close', () => reject(new Error('the connection was closed')));
+    stream.on('close', () => {
+      if (!stream.readableEnded) reject(new Error('the connection was closed')); // An error costs its stack.
+    });
   });
 }

@@ -134,18 +134,30 @@ async function serve(
   }
 }
 
+/** The certificate of a connection stays what it was at its handshake. */
+const nodeOfSession = new WeakMap<Http2Session, string | null>();
+
 /** Null unless TLS has verified a certificate of the gateway CA that names a current member. */
-function memberOf(request: Http2ServerRequest, { isMember }: PeerServerOptions): string | null {
-  const socket = request.stream.session?.socket as TLSSocket | undefined;
-  if (!socket?.authorized) return null;
-  const node = nodeOf(socket.getPeerX509Certificate());
+function memberOf(
+  { stream: { session } }: Http2ServerRequest,
+  { isMember }: PeerServerOptions,
+): string | null {
+  if (!session) return null;
+  let node = nodeOfSession.get(session);
+  if (node === undefined) {
+    const socket = session.socket as TLSSocket | undefined;
+    node = socket?.authorized ? nodeOf(socket.getPeerX509Certificate()) : null;
+    nodeOfSession.set(session, node);
+  }
   return node !== null && isMember(node) ? node : null;
 }
 
 async function answer(response: Http2ServerResponse, { status, headers, body }: PeerAnswer): Promise<void> {
   response.writeHead(status, headers ?? {});
   if (body === undefined || body instanceof Uint8Array) {
-    response.end(body ?? '');
+    // Node has ended a 204 with its head: even an empty body would make an error, which costs its stack.
+    if (body === undefined) response.end();
+    else response.end(body);
     return;
   }
   await pipeline(Readable.from(body), response.stream);
