@@ -10,8 +10,9 @@
 import type { Readable } from 'node:stream';
 import type { ClusterView } from '#node/ledger/cluster-port.ts';
 import type { PeerClient } from '#node/peer/link/peer-client.ts';
+import { copyRequests } from './copy-requests.ts';
 import { holdersFor } from './holder-choice.ts';
-import { claimedAnswerSchema, EPOCH_HEADER, SIZE_HEADER, WAS_HERE } from './shadow-protocol.ts';
+import { claimedAnswerSchema, WAS_HERE } from './shadow-protocol.ts';
 import { COPY_BYTES_PER_MS, COPY_MS, HOLDER_MS, REST_MS } from './timing.ts';
 
 const PAUSE_MS = 100; // Between two rounds through the holders.
@@ -48,6 +49,7 @@ export interface CopyMaker {
 
 export function copyMaker(ports: CopyMakerPorts): CopyMaker {
   const { nowNs } = ports;
+  const request = copyRequests(ports.client);
   const restingUntil = new Map<string, bigint>();
   /** `<node> <spoolId>` of mails that were there before. */
   const never = new Set<string>();
@@ -72,13 +74,7 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
     const epoch = ports.epoch();
     if (epoch === null) return 'refused';
     try {
-      const answer = await ports.client.request(node, {
-        method: 'PUT',
-        path: `/shadow/${spoolId}`,
-        headers: { [EPOCH_HEADER]: String(epoch), [SIZE_HEADER]: String(sizeBytes) },
-        body: body(),
-        timeoutMs,
-      });
+      const answer = await request({ node, epoch, spoolId, sizeBytes, body: body(), timeoutMs });
       if (answer.status === 204) return ports.epoch() === epoch ? 'copied' : 'deposed';
       if (answer.status === WAS_HERE) return 'never';
       if (answer.status === 409) {

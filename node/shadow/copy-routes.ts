@@ -15,12 +15,15 @@ import {
 } from '#node/peer/link/peer-route.ts';
 import { isSpoolId } from '#node/spool/spool-id.ts';
 import type { Adoption } from './adoption.ts';
-import { CopyError, type CopyStore } from './copy-store.ts';
+import { type CopyBody, CopyError, type CopyStore } from './copy-store.ts';
 import type { OwnerNotes } from './owner-notes.ts';
 import type { Promises } from './promises.ts';
 import {
   adoptedSchema,
   BODY_BYTES_MAX,
+  COPIES_BYTES_MAX,
+  COPIES_HEADER,
+  COPIES_MAX,
   discardSchema,
   EPOCH_HEADER,
   grantSchema,
@@ -28,6 +31,7 @@ import {
   notClaimedSchema,
   progressBodySchema,
   SIZE_HEADER,
+  STATUSES_HEADER,
   takeSchema,
   WAS_HERE,
 } from './shadow-protocol.ts';
@@ -61,14 +65,40 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     if (!isSpoolId(id) || epoch === null || sizeBytes === null) return { status: 400 };
     const refused = refusal(request.from, epoch);
     if (refused !== null) return refused;
-    if (ports.wasHere(id)) return { status: WAS_HERE };
+    return { status: await hold(request.from, epoch, id, request.body, sizeBytes) };
+  }
+
+  async function putAll(request: PeerRequest): Promise<PeerAnswer> {
+    const epoch = numberIn(request, EPOCH_HEADER);
+    const copies = copiesIn(request);
+    if (epoch === null || copies === null) return { status: 400 };
+    const refused = refusal(request.from, epoch);
+    if (refused !== null) return refused;
+    const totalBytes = copies.at(-1)!.end;
+    const whole = wholeBody(request.body, totalBytes).catch(() => null);
+    const holding = copies.map(({ id, start, end }) => {
+      const bytes = whole.then((all) => (all?.length === totalBytes ? all.subarray(start, end) : null));
+      return hold(request.from, epoch, id, bytes, end - start);
+    });
+    return { status: 204, headers: { [STATUSES_HEADER]: (await Promise.all(holding)).join(',') } };
+  }
+
+  /** The status of one copy. */
+  async function hold(
+    owner: string,
+    epoch: number,
+    id: string,
+    body: CopyBody,
+    size: number,
+  ): Promise<number> {
+    if (ports.wasHere(id)) return WAS_HERE;
     try {
-      await store.put(request.from, epoch, id, request.body, sizeBytes);
+      await store.put(owner, epoch, id, body, size);
     } catch (error) {
       if (!(error instanceof CopyError)) throw error;
-      return { status: error.code === 'full' ? 507 : 400 };
+      return error.code === 'full' ? 507 : 400;
     }
-    return NO_CONTENT;
+    return 204;
   }
 
   /** Owners that are back and have asked what was adopted, with their epoch then: nothing more is granted of theirs. */
@@ -125,6 +155,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
   }
 
   const POSTS: Record<string, (request: PeerRequest) => Promise<PeerAnswer>> = {
+    copies: putAll,
     discard: (request) =>
       answered(request, discardSchema, async ({ epoch, ids }) => {
         const refused = refusal(request.from, epoch);
@@ -186,6 +217,19 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
 function numberIn({ headers }: PeerRequest, name: string): number | null {
   const text = headers[name];
   return typeof text === 'string' && /^\d{1,15}$/.test(text) ? Number(text) : null;
+}
+
+/** Where each lies in the body; null when the header is not a list of copies within the limits. */
+function copiesIn({ headers }: PeerRequest): { id: string; start: number; end: number }[] | null {
+  const copies = [];
+  let start = 0;
+  for (const told of String(headers[COPIES_HEADER]).split(',')) {
+    const [, id = '', size = ''] = /^(\S+) (\d{1,7})$/.exec(told) ?? [];
+    if (!isSpoolId(id)) return null;
+    copies.push({ id, start, end: start + Number(size) });
+    start += Number(size);
+  }
+  return copies.length <= COPIES_MAX && start <= COPIES_BYTES_MAX ? copies : null;
 }
 
 async function answered<T>(

@@ -4,22 +4,20 @@
  * The epoch is the one the owner had when it asked for the copy, not the one in the mail's name: when the owner's spool
  * is at a later epoch, everything below an earlier one is to be adopted. Copies are sealed; nobody here can read them.
  * Durability: `put` resolves when octets and name are on stable storage; one folder sync serves all who wait.
- * Errors: `put` rejects with CopyError `cut-off` (fewer octets than told) or `full`, else with that of the system.
+ * Errors: `put` rejects with CopyError `cut-off` (not as many octets as told) or `full`, else with that of the system.
  */
 
 import { mkdirSync, readdirSync, renameSync, rmSync, statfsSync } from 'node:fs';
-import { open, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Readable } from 'node:stream';
-import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
+import { Readable } from 'node:stream';
+import { FOLDER_MODE } from '#node/files/modes.ts';
 import { syncFolder } from '#node/files/sync-folder.ts';
-import { FolderSync } from '#node/spool/folder-sync.ts';
+import { wholeBody } from '#node/peer/link/peer-route.ts';
 import { SPOOL_FILE_SUFFIX, spoolIdOfFile } from '#node/spool/spool-id.ts';
-import { writeSynced } from '#node/spool/synced-file.ts';
+import { CopyFolder } from './copy-folder.ts';
 
 /** Up to here a copy is gathered and written at once; a larger one streams. */
 const GATHER_BYTES_MAX = 512 * 1024;
-const WRITE_BYTES = 1024 * 1024; // Of a streaming copy: eight large mails at once need some 16 MB.
 const FREE_CHECK_MS = 500;
 const OWNER = /^[a-z0-9-]{1,80}$/;
 
@@ -32,6 +30,8 @@ export class CopyError extends Error {
   }
 }
 
+export type CopyBody = Readable | Promise<Buffer | null>;
+
 export interface HeldEpoch {
   readonly epoch: number;
   readonly ids: ReadonlySet<string>;
@@ -41,10 +41,10 @@ export class CopyStore {
   readonly #root: string;
   readonly #freeBytesMin: number;
   readonly #owners = new Map<string, Map<number, Set<string>>>();
-  readonly #syncs = new Map<string, Promise<FolderSync>>();
+  /** By `<owner>/<epoch>`. */
+  readonly #folders = new Map<string, CopyFolder>();
   /** Copies that are being written; a discard may come before their end, after a sender that did not wait for it. */
   readonly #arriving = new Set<{ readonly owner: string; readonly id: string; isVoid: boolean }>();
-  #serial = 0;
   #freeBytes = 0;
   #freeCheckedMs = Number.NEGATIVE_INFINITY;
 
@@ -100,29 +100,25 @@ export class CopyStore {
     return count;
   }
 
-  async put(owner: string, epoch: number, id: string, body: Readable, sizeBytes: number): Promise<void> {
+  /** `body`: its octets as they come, or all of them when they are there (null: they never will be). */
+  async put(owner: string, epoch: number, id: string, body: CopyBody, sizeBytes: number): Promise<void> {
     this.#checkRoom(sizeBytes);
+    const folder = this.#folderFor(owner, epoch);
     const arrival = { owner, id, isVoid: false };
     this.#arriving.add(arrival);
-    const folder = join(this.folderOf(owner), String(epoch));
-    this.#serial += 1;
-    const draft = join(folder, `${id}.${this.#serial}.tmp`);
-    let sync: FolderSync;
+    let draft: string | null = null;
     try {
-      sync = await this.#syncOf(owner, folder);
-      const written =
-        sizeBytes <= GATHER_BYTES_MAX ? await gathered(draft, body, sizeBytes) : await streamed(draft, body);
-      if (written !== sizeBytes) throw new CopyError('cut-off', `${written} of ${sizeBytes} octets`);
+      draft = await draftIn(folder, body, sizeBytes);
       if (arrival.isVoid) throw new CopyError('cut-off', 'discarded before its end');
-      renameSync(draft, this.pathOf(owner, epoch, id));
+      folder.name(draft, id, sizeBytes);
     } catch (error) {
-      rmSync(draft, { force: true });
+      if (draft !== null) rmSync(draft, { force: true });
       throw error;
     } finally {
       this.#arriving.delete(arrival);
     }
     this.#idsOf(owner, epoch).add(id);
-    await sync.sync();
+    await folder.sync();
   }
 
   #checkRoom(sizeBytes: number): void {
@@ -135,14 +131,15 @@ export class CopyStore {
     if (this.#freeBytes - sizeBytes < this.#freeBytesMin) throw new CopyError('full', 'no room for copies');
   }
 
-  #syncOf(owner: string, folder: string): Promise<FolderSync> {
-    const known = this.#syncs.get(folder);
+  #folderFor(owner: string, epoch: number): CopyFolder {
+    const known = this.#folders.get(`${owner}/${epoch}`);
     if (known) return known;
-    mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+    const path = join(this.folderOf(owner), String(epoch));
+    mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
     for (const above of [this.folderOf(owner), this.#root]) syncFolder(above);
-    const opening = FolderSync.open(folder);
-    this.#syncs.set(folder, opening);
-    return opening;
+    const folder = new CopyFolder(path);
+    this.#folders.set(`${owner}/${epoch}`, folder);
+    return folder;
   }
 
   /** Of whatever epoch. Not synced: one that comes back after a power cut is asked for again. */
@@ -152,60 +149,36 @@ export class CopyStore {
     }
     for (const { epoch } of this.epochsOf(owner)) {
       const held = this.#idsOf(owner, epoch);
-      for (const id of ids) if (held.has(id)) await this.#remove(owner, epoch, id);
+      for (const id of ids) if (held.delete(id)) await this.#folderFor(owner, epoch).remove(id);
     }
-  }
-
-  async #remove(owner: string, epoch: number, id: string): Promise<void> {
-    this.#idsOf(owner, epoch).delete(id);
-    await unlink(this.pathOf(owner, epoch, id)).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOENT') throw error;
-    });
   }
 
   /** The copy, if it is here, is a mail of this gateway from now on, at `target`. The caller syncs the folder of that. */
   moveOut(owner: string, epoch: number, id: string, target: string): void {
-    if (this.#idsOf(owner, epoch).delete(id)) renameSync(this.pathOf(owner, epoch, id), target);
+    if (!this.#idsOf(owner, epoch).delete(id)) return;
+    this.#folders.get(`${owner}/${epoch}`)?.forget(id);
+    renameSync(this.pathOf(owner, epoch, id), target);
   }
 
   async close(): Promise<void> {
-    for (const sync of this.#syncs.values()) await (await sync).close();
+    for (const folder of this.#folders.values()) await folder.close();
   }
 }
 
-async function gathered(path: string, body: Readable, sizeBytes: number): Promise<number> {
-  const pieces: Buffer[] = [];
+async function draftIn(folder: CopyFolder, body: CopyBody, sizeBytes: number): Promise<string> {
+  const isComing = body instanceof Readable;
+  if (isComing && sizeBytes > GATHER_BYTES_MAX) return folder.streamedDraftOf(exactly(body, sizeBytes));
+  const bytes = await (isComing ? wholeBody(body, sizeBytes) : body);
+  if (bytes?.length !== sizeBytes)
+    throw new CopyError('cut-off', `not the ${sizeBytes} octets that were told`);
+  return folder.draftOf(bytes);
+}
+
+async function* exactly(body: AsyncIterable<Buffer>, sizeBytes: number): AsyncGenerator<Buffer> {
   let bytes = 0;
-  for await (const piece of body as AsyncIterable<Buffer>) {
+  for await (const piece of body) {
     bytes += piece.length;
-    if (bytes > sizeBytes) throw new CopyError('cut-off', 'more octets than told');
-    pieces.push(piece);
+    yield piece;
   }
-  await writeSynced(path, Buffer.concat(pieces));
-  return bytes;
-}
-
-async function streamed(path: string, body: Readable): Promise<number> {
-  const file = await open(path, 'w', FILE_MODE);
-  let total = 0;
-  try {
-    let pieces: Buffer[] = [];
-    let bytes = 0;
-    const flush = async (): Promise<void> => {
-      if (bytes > 0) await file.writeFile(Buffer.concat(pieces));
-      total += bytes;
-      pieces = [];
-      bytes = 0;
-    };
-    for await (const piece of body as AsyncIterable<Buffer>) {
-      pieces.push(piece);
-      bytes += piece.length;
-      if (bytes >= WRITE_BYTES) await flush();
-    }
-    await flush();
-    await file.datasync();
-  } finally {
-    await file.close();
-  }
-  return total;
+  if (bytes !== sizeBytes) throw new CopyError('cut-off', `${bytes} of ${sizeBytes} octets`);
 }

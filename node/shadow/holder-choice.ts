@@ -5,7 +5,7 @@
  * holder, and the many owners of a cluster have different ones. Who failed lately, or is about to leave with the
  * copy, comes last, not never.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { ClusterView } from '#node/ledger/cluster-port.ts';
 
 export function holdersFor(view: ClusterView, isResting: (node: string) => boolean): string[] {
@@ -19,7 +19,7 @@ export function holdersFor(view: ClusterView, isResting: (node: string) => boole
       rank: [
         Number(isResting(node) || node === leaving),
         Number(site === (own?.site ?? '')),
-        createHash('sha256').update(`${view.self} ${node}`).digest('hex'),
+        hash('sha256', `${view.self} ${node}`),
       ] as const,
     }))
     .sort((a, b) => a.rank[0] - b.rank[0] || a.rank[1] - b.rank[1] || (a.rank[2] < b.rank[2] ? -1 : 1))

@@ -11,6 +11,7 @@ import { type FenceTeller, fenceTeller } from './fence-file.ts';
 import { GrantNews } from './grant-news.ts';
 import { shadowModeOf } from './holder-choice.ts';
 import { type HolderNews, holderNews } from './holder-news.ts';
+import { type KeptOriginals, keptOriginals } from './kept-originals.ts';
 import { MailRegistry } from './mail-registry.ts';
 import { ownMails } from './own-mails.ts';
 import { OwnSpool, type OwnSpoolPorts } from './own-spool.ts';
@@ -29,6 +30,7 @@ import { FENCE_MARGIN_MS } from './timing.ts';
 export interface OwnerSide {
   readonly registry: MailRegistry;
   readonly news: HolderNews;
+  readonly kept: KeptOriginals;
   readonly copies: CopyMaker;
   readonly reconcile: Reconcile;
   readonly ownSpool: OwnSpool;
@@ -64,7 +66,8 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     const answer = await ask(client, node, 'held', { epoch: now }, heldAnswerSchema, onDeposed);
     return epoch() === now ? (answer?.ids ?? null) : null;
   };
-  const reconcile = new Reconcile({ layout, registry, copies, news, view, heldBy, nowNs, log });
+  const kept = keptOriginals(layout, log);
+  const reconcile = new Reconcile({ layout, registry, copies, news, kept, view, heldBy, nowNs, log });
   const mode = (): 'require' | 'prefer' | 'off' => {
     const known = view();
     return known === null ? 'require' : shadowModeOf(settings.spool.shadow, known);
@@ -107,7 +110,7 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     onChange: publishPolicy,
     log,
   });
-  return { registry, news, copies, reconcile, ownSpool, fence, drain, mode, publishPolicy };
+  return { registry, news, kept, copies, reconcile, ownSpool, fence, drain, mode, publishPolicy };
 }
 
 async function askTake(

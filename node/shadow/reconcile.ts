@@ -6,14 +6,13 @@
  * - A mail without a living holder is copied again, from its original; so are mails accepted while nobody took a copy.
  * Whatever was told in between and got lost is found here, and after a start of this process the registry is filled.
  */
-import { createReadStream, rmSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { createReadStream, statSync } from 'node:fs';
 import type { Layout } from '#node/config/layout.ts';
 import type { ClusterView } from '#node/ledger/cluster-port.ts';
 import type { Log } from '#node/process/log.ts';
-import { SPOOL_FILE_SUFFIX } from '#node/spool/spool-id.ts';
 import type { CopyMaker } from './copy-maker.ts';
 import type { HolderNews } from './holder-news.ts';
+import type { KeptOriginals } from './kept-originals.ts';
 import type { MailRegistry } from './mail-registry.ts';
 import { originalOf, ownMails } from './own-mails.ts';
 import { RECONCILE_AGAIN_MS, RECONCILE_MS } from './timing.ts';
@@ -25,6 +24,7 @@ export interface ReconcilePorts {
   readonly registry: MailRegistry;
   readonly copies: CopyMaker;
   readonly news: HolderNews;
+  readonly kept: Pick<KeptOriginals, 'end'>;
   readonly view: () => ClusterView | null;
   /** Ids a node holds under the own epoch; null: not answered. */
   readonly heldBy: (node: string) => Promise<string[] | null>;
@@ -132,12 +132,12 @@ export class Reconcile {
 
   /** Nothing is left to be done of a mail. */
   done(id: string): void {
-    const { registry, news, layout } = this.#ports;
+    const { registry, news, kept } = this.#ports;
     const holder = registry.get(id)?.holder;
     if (holder) news.discard(holder, id);
     this.#discardAway(id, null);
     registry.forget(id);
-    rmSync(join(layout.spoolKept, `${id}${SPOOL_FILE_SUFFIX}`), { force: true });
+    kept.end(id, this.#copying);
   }
 
   #copied(id: string, holder: string): void {

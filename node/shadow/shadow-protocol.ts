@@ -3,6 +3,8 @@
  *
  * Shape:  the asking gateway is always the owner of the mails it names; a copy is told by its mail's spool id.
  *   PUT  shadow/<spoolId>       the sealed mail; headers EPOCH_HEADER and SIZE_HEADER. 204 when it is on stable storage
+ *   POST shadow/copies          small sealed mails, one behind the other; headers EPOCH_HEADER and COPIES_HEADER. 204 with
+ *                               STATUSES_HEADER when each has its answer. Older gateways answer 404
  *   POST shadow/discard         {epoch, ids}: these mails are done
  *   POST shadow/progress        {epoch, progress}: what is done of mails that are not
  *   POST shadow/held            {epoch}: which ids are held under this epoch; earlier ones not adopted are void
@@ -19,7 +21,15 @@ import { isSpoolId } from '#node/spool/spool-id.ts';
 
 export const EPOCH_HEADER = 'x-sealgate-epoch';
 export const SIZE_HEADER = 'x-sealgate-size';
+/** `<spoolId> <size>,…` In a header, so that the holder knows what is arriving before any discard of it can come. */
+export const COPIES_HEADER = 'x-sealgate-copies';
+/** `<status>,…` What a PUT of each would have answered. */
+export const STATUSES_HEADER = 'x-sealgate-statuses';
 export const WAS_HERE = 410;
+
+/** Of copies that go together: their header stays below 8 KB, their octets are held in memory. */
+export const COPIES_MAX = 50;
+export const COPIES_BYTES_MAX = 512 * 1024;
 
 /** Of one request: 10,000 ids of some 70 octets. */
 export const IDS_MAX = 10_000;

@@ -117,6 +117,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
       ownSpool.close();
       owner.news.stop();
       await servers.stop();
+      await owner.kept.stop();
       await holder.stop();
     },
   };

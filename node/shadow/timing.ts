@@ -6,6 +6,8 @@ export const HOLDER_MS = 2000;
 export const COPY_MS = 10_000;
 /** Beside these times a mail gets one for its size: a line that carries less is no place for copies (8 Mbit/s). */
 export const COPY_BYTES_PER_MS = 1024;
+/** A copy waits so long at most for the request before it, and for others to go with: little beside a trip between sites. */
+export const GATHER_MS = 10;
 /** A holder that failed is asked last for so long. */
 export const REST_MS = 30_000;
 /** A holder that could not be told what is done is told again after so long. */

@@ -35,7 +35,7 @@ export interface FakeGateway {
   accept(spoolId: string, octets: Uint8Array, incoming?: string): Promise<boolean>;
   tell(...news: MailNews[]): Promise<void>;
   verdicts(...ids: string[]): Promise<Verdict[]>;
-  /** Names below a folder of the layout. */
+  /** Names below a folder of the layout, without the files that wait to be written over. */
   names(folder: string): string[];
 }
 
@@ -256,7 +256,7 @@ export class FakeCluster {
     const pieces: Uint8Array[] = [];
     if (answer.body instanceof Uint8Array) pieces.push(answer.body);
     else if (answer.body) for await (const piece of answer.body) pieces.push(piece);
-    return { status: answer.status, headers: {}, body: Buffer.concat(pieces) };
+    return { status: answer.status, headers: answer.headers ?? {}, body: Buffer.concat(pieces) };
   }
 
   async remove(): Promise<void> {
@@ -299,7 +299,7 @@ function fakeGateway(
 function namesBelow(folder: string): string[] {
   try {
     return readdirSync(folder, { recursive: true, withFileTypes: true })
-      .filter((entry) => entry.isFile())
+      .filter((entry) => entry.isFile() && !/^\d+\.tmp$/.test(entry.name))
       .map(({ name }) => name)
       .sort();
   } catch {

@@ -58,6 +58,7 @@ describe('a copy that is to be discarded', () => {
       layout,
       registry,
       news: { isDiscarding: () => discarding, discard: assert.fail } as unknown as HolderNews,
+      kept: { end: () => assert.fail('not done') },
       copies: {} as CopyMaker,
       view: () => VIEW,
       async heldBy() {
