@@ -109,14 +109,15 @@ export class ReplicatedSequencer {
   }
 
   async #run(): Promise<void> {
-    while (!this.#pending.isEmpty || this.#queue.length > 0) {
+    const waits = (): boolean => !this.#pending.isEmpty || this.#queue.length > 0;
+    while (waits()) {
       this.#pending.fill(GROUP);
       try {
         await this.#round();
       } catch (error) {
         await this.#failed(error);
       }
-      this.#giveUp();
+      if (waits()) this.#giveUp();
     }
     this.#running = null;
   }
@@ -261,10 +262,7 @@ export class ReplicatedSequencer {
 
   async #failed(error: unknown): Promise<void> {
     const { view } = this.#ports;
-    if (error instanceof LogError) {
-      this.#pending.reject(error);
-      return;
-    }
+    if (error instanceof LogError) return this.#pending.reject(error);
     if (!(error instanceof QuorumError)) {
       this.#pending.reject(error);
       throw error;
