@@ -26,7 +26,11 @@ export function openUnderWay(path: string): UnderWay {
   const free: number[] = [];
   let places = 0;
   const write = (place: number, text: string): void => {
-    writeSync(fd, `${text.padEnd(LINE_OCTETS - 1)}\n`, place * LINE_OCTETS, 'latin1');
+    try {
+      writeSync(fd, `${text.padEnd(LINE_OCTETS - 1)}\n`, place * LINE_OCTETS, 'latin1');
+    } catch {
+      // A full disk. No mail waits for a hint: the spool and the queue tell what is wrong.
+    }
   };
   return {
     suspects,

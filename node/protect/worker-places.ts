@@ -1,30 +1,30 @@
 /**
  * Which worker a mail goes to. Pure.
  *
- * Small mails stay together as long as their worker keeps up: there they take each step together, which costs each far less
- * (node/process/in-turns.ts). Large mails, and all that would wait behind a slow one, go where there is least to do.
+ * Small mails stay together in a worker that gets through them quickly: there they take each step together, which costs each far less
+ * (node/process/in-turns.ts). All others go where there is least to do. A small mail can be much work, too, as one to many recipients
+ * of a PDF is, and the time of a mail runs while it shares its worker.
  */
 
 const SMALL_PER_LARGE = 4;
-const SILENT_MS_MAX = 50; // A worker full of small mails is heard of sooner.
+/** A worker full of ordinary mails is through with each in a fraction of it. */
+export const QUICK_MS_MAX = 1000;
+const LATELY_MS = 200;
 
 /** Places are counted at once: a job is entered a moment after it got its own. */
 export interface WorkerLoad {
   small: number;
   large: number;
-  /** Of its last message, or of its first job after a rest. */
-  heardAtMs: number;
+  /** When its last job ended, if that had taken QUICK_MS_MAX at most. */
+  quickAtMs: number;
 }
 
 interface Wanted {
   readonly isSmall: boolean;
-  /** Of large mails. */
+  /** Of large mails, and of all in a worker that is not quick. */
   readonly perWorkerMax: number;
   readonly nowMs: number;
 }
-
-const loadOf = (worker: WorkerLoad | null): number =>
-  worker === null ? 0 : worker.large + worker.small / SMALL_PER_LARGE;
 
 /** Its number; null: all are full. Null among the `workers`: not started, which it is only when no other one is idle. */
 export function choosePlace(
@@ -32,12 +32,12 @@ export function choosePlace(
   { isSmall, perWorkerMax, nowMs }: Wanted,
 ): number | null {
   let best: number | null = null;
+  let least = perWorkerMax;
   for (const [at, worker] of workers.entries()) {
-    const load = loadOf(worker);
-    if (load >= perWorkerMax) continue;
-    const keepsUp = worker?.large === 0 && (load === 0 || nowMs - worker.heardAtMs < SILENT_MS_MAX);
-    if (isSmall ? keepsUp : worker !== null && load === 0) return at;
-    if (best === null || load < loadOf(workers[best] ?? null)) best = at;
+    const isQuick = worker?.large === 0 && nowMs - worker.quickAtMs < LATELY_MS;
+    const load = worker === null ? 0 : (worker.large + worker.small) / (isQuick ? SMALL_PER_LARGE : 1);
+    if (worker !== null && (load === 0 || (isSmall && isQuick && load < perWorkerMax))) return at;
+    if (load < least) [best, least] = [at, load];
   }
   return best;
 }

@@ -8,7 +8,9 @@
 import { Worker } from 'node:worker_threads';
 import { inTurns } from '#node/process/in-turns.ts';
 import { isProgramAway } from './fault.ts';
-import { choosePlace, type WorkerLoad } from './worker-places.ts';
+import { choosePlace, QUICK_MS_MAX, type WorkerLoad } from './worker-places.ts';
+
+const NEVER_MS = Number.NEGATIVE_INFINITY;
 
 export interface PoolOptions<J> {
   readonly entry: URL;
@@ -20,7 +22,7 @@ export interface PoolOptions<J> {
   readonly memoryMb: number;
   readonly timeoutMs: number;
   readonly workerData: unknown;
-  /** Told when a job enters a worker; the result is called when it has left it. */
+  /** Told when a job enters a worker; the result is called when it has left it. Neither throws. */
   readonly onEnter?: (job: J) => () => void;
   /** Answers what a mail asks of the main thread (facts at a log position). */
   readonly answer: (question: string, params: unknown) => Promise<unknown>;
@@ -64,6 +66,7 @@ interface Slot extends WorkerLoad {
   readonly post: (message: ToWorker) => void;
   readonly jobs: Map<number, (end: JobEnd<never>) => void>;
   readonly alone: boolean;
+  isKilled: boolean;
 }
 
 export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
@@ -81,11 +84,19 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
       resourceLimits: { maxOldGenerationSizeMb: options.memoryMb },
     });
     const post = inTurns<ToWorker>((messages) => worker.postMessage(messages));
-    const slot: Slot = { worker, post, jobs: new Map(), alone, small: 0, large: 0, heardAtMs: 0 };
+    const slot: Slot = {
+      worker,
+      post,
+      jobs: new Map(),
+      alone,
+      small: 0,
+      large: 0,
+      quickAtMs: NEVER_MS,
+      isKilled: false,
+    };
     all.add(slot);
     let end: JobEnd<never> = { kind: 'crashed', reason: 'worker ended' };
     worker.on('message', (messages: FromWorker[]) => {
-      slot.heardAtMs = performance.now();
       for (const message of messages) receive(slot, message);
     });
     worker.on('error', (error) => {
@@ -94,8 +105,7 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
     });
     worker.on('exit', () => {
       all.delete(slot);
-      const at = shared.indexOf(slot);
-      if (at >= 0) shared[at] = null;
+      retire(slot);
       for (const tell of [...slot.jobs.values()]) tell(end);
     });
     return slot;
@@ -137,7 +147,6 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
       const slot = freeSlot(first.isSmall);
       if (slot === null) return;
       waiting.shift();
-      if (slot.small + slot.large === 0) slot.heardAtMs = performance.now();
       slot[first.isSmall ? 'small' : 'large'] += 1;
       first.enter(slot);
     }
@@ -153,30 +162,49 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
     });
   }
 
-  async function run(job: J, mode: 'together' | 'alone'): Promise<JobEnd<R>> {
-    const isSmall = options.isSmall?.(job) ?? false;
-    const slot = await place(mode, isSmall);
-    if (!slot) return { kind: 'later', reason: 'stopping', doubtful: false };
-    if (stopped) return { kind: 'later', reason: 'stopping', doubtful: false };
+  /** It takes no more from here on: its end comes some time later. */
+  function kill(slot: Slot): void {
+    if (slot.isKilled) return;
+    slot.isKilled = true;
+    retire(slot);
+    void slot.worker.terminate();
+  }
+
+  function retire(slot: Slot): void {
+    const at = shared.indexOf(slot);
+    if (at >= 0) shared[at] = null;
+  }
+
+  function runIn(slot: Slot, job: J): Promise<JobEnd<R>> {
     const id = nextJob++;
-    busy += 1;
-    const leave = options.onEnter?.(job);
-    const end = await new Promise<JobEnd<R>>((resolve) => {
+    const enteredMs = performance.now();
+    return new Promise((resolve) => {
       const timer = setTimeout(() => {
         resolve({ kind: 'crashed', reason: `took longer than ${options.timeoutMs} ms` });
         slot.jobs.delete(id);
-        void slot.worker.terminate();
+        kill(slot);
       }, options.timeoutMs);
-      slot.jobs.set(id, (e) => {
+      slot.jobs.set(id, (end) => {
         clearTimeout(timer);
         slot.jobs.delete(id);
-        resolve(e as JobEnd<R>);
+        const nowMs = performance.now();
+        slot.quickAtMs = end.kind === 'done' && nowMs - enteredMs <= QUICK_MS_MAX ? nowMs : NEVER_MS;
+        resolve(end as JobEnd<R>);
       });
       slot.post({ job: id, input: job });
     });
+  }
+
+  async function run(job: J, mode: 'together' | 'alone'): Promise<JobEnd<R>> {
+    const isSmall = options.isSmall?.(job) ?? false;
+    const slot = await place(mode, isSmall);
+    if (!slot || stopped) return { kind: 'later', reason: 'stopping', doubtful: false };
+    busy += 1;
+    const leave = options.onEnter?.(job);
+    const end = await runIn(slot, job);
     busy -= 1;
     leave?.();
-    if (slot.alone) void slot.worker.terminate();
+    if (slot.alone) kill(slot);
     else slot[isSmall ? 'small' : 'large'] -= 1;
     admit();
     return end;

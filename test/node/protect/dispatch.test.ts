@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import fs, { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it, mock } from 'node:test';
@@ -93,6 +94,18 @@ describe('the worker pool', () => {
     assert.deepEqual(ends[1], { kind: 'done', report: 'answered' });
     assert.ok(ends.every((e) => e.kind === 'done'));
     assert.equal(p.busy, 0);
+  });
+
+  it('gives a mail that waits for a place no worker that is being ended', async () => {
+    const p = pool();
+    mock.timers.enable({ apis: ['setTimeout'] });
+    const hanging = Array.from({ length: 8 }, () => p.run({ spoolId: 'x', path: 'hang' }, 'together'));
+    const waiting = p.run({ spoolId: 'a', path: 'a' }, 'together');
+    while (p.busy < hanging.length) await new Promise((resolve) => setImmediate(resolve));
+    mock.timers.tick(20_000);
+    mock.timers.reset();
+    assert.ok((await Promise.all(hanging)).every(({ kind }) => kind === 'crashed'));
+    assert.deepEqual(await waiting, { kind: 'done', report: 'did a' });
   });
 });
 
@@ -218,6 +231,20 @@ describe('what was under way at an unclean end', () => {
     leave();
     first.begin('c');
     assert.deepEqual([...openUnderWay(path).suspects].sort(), ['b', 'c']);
+  });
+
+  it('keeps no mail from beginning on a full disk', () => {
+    const full = join(marks, 'full');
+    const run = openUnderWay(full);
+    const write = mock.method(fs, 'writeSync', () => assert.fail('ENOSPC'));
+    syncBuiltinESMExports();
+    try {
+      run.begin('a')();
+    } finally {
+      write.mock.restore();
+      syncBuiltinESMExports();
+    }
+    assert.equal(write.mock.callCount(), 2);
   });
 
   it('is nothing after a clean one', () => {
