@@ -108,9 +108,10 @@ export class IncomingMail {
   }
 
   async #writeSmall(header: SealedHeader, beside: WhileSpooling | null): Promise<void> {
-    await endOfTurn();
-    const whole = Buffer.concat(this.#sealer.whole(header, this.#held));
+    const held = this.#held;
     this.#held = [];
+    await endOfTurn();
+    const whole = Buffer.concat(this.#sealer.whole(header, held));
     const writing = writeSynced(this.#path, whole, this.#folders.spares);
     await (beside === null ? writing : both(writing, beside(whole.length, whole)));
   }

@@ -121,6 +121,16 @@ describe('the spool', () => {
     assert.equal((await folder.mails()).length, 1);
   });
 
+  it('keeps the octets of a mail whose connection ends while it is being written', async () => {
+    const spoolId = newSpoolId('n', 1, Date.now());
+    const mail = writer.incoming(spoolId, HEADER_BYTES);
+    await mail.push(randomBytes(10_000));
+    const committed = writer.commit(mail, headerOf(spoolId, mail.sizeBytes));
+    mail.abort();
+    await committed;
+    assert.ok(readFileSync(join(folder.layout.spoolReady, `${spoolId}.sgf`)).length > 10_000);
+  });
+
   it('tells the reader what is there, oldest first, and what comes', async ({ mock }) => {
     mock.timers.enable({ apis: ['setTimeout'] }); // No second scan: what comes is told by the bell.
     const first = [await put(randomBytes(10), 10), await put(randomBytes(10), 10)];
