@@ -27,7 +27,7 @@ import {
   RETRY_MIN_MS,
   repeated,
 } from './repeated-call.ts';
-import type { EventPiece, LedgerCalls, LedgerStreams, RecordPiece } from './wire.ts';
+import type { EventPiece, LedgerCalls, LedgerStreams, SentEvents, SentPiece } from './wire.ts';
 
 export interface LedgerClient extends LedgerPort {
   close(): void;
@@ -48,8 +48,8 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
     params: LedgerStreams[M],
     onPiece: (piece: EventPiece) => Promise<void> | void,
   ): IpcStream {
-    return ipc.stream<RecordPiece>(method, params, ({ records, caughtUp }) =>
-      onPiece({ events: decodeRecordList(records), caughtUp }),
+    return ipc.stream<SentPiece>(method, { ...params, asRecords: true }, ({ events, caughtUp }) =>
+      onPiece({ events: eventsIn(events), caughtUp }),
     );
   }
 
@@ -65,7 +65,7 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
       const all: StoredEvent[] = [];
       while (all.length < limit) {
         const at = { from: from + BigInt(all.length), limit: limit - all.length };
-        const events = decodeRecordList(await call<'read', Buffer>('read', at));
+        const events = eventsIn(await call<'read', SentEvents>('read', { ...at, asRecords: true }));
         if (events.length === 0) break;
         all.push(...events);
       }
@@ -103,6 +103,9 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
     },
   };
 }
+
+const eventsIn = (sent: SentEvents): readonly StoredEvent[] =>
+  Buffer.isBuffer(sent) ? decodeRecordList(sent) : sent;
 
 function followLedger(
   stream: (

@@ -8,7 +8,7 @@ import type { CommandMeta } from './execute.ts';
 
 export interface LedgerCalls {
   append: { batch: readonly Draft[]; expect: Expect };
-  read: { from: Position; limit: number };
+  read: { from: Position; limit: number } & AsRecords;
   head: 'quorum' | null;
   status: null;
   identity: null;
@@ -36,8 +36,8 @@ export interface LedgerCalls {
 }
 
 export interface LedgerStreams {
-  subscribe: { from: Position };
-  readStream: { stream: string };
+  subscribe: { from: Position } & AsRecords;
+  readStream: { stream: string } & AsRecords;
   /** Items are `LogPiece`s. */
   copy: null;
   'cluster.follow': null;
@@ -49,9 +49,19 @@ export interface EventPiece {
   readonly caughtUp: boolean;
 }
 
-/** The same as it is sent: a list of records (consensus/record-list.ts) costs a third of what events cost as JSON. */
-export interface RecordPiece {
-  readonly records: Buffer;
+/**
+ * A list of records (consensus/record-list.ts) costs a third of what events cost as JSON. Processes of an earlier version, which run
+ * beside this one until they are started again, neither ask for records nor send them.
+ */
+export type SentEvents = Buffer | readonly StoredEvent[];
+
+interface AsRecords {
+  readonly asRecords?: true;
+}
+
+/** An `EventPiece` as it is sent. */
+export interface SentPiece {
+  readonly events: SentEvents;
   readonly caughtUp: boolean;
 }
 

@@ -15,7 +15,8 @@ import {
   type LedgerStreams,
   PIECE_BYTES,
   PIECE_EVENTS,
-  type RecordPiece,
+  type SentEvents,
+  type SentPiece,
 } from '#node/ledger/wire.ts';
 import { collectGarbage } from '#node/process/collect-garbage.ts';
 import { clusterCalls, pushViews } from './serve-cluster.ts';
@@ -24,7 +25,7 @@ const LARGE_BYTES = 8 * 1024 * 1024; // Of a snapshot: two copies of it stay beh
 const SENT_MS = 1000;
 const CHECKPOINTS_MAX = 1000; // Of one answer, about 300 octets each.
 
-type Push = (piece: RecordPiece) => Promise<void>;
+type Push = (piece: SentPiece) => Promise<void>;
 
 /** Strangers can cause the question, so one is under way at a time. Who comes meanwhile shares the next: no answer is too old. */
 function shared<T>(ask: () => Promise<T>): () => Promise<T> {
@@ -51,7 +52,7 @@ export function ledgerService(
   return {
     calls: {
       append: ({ batch, expect }: LedgerCalls['append']) => append(batch, expect),
-      read: ({ from, limit }: LedgerCalls['read']) => readPiece(log, from, limit),
+      read: (asked: LedgerCalls['read']) => readPiece(log, asked),
       head: (level: LedgerCalls['head']) => (level === 'quorum' ? quorumHead() : log.head('local')),
       status: () => log.status(),
       identity: () => ({ clusterId, node, publicKey }),
@@ -74,8 +75,8 @@ export function ledgerService(
       ...clusterCalls(cluster, administration),
     },
     streams: {
-      subscribe: ({ from }: LedgerStreams['subscribe'], push, signal) => pushTail(log, from, push, signal),
-      readStream: ({ stream }: LedgerStreams['readStream'], push) => pushStream(log, stream, push),
+      subscribe: (asked: LedgerStreams['subscribe'], push, signal) => pushTail(log, asked, push, signal),
+      readStream: (asked: LedgerStreams['readStream'], push) => pushStream(log, asked, push),
       async copy(_: LedgerStreams['copy'], push) {
         for await (const piece of log.copy()) await push(piece);
       },
@@ -90,6 +91,11 @@ export function ledgerService(
 class Piece {
   events: StoredEvent[] = [];
   #bytes = 0;
+  readonly #asRecords: boolean;
+
+  constructor(asRecords = false) {
+    this.#asRecords = asRecords;
+  }
 
   /** True when the piece is full. */
   add(event: StoredEvent): boolean {
@@ -98,40 +104,52 @@ class Piece {
     return this.events.length >= PIECE_EVENTS || this.#bytes >= PIECE_BYTES;
   }
 
-  take(): Buffer {
-    const records = encodeRecordList(this.events);
+  take(): SentEvents {
+    const sent = this.#asRecords ? encodeRecordList(this.events) : this.events;
     this.events = [];
     this.#bytes = 0;
-    return records;
+    return sent;
   }
 }
 
 /** The first events of [from, from + limit): fewer when they are large, none only at the end of the log. */
-async function readPiece(log: LocalLog, from: bigint, limit: number): Promise<Buffer> {
-  const piece = new Piece();
+async function readPiece(
+  log: LocalLog,
+  { from, limit, asRecords }: LedgerCalls['read'],
+): Promise<SentEvents> {
+  const piece = new Piece(asRecords);
   if (limit <= 0) return piece.take();
   for await (const event of log.read(from, from + BigInt(limit) - 1n)) if (piece.add(event)) break;
   return piece.take();
 }
 
-async function pushStream(log: LocalLog, stream: string, push: Push): Promise<void> {
-  const piece = new Piece();
+async function pushStream(
+  log: LocalLog,
+  { stream, asRecords }: LedgerStreams['readStream'],
+  push: Push,
+): Promise<void> {
+  const piece = new Piece(asRecords);
   for await (const event of log.readStream(stream)) {
-    if (piece.add(event)) await push({ records: piece.take(), caughtUp: false });
+    if (piece.add(event)) await push({ events: piece.take(), caughtUp: false });
   }
-  if (piece.events.length > 0) await push({ records: piece.take(), caughtUp: true });
+  if (piece.events.length > 0) await push({ events: piece.take(), caughtUp: true });
 }
 
 const LONG_TAIL_EVENTS = 5_000n; // So many leave a hundred megabytes that nobody would collect.
 
-async function pushTail(log: LocalLog, from: bigint, push: Push, signal: AbortSignal): Promise<void> {
-  const piece = new Piece();
-  if (from > log.status().localHead) await push({ records: piece.take(), caughtUp: true });
+async function pushTail(
+  log: LocalLog,
+  { from, asRecords }: LedgerStreams['subscribe'],
+  push: Push,
+  signal: AbortSignal,
+): Promise<void> {
+  const piece = new Piece(asRecords);
+  if (from > log.status().localHead) await push({ events: piece.take(), caughtUp: true });
   let behind = log.status().localHead - from > LONG_TAIL_EVENTS;
   const subscription = log.subscribe(from, async (event) => {
     const full = piece.add(event);
     const caughtUp = event.position === log.status().localHead;
-    if (full || caughtUp) await push({ records: piece.take(), caughtUp });
+    if (full || caughtUp) await push({ events: piece.take(), caughtUp });
     if (!caughtUp || !behind) return;
     behind = false;
     collectGarbage();

@@ -4,7 +4,11 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { encodeCanonical, hashOf } from '#consensus/event-codec.ts';
+import type { StoredEvent } from '#consensus/event-log.ts';
 import { ed25519PublicKey, signatureHolds } from '#consensus/signing.ts';
+import { ipcClient } from '#node/ipc/client.ts';
+import { ipcServer, tokenFileOf } from '#node/ipc/server.ts';
+import { ledgerClient } from '#node/ledger/client.ts';
 import { loadIdentity } from '#node/ledger/log/identity.ts';
 import { SNAPSHOT_BYTES_MAX } from '#node/ledger/port.ts';
 import { draft } from '../../consensus/scratch-log.ts';
@@ -33,6 +37,29 @@ describe('the ledger over its socket', () => {
     );
     assert.equal((await client.head()).position, answer.last);
     assert.deepEqual([(await client.status()).mode, (await client.status()).writable], ['single', true]);
+  });
+
+  it('is understood by a process of an earlier version, and understands its ledger', async () => {
+    const { first } = await ledger.client().append([draft('thing/9')], { stream: 'thing/9', version: 0 });
+    const { ledgerSocket, root } = ledger.layout;
+    const earlier = ipcClient(ledgerSocket, tokenFileOf(ledgerSocket));
+    const events = await earlier.call<StoredEvent[]>('read', { from: first, limit: 1 });
+    const pieces: unknown[] = [];
+    await earlier.stream('readStream', { stream: 'thing/9' }, (piece) => void pieces.push(piece)).done;
+    earlier.close();
+    assert.deepEqual([events[0]?.stream, pieces], ['thing/9', [{ events, caughtUp: true }]]);
+    const old = await ipcServer(join(root, 'earlier.sock'), {
+      calls: { read: () => events },
+      streams: { readStream: (_, push) => push(pieces[0]) },
+      onFault: assert.fail,
+    });
+    const client = ledgerClient(old.socketPath, 1000);
+    try {
+      assert.deepEqual([await client.read(first, 1), await client.readStream('thing/9')], [events, events]);
+    } finally {
+      client.close();
+      await old.close();
+    }
   });
 
   it('tells a conflict by its code', async () => {
