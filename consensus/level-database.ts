@@ -180,7 +180,8 @@ async function openLevel(path: string): Promise<Level> {
 /** LevelDB's reports of wrong files, as the log's word. */
 function asDamage(error: unknown): unknown {
   const { code, message } = error as { code?: string; message: string };
-  return code === 'LEVEL_CORRUPTION' || code === 'LEVEL_IO_ERROR'
+  // `getSync` of classic-level 3 gives an error of the disk no code.
+  return code === 'LEVEL_CORRUPTION' || code === 'LEVEL_IO_ERROR' || message.startsWith('IO error')
     ? new LogError('log-damaged', `LevelDB: ${message}`)
     : error;
 }
