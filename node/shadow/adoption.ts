@@ -71,6 +71,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
         store.moveOut(owner, epoch, id, join(layout.spoolReady, `${id}${SPOOL_FILE_SUFFIX}`));
       }
       await (await ready).sync();
+      await store.syncMoves(owner, epoch);
       notes.forgetProgress(batch);
     }
   }

@@ -160,6 +160,11 @@ export class CopyStore {
     renameSync(this.pathOf(owner, epoch, id), target);
   }
 
+  /** Of what was moved out, the old names are gone for good: its files are written over one day. */
+  syncMoves(owner: string, epoch: number): Promise<void> {
+    return this.#folderFor(owner, epoch).sync();
+  }
+
   async close(): Promise<void> {
     for (const folder of this.#folders.values()) await folder.close();
   }
