@@ -81,9 +81,9 @@ function withOthers(row: Route, path: Path, tell: Tell): Route {
 }
 
 function withBothFiles(portal: NonNullable<Settings['portal']>, tell: Tell): NonNullable<Settings['portal']> {
-  const { tlsCertificate, tlsKey } = portal;
+  const { tlsCertificate, tlsKey, ...plain } = portal;
   if ((tlsCertificate === undefined) === (tlsKey === undefined)) return portal;
   const [there, missing] = tlsKey === undefined ? ['tlsCertificate', 'tlsKey'] : ['tlsKey', 'tlsCertificate'];
   tell(['portal', there], `needs ${missing} beside it: the portal speaks plain HTTP`);
-  return { ...portal, tlsCertificate: undefined, tlsKey: undefined };
+  return plain;
 }
