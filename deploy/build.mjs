@@ -21,6 +21,11 @@ const besideDist = {
       const target = posix.join(folder, path);
       if (!target.endsWith('.ts')) return `new URL(${quote}../${target}${quote}, import.meta.url)`;
       const fileName = `${basename(target, '.ts')}.js`;
+      // Named by its content: a process that outlives its version must not start a thread that reads its messages in another way.
+      if (fileName.endsWith('worker.js')) {
+        const chunk = this.emitFile({ type: 'chunk', id: join(ROOT, target), name: basename(target, '.ts') });
+        return `new URL(import.meta.ROLLUP_FILE_URL_${chunk})`;
+      }
       if (fileName !== 'main.js') this.emitFile({ type: 'chunk', id: join(ROOT, target), fileName });
       return `new URL('./${fileName}', import.meta.url)`;
     });
@@ -69,7 +74,7 @@ const { output } = await bundle.write({
   chunkFileNames: '[name]-[hash].js',
   // V8 keeps the text of every file for as long as the process lives, and with two octets a letter if one of them is no Latin-1.
   charset: 'ascii',
-  comments: false,
+  comments: { legal: true, annotation: false, jsdoc: false },
 });
 
 /** Name, version and licence of the package in this folder. A few come without a file for it, and name it in their manifest only. */

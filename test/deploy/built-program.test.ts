@@ -1,6 +1,5 @@
 /** What the processes of `dist/` load at their start, and so keep in memory for as long as they run. */
 import assert from 'node:assert/strict';
-import { isAscii } from 'node:buffer';
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 
@@ -41,10 +40,24 @@ describe('a process of the built program', () => {
     assert.deepEqual(NAMES.filter(reads), ['web']);
   });
 
-  it('has its code in ASCII, which V8 keeps with one octet a letter', () => {
+  it('starts threads of its own version only: their files are named by their content', () => {
+    const workers = readdirSync('dist').filter((file) => file.includes('worker'));
+    assert.ok(workers.some((file) => file.startsWith('worker-')));
+    assert.deepEqual(
+      workers.filter((file) => file.endsWith('worker.js')),
+      [],
+    );
+  });
+
+  it('keeps licences that stand in comments only', () => {
+    const files = loadedBy('web').filter((file) => file.startsWith('./'));
+    assert.ok(files.some((file) => read(file).includes('Jon Schlinkert')));
+  });
+
+  it('has its text in Latin-1, which V8 keeps with one octet a letter', () => {
     const files = [...new Set(NAMES.flatMap(loadedBy))].filter((file) => file.startsWith('./'));
     assert.deepEqual(
-      files.filter((file) => !isAscii(readFileSync(`dist/${file}`))),
+      files.filter((file) => /[^\0-\xff]/.test(read(file))),
       [],
     );
   });
