@@ -11,9 +11,10 @@ import { type FlowQuestion, type FlowRow, flowRows, HOUR_MS } from './flow-steps
 import { type PlainAnswer, plainAnswer } from './plain-answer.ts';
 import { type TimelineEntry, timelineOf } from './timeline.ts';
 import { type MailRow, type MailTrace, rowOf } from './trace-model.ts';
+import { mergedParts } from './trace-parts.ts';
 import { directionOf } from './trace-postings.ts';
 import type { TraceAnswerSource, TraceQuestion } from './trace-question.ts';
-import { type MailParts, mergedParts, NO_PARTS } from './trace-records.ts';
+import { type MailParts, NO_PARTS } from './trace-records.ts';
 import { foundByTerms, isInTime, type TraceSearch } from './trace-search.ts';
 import { idOf, momentOf, traceOf } from './trace-story.ts';
 import { termsOf } from './trace-terms.ts';

@@ -2,7 +2,7 @@
 
 import type { DeliveryAttempt, HeldAct, MailboxMark, RecipientTrace } from './trace-model.ts';
 import type { MailParts } from './trace-records.ts';
-import { ATTEMPT_OUTCOMES } from './trace-story.ts';
+import { outcomeOf } from './trace-story.ts';
 
 export interface TimelineEntry {
   readonly atMs: number;
@@ -61,8 +61,9 @@ export function timelineOf({
   for (const { atMs, act, recipient } of mailbox) {
     moments.push({ ...NOBODY, atMs, what: `mailbox-${act}`, recipients: [recipient] });
   }
-  for (const { event, atMs, recipients, nextHop, reply, by = '', reason = '' } of sent) {
-    const outcome = by === 'cluster' ? undefined : ATTEMPT_OUTCOMES[event];
+  for (const record of sent) {
+    const { atMs, recipients, nextHop, reply, by = '', reason = '' } = record;
+    const outcome = outcomeOf(record);
     if (outcome)
       moments.push({
         atMs,
@@ -80,15 +81,9 @@ export function timelineOf({
 
 /** What happened to several recipients at once is one entry. */
 function together(moments: readonly Moment[]): Moment[] {
-  const groups = new Map<string, Moment>();
-  for (const moment of moments) {
-    const { recipients, ...same } = moment;
-    const key = JSON.stringify(same);
-    const group = groups.get(key);
-    groups.set(
-      key,
-      group ? { ...group, recipients: [...new Set([...group.recipients, ...recipients])] } : moment,
-    );
-  }
-  return [...groups.values()];
+  const groups = Map.groupBy(moments, ({ recipients: _, ...same }) => JSON.stringify(same));
+  return [...groups.values()].map((group) => ({
+    ...(group[0] as Moment),
+    recipients: [...new Set(group.flatMap(({ recipients }) => recipients))],
+  }));
 }

@@ -15,8 +15,9 @@ import { FOLDER_MODE } from '#node/files/modes.ts';
 import type { Log } from '#node/process/log.ts';
 import { JOURNALS } from '#node/trace/journal.ts';
 import { newLines, type TailCheckpoint } from '#node/trace/journal-tail.ts';
+import { withRecords } from './trace-parts.ts';
 import type { Store } from './trace-postings.ts';
-import { type MailParts, NO_PARTS, readTraceLine, type TraceRecord, withRecord } from './trace-records.ts';
+import { type MailParts, NO_PARTS, readTraceLine, type TraceRecord } from './trace-records.ts';
 import { searchTraces, type TraceFinds, type TraceSearch, termPrefix } from './trace-search.ts';
 import { idOf, momentOf, timeText } from './trace-story.ts';
 import { termsOf } from './trace-terms.ts';
@@ -146,17 +147,12 @@ async function writeAll(store: Store, writes: readonly Write[]): Promise<void> {
 }
 
 async function writesOf(store: Store, records: readonly TraceRecord[]): Promise<Write[]> {
-  const ids = [...new Set(records.map((record) => record.spoolId))];
-  const stored = await store.getMany(ids.map((id) => `mail!${id}`));
-  const before = new Map(ids.map((id, i) => [id, stored[i] ? (JSON.parse(stored[i]) as MailParts) : null]));
-  const after = new Map<string, MailParts>();
-  for (const record of records) {
-    const { spoolId } = record;
-    after.set(spoolId, withRecord(after.get(spoolId) ?? before.get(spoolId) ?? NO_PARTS, record));
-  }
+  const mails = [...Map.groupBy(records, (record) => record.spoolId)];
+  const stored = await store.getMany(mails.map(([id]) => `mail!${id}`));
   const writes: Write[] = [];
-  for (const [id, parts] of after) {
-    const old = before.get(id);
+  for (const [i, [id, own]] of mails.entries()) {
+    const old = stored[i] ? (JSON.parse(stored[i]) as MailParts) : null;
+    const parts = withRecords(old ?? NO_PARTS, own);
     const keys = new Set(indexKeys(parts, id));
     const known = new Set(old ? indexKeys(old, id) : []);
     for (const key of known) if (!keys.has(key)) writes.push({ type: 'del', key });

@@ -1,14 +1,10 @@
 /**
- * The records of the trace journals, as `receive`, `protect` and `send` write them, and what they say of one mail together.
+ * The records of the trace journals, as `receive`, `protect` and `send` write them, and the parts of one mail that they make.
  * Pure. A line that is none of them (torn by a crash, of a newer version) gives null.
  */
 import { z } from 'zod';
 import type { Verdict } from '#domain/mail/verdict.ts';
 import type { JournalName } from '#node/trace/journal.ts';
-
-const HOLDS_KEPT = 100;
-const LOOKS_KEPT = 40; // The last ones are shown.
-const ATTEMPTS_KEPT = 40; // Five days of hourly retries are 120; the page shows the last ones.
 
 /** Of `receive`: a mail that got its 250 (receive/transaction.ts). What was refused is no mail of ours. */
 const receivedSchema = z.looseObject({
@@ -106,12 +102,12 @@ const mailboxSchema = z.looseObject({
 export type MailboxRecord = z.infer<typeof mailboxSchema>;
 
 type Received = z.infer<typeof receivedSchema>;
-type Decided = z.infer<typeof decidedSchema>;
+export type Decided = z.infer<typeof decidedSchema>;
 export type Sent = z.infer<typeof sentSchema>;
 
 /** That a recipient's part was held before it was decided anew. */
 const earlierHoldSchema = z.object({ atMs: z.number(), recipient: z.string(), why: z.string() });
-type EarlierHold = z.infer<typeof earlierHoldSchema>;
+export type EarlierHold = z.infer<typeof earlierHoldSchema>;
 
 /** What is known of one mail; parts arrive in any order. */
 export interface MailParts {
@@ -179,75 +175,4 @@ export function readTraceLine(journal: JournalName, line: string): TraceRecord |
       return data ? { of: journal, spoolId: data.spoolId, record: data } : null;
     }
   }
-}
-
-/** The same record twice changes nothing. */
-export function withRecord(parts: MailParts, { of, record }: TraceRecord): MailParts {
-  if (of === 'receive') return { ...parts, received: record };
-  if (of === 'protect') return decidedAnew(parts, record);
-  if (of === 'look') {
-    const { looks = [] } = parts;
-    const isKnown = looks.some((one) => one.atMs === record.atMs && one.by === record.by);
-    return isKnown ? parts : { ...parts, looks: [...looks, record].slice(-LOOKS_KEPT) };
-  }
-  if (of === 'mailbox') {
-    const { mailbox = [] } = parts;
-    // Two servers may tell the same: what happened first counts.
-    const others = mailbox.filter((one) => one.act !== record.act || one.recipient !== record.recipient);
-    const first = mailbox.find((one) => !others.includes(one)) ?? record;
-    return { ...parts, mailbox: [...others, first.atMs <= record.atMs ? first : record] };
-  }
-  if (of === 'web') {
-    const { acts = [] } = parts;
-    const isKnown = acts.some((one) => one.atMs === record.atMs && one.holdId === record.holdId);
-    return isKnown ? parts : { ...parts, acts: [...acts, record] };
-  }
-  const known = parts.sent.some(
-    (s) => s.atMs === record.atMs && s.queueId === record.queueId && s.event === record.event,
-  );
-  return known ? parts : { ...parts, sent: [...parts.sent, record].slice(-ATTEMPTS_KEPT) };
-}
-
-/** A part that was held and released is decided again, for its own recipients only. */
-function decidedAnew(parts: MailParts, record: Decided): MailParts {
-  const { decided, holds = [] } = parts;
-  const earlier = (decided?.recipients ?? []).map((r) => ({ ...r, atMs: r.atMs ?? decided?.atMs ?? 0 }));
-  const again = new Set(record.recipients.map(({ recipient }) => recipient));
-  const isDecided = ({ recipient }: { recipient: string }): boolean => again.has(recipient);
-  const ended = earlier
-    .filter((r) => r.end === 'hold' && r.atMs < record.atMs && isDecided(r))
-    .map(({ atMs, recipient, why }): EarlierHold => ({ atMs, recipient, why }));
-  const recipients = [...earlier.filter((r) => !isDecided(r)), ...record.recipients];
-  const all = withHolds(holds, ended);
-  return { ...parts, decided: { ...record, recipients }, ...(all.length > 0 && { holds: all }) };
-}
-
-function withHolds(known: readonly EarlierHold[], more: readonly EarlierHold[]): EarlierHold[] {
-  const fresh = more.filter(
-    (one) => !known.some(({ atMs, recipient }) => atMs === one.atMs && recipient === one.recipient),
-  );
-  return [...known, ...fresh].slice(-HOLDS_KEPT);
-}
-
-/** What two gateways know of one mail: the second one took it over from the first. The same twice changes nothing. */
-export function mergedParts(a: MailParts, b: MailParts): MailParts {
-  const [older, newer] = (a.decided?.atMs ?? 0) <= (b.decided?.atMs ?? 0) ? [a, b] : [b, a];
-  const records: TraceRecord[] = [
-    ...(newer.decided ? [{ of: 'protect' as const, spoolId: '', record: newer.decided }] : []),
-    ...newer.sent.map((record) => ({ of: 'send' as const, spoolId: '', record })),
-    ...(newer.acts ?? []).map((record) => ({ of: 'web' as const, spoolId: '', record })),
-    ...(newer.mailbox ?? []).map((record) => ({ of: 'mailbox' as const, spoolId: '', record })),
-    ...(newer.looks ?? []).map((record) => ({ of: 'look' as const, spoolId: '', record })),
-  ];
-  const { received, decided, sent, acts, holds, looks, mailbox } = records.reduce(withRecord, older);
-  const held = withHolds(holds ?? [], newer.holds ?? []);
-  return {
-    received: received ?? newer.received,
-    decided,
-    sent: [...sent].sort((x, y) => x.atMs - y.atMs),
-    ...(acts && { acts: [...acts].sort((x, y) => x.atMs - y.atMs) }),
-    ...(held.length > 0 && { holds: held }),
-    ...(mailbox && { mailbox }),
-    ...(looks && { looks: [...looks].sort((x, y) => x.atMs - y.atMs) }),
-  };
 }

@@ -5,7 +5,7 @@ import type { MailParts, Sent } from './trace-records.ts';
 /** By what the domain itself proves its server; the same words in all languages. */
 const PROOFS: Readonly<Record<string, string>> = { dane: ' (DANE)', 'mta-sts': ' (MTA-STS)' };
 
-export const ATTEMPT_OUTCOMES: Partial<Record<Sent['event'], DeliveryAttempt['outcome']>> = {
+const ATTEMPT_OUTCOMES: Partial<Record<Sent['event'], DeliveryAttempt['outcome']>> = {
   delivered: 'delivered',
   deferred: 'deferred',
   held: 'stopped',
@@ -14,9 +14,14 @@ export const ATTEMPT_OUTCOMES: Partial<Record<Sent['event'], DeliveryAttempt['ou
   removed: 'deleted',
 };
 
+/** Undefined: the record changes nothing for its recipients. */
+export const outcomeOf = ({ event, by }: Sent): DeliveryAttempt['outcome'] | undefined =>
+  by === 'cluster' ? undefined : ATTEMPT_OUTCOMES[event];
+
 function attemptsOf(sent: readonly Sent[]): DeliveryAttempt[] {
-  return sent.flatMap(({ event, atMs, nextHop, reply, tls, proof = '', by = '', reason = '' }) => {
-    const outcome = by === 'cluster' ? undefined : ATTEMPT_OUTCOMES[event];
+  return sent.flatMap((record) => {
+    const { atMs, nextHop, reply, tls, proof = '', by = '', reason = '' } = record;
+    const outcome = outcomeOf(record);
     return outcome
       ? [
           {
@@ -50,23 +55,44 @@ function reportsOf(others: readonly Sent[]): MailTrace['reports'] {
 
 type DecidedRecipient = NonNullable<MailParts['decided']>['recipients'][number];
 
-/** Of a mail that went to webmail for this recipient; null: it did not. */
-function mailboxMarks(
+/** Finds the records that have one of some names, in their order. */
+function finder<T>(
+  records: readonly T[],
+  namesOf: (record: T) => readonly string[],
+): (...names: string[]) => T[] {
+  if (records.length === 0) return () => [];
+  const places = new Map<string, number[]>();
+  for (const [place, record] of records.entries())
+    for (const name of namesOf(record)) {
+      const all = places.get(name) ?? [];
+      places.set(name, all);
+      all.push(place);
+    }
+  return (...names) =>
+    [...new Set(names.flatMap((name) => places.get(name) ?? []))]
+      .sort((a, b) => a - b)
+      .map((place) => records[place] as T);
+}
+
+/** Of a mail that went to webmail for a recipient; nothing where it did not. */
+function mailboxFinder(
   { mailbox = [] }: MailParts,
-  { recipient, copies }: DecidedRecipient,
   others: readonly Sent[],
-): MailboxMark[] | null {
-  const readers = copies.flatMap((copy) => (copy.protection === 'webmail' ? [copy.deliverTo] : []));
-  const known = mailbox.filter((one) => one.recipient === recipient || readers.includes(one.recipient));
-  if (readers.length === 0 && known.length === 0) return null;
+): (recipient: DecidedRecipient) => { mailbox?: MailboxMark[] } {
+  const marksOf = finder(mailbox, ({ recipient }) => [recipient]);
   // The word to her that a letter is there is a mail of its own.
-  const told = others.find(
-    ({ event, recipients }) => event === 'delivered' && recipients.some((one) => readers.includes(one)),
-  );
-  return [
-    ...(told ? [{ atMs: told.atMs, act: 'announced' as const }] : []),
-    ...known.map(({ atMs, act }) => ({ atMs, act })),
-  ].sort((a, b) => a.atMs - b.atMs);
+  const wordsTo = finder(others, ({ event, recipients }) => (event === 'delivered' ? recipients : []));
+  return ({ recipient, copies }) => {
+    const readers = copies.flatMap((copy) => (copy.protection === 'webmail' ? [copy.deliverTo] : []));
+    const known = marksOf(recipient, ...readers);
+    if (readers.length === 0 && known.length === 0) return {};
+    const [told] = wordsTo(...readers);
+    const marks = [
+      ...(told ? [{ atMs: told.atMs, act: 'announced' as const }] : []),
+      ...known.map(({ atMs, act }) => ({ atMs, act })),
+    ];
+    return { mailbox: marks.sort((a, b) => a.atMs - b.atMs) };
+  };
 }
 
 /** When the mail came, as far as is known yet. */
@@ -82,19 +108,15 @@ export const momentOf = (parts: MailParts, spoolId: string): string =>
   `${timeText(timeOf(parts))}!${spoolId}`;
 export const idOf = (moment: string): string => moment.slice(TIME_HEX_CHARS + 1);
 
-function mailboxOf(
-  parts: MailParts,
-  recipient: DecidedRecipient,
-  others: readonly Sent[],
-): { mailbox?: MailboxMark[] } {
-  const mailbox = mailboxMarks(parts, recipient, others);
-  return mailbox === null ? {} : { mailbox };
-}
-
 export function traceOf(spoolId: string, parts: MailParts): MailTrace {
   const { received, decided } = parts;
   const others = othersSent(parts);
-  const whom = new Map([...parts.sent, ...(parts.acts ?? [])].map((one) => [one, new Set(one.recipients)]));
+  const mailboxOf = mailboxFinder(parts, others);
+  const actsOn = finder(parts.acts ?? [], ({ recipients }) => recipients);
+  // A record without recipients is of all who get the copy.
+  const sentOf = finder(parts.sent, ({ queueId, recipients }) =>
+    recipients.length === 0 ? [queueId] : recipients.map((address) => `${queueId} ${address}`),
+  );
   const decision = decided && {
     atMs: decided.atMs,
     position: decided.position,
@@ -104,19 +126,11 @@ export function traceOf(spoolId: string, parts: MailParts): MailTrace {
     stages: decided.stages,
     recipients: decided.recipients.map((r) => ({
       ...r,
-      ...mailboxOf(parts, r, others),
-      acts: (parts.acts ?? [])
-        .filter((act) => whom.get(act)?.has(r.recipient))
-        .map(({ atMs, act, by, reason }) => ({ atMs, act, by, reason })),
+      ...mailboxOf(r),
+      acts: actsOn(r.recipient).map(({ atMs, act, by, reason }) => ({ atMs, act, by, reason })),
       copies: r.copies.map((copy) => ({
         ...copy,
-        attempts: attemptsOf(
-          parts.sent.filter(
-            (one) =>
-              one.queueId === copy.queueId &&
-              (one.recipients.length === 0 || whom.get(one)?.has(copy.deliverTo)),
-          ),
-        ),
+        attempts: attemptsOf(sentOf(copy.queueId, `${copy.queueId} ${copy.deliverTo}`)),
       })),
     })),
   };

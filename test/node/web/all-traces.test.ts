@@ -9,8 +9,9 @@ import {
 } from '#node/web/mails/all-traces.ts';
 import { mailList } from '#node/web/mails/mail-list.ts';
 import type { MailState } from '#node/web/mails/trace-model.ts';
+import { withRecords } from '#node/web/mails/trace-parts.ts';
 import type { TraceAnswerSource } from '#node/web/mails/trace-question.ts';
-import { type MailParts, NO_PARTS, readTraceLine, withRecord } from '#node/web/mails/trace-records.ts';
+import { type MailParts, NO_PARTS, readTraceLine } from '#node/web/mails/trace-records.ts';
 import { momentOf, traceOf } from '#node/web/mails/trace-story.ts';
 import { journals, MAIL_ID } from './trace-fixture.ts';
 
@@ -23,7 +24,7 @@ const received = (spoolId: string, atMs: number): MailParts =>
 function partsOf(journal: 'receive' | 'protect' | 'send', record: object, before = NO_PARTS): MailParts {
   const read = readTraceLine(journal, JSON.stringify(record));
   assert.ok(read);
-  return withRecord(before, read);
+  return withRecords(before, [read]);
 }
 
 /** What a gateway answers from these mails. */

@@ -3,13 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type PlainAnswer, plainAnswer } from '#node/web/mails/plain-answer.ts';
 import { timelineOf } from '#node/web/mails/timeline.ts';
-import {
-  type MailParts,
-  mergedParts,
-  NO_PARTS,
-  readTraceLine,
-  withRecord,
-} from '#node/web/mails/trace-records.ts';
+import { mergedParts, withRecords } from '#node/web/mails/trace-parts.ts';
+import { type MailParts, NO_PARTS, readTraceLine } from '#node/web/mails/trace-records.ts';
 import { traceOf } from '#node/web/mails/trace-story.ts';
 import { HELD_ID, journals } from './trace-fixture.ts';
 
@@ -43,7 +38,7 @@ const partsOf = (lines: readonly (typeof LINES)[number][]): MailParts =>
   lines.reduce<MailParts>((parts, [journal, record]) => {
     const read = readTraceLine(journal, JSON.stringify(record));
     assert.ok(read, journal);
-    return withRecord(parts, read);
+    return withRecords(parts, [read]);
   }, NO_PARTS);
 
 describe('a mail in webmail', () => {

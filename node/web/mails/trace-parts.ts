@@ -1,0 +1,115 @@
+/**
+ * Joins the records of one mail to its parts, in one pass however many copies it has. Pure; the same record twice changes nothing.
+ *
+ * What can happen again and again is bounded: the last records of the mail are kept, and beside them the last one of each recipient.
+ */
+import type { Decided, EarlierHold, MailboxRecord, MailParts, Sent, TraceRecord } from './trace-records.ts';
+import { outcomeOf } from './trace-story.ts';
+
+const HOLDS_KEPT = 100;
+const LOOKS_KEPT = 40; // The last ones are shown.
+const ATTEMPTS_KEPT = 40; // Five days of hourly retries are 120; the page shows the last ones.
+
+type Lists = Omit<MailParts, 'received' | 'decided'>;
+
+export function withRecords(parts: MailParts, records: readonly TraceRecord[]): MailParts {
+  let known = parts;
+  for (const { of, record } of records) {
+    if (of === 'receive') known = { ...known, received: record };
+    if (of === 'protect') known = decidedAnew(known, record);
+  }
+  return withLists(known, {
+    sent: records.flatMap(({ of, record }) => (of === 'send' ? [record] : [])),
+    acts: records.flatMap(({ of, record }) => (of === 'web' ? [record] : [])),
+    looks: records.flatMap(({ of, record }) => (of === 'look' ? [record] : [])),
+    mailbox: records.flatMap(({ of, record }) => (of === 'mailbox' ? [record] : [])),
+  });
+}
+
+/** What two gateways know of one mail: the second one took it over from the first. */
+export function mergedParts(a: MailParts, b: MailParts): MailParts {
+  const [older, newer] = (a.decided?.atMs ?? 0) <= (b.decided?.atMs ?? 0) ? [a, b] : [b, a];
+  const decided = newer.decided ? decidedAnew(older, newer.decided) : older;
+  return withLists({ ...decided, received: older.received ?? newer.received }, newer);
+}
+
+/** A part that was held and released is decided again, for its own recipients only. */
+function decidedAnew(parts: MailParts, record: Decided): MailParts {
+  const { decided } = parts;
+  const earlier = (decided?.recipients ?? []).map((r) => ({ ...r, atMs: r.atMs ?? decided?.atMs ?? 0 }));
+  const again = new Set(record.recipients.map(({ recipient }) => recipient));
+  const isDecided = ({ recipient }: { recipient: string }): boolean => again.has(recipient);
+  const ended = earlier
+    .filter((r) => r.end === 'hold' && r.atMs < record.atMs && isDecided(r))
+    .map(({ atMs, recipient, why }): EarlierHold => ({ atMs, recipient, why }));
+  const recipients = [...earlier.filter((r) => !isDecided(r)), ...record.recipients];
+  const holds = keptHolds([...(parts.holds ?? []), ...ended]);
+  return { ...parts, decided: { ...record, recipients }, ...(holds.length > 0 && { holds }) };
+}
+
+function withLists(parts: MailParts, more: Lists): MailParts {
+  const both = <T>(list: (lists: Lists) => readonly T[] | undefined): T[] => [
+    ...(list(parts) ?? []),
+    ...(list(more) ?? []),
+  ];
+  const acts = inOrder(
+    both((lists) => lists.acts),
+    ({ atMs, holdId }) => `${atMs} ${holdId}`,
+  );
+  const looks = inOrder(
+    both((lists) => lists.looks),
+    ({ atMs, by }) => `${atMs} ${by}`,
+  );
+  const holds = keptHolds(both((lists) => lists.holds));
+  const mailbox = firstMarks(both((lists) => lists.mailbox));
+  return {
+    received: parts.received,
+    decided: parts.decided,
+    sent: keptAttempts(both((lists) => lists.sent)),
+    ...(acts.length > 0 && { acts }),
+    ...(holds.length > 0 && { holds }),
+    ...(mailbox.length > 0 && { mailbox }),
+    ...(looks.length > 0 && { looks: looks.slice(-LOOKS_KEPT) }),
+  };
+}
+
+/** Transactions of one copy can end in the same millisecond: their recipients tell them apart. */
+function keptAttempts(sent: readonly Sent[]): Sent[] {
+  const all = inOrder(sent, (one) => `${one.atMs} ${one.queueId} ${one.event} ${one.recipients.join('\n')}`);
+  return lastOnes(all, ATTEMPTS_KEPT, (one) => {
+    const whom = one.recipients.length > 0 ? one.recipients : ['']; // None means all of the copy.
+    return outcomeOf(one) ? whom.map((address) => `${one.queueId} ${address}`) : [];
+  });
+}
+
+function keptHolds(holds: readonly EarlierHold[]): EarlierHold[] {
+  const all = inOrder(holds, ({ atMs, recipient }) => `${atMs} ${recipient}`);
+  return lastOnes(all, HOLDS_KEPT, ({ recipient }) => [recipient]);
+}
+
+/** Two servers may tell the same: what happened first counts. */
+const firstMarks = (marks: readonly MailboxRecord[]): MailboxRecord[] =>
+  inOrder(marks, ({ act, recipient }) => `${act} ${recipient}`);
+
+/** Oldest first; of those with the same identity, the first. */
+function inOrder<T extends { readonly atMs: number }>(
+  records: readonly T[],
+  identityOf: (record: T) => string,
+): T[] {
+  if (records.length < 2) return [...records];
+  const first = new Map<string, T>();
+  for (const record of records.toSorted((a, b) => a.atMs - b.atMs)) {
+    const identity = identityOf(record);
+    if (!first.has(identity)) first.set(identity, record);
+  }
+  return [...first.values()];
+}
+
+/** The last `count`, and each that is the last to tell of somebody. */
+function lastOnes<T>(records: T[], count: number, tellsOf: (record: T) => readonly string[]): T[] {
+  if (records.length <= count) return records;
+  const last = new Map<string, T>();
+  for (const record of records) for (const whom of tellsOf(record)) last.set(whom, record);
+  const kept = new Set([...last.values(), ...records.slice(-count)]);
+  return records.filter((record) => kept.has(record));
+}
