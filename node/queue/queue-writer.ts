@@ -21,6 +21,7 @@ import { writeDurably } from './durable-file.ts';
 import { type QueueHeader, queueFileOf } from './queue-header.ts';
 
 const WRITE_BYTES = 256 * 1024; // Up to here a mail is sealed and written at once, a larger one in writes of this size.
+const DRAFTS_AT_ONCE = 32; // Of one mail; each holds a descriptor and its sealed octets. Eight for each thread of the pool.
 const PUBLIC_KEY_BYTES = 32;
 
 export class QueueWriteError extends Error {
@@ -74,12 +75,16 @@ export function queueWriter(layout: Layout): QueueWriter {
   }
 
   async function draftsOf(copies: readonly QueueCopy[]): Promise<Draft[]> {
-    const ends = await Promise.allSettled(copies.map(draftOf));
-    const made = ends.flatMap((end) => (end.status === 'fulfilled' ? (end.value ?? []) : []));
-    const failed = ends.find((end) => end.status === 'rejected');
-    if (!failed) return made;
-    for (const draft of made) rmSync(draft.path, { force: true });
-    throw failed.reason;
+    const made: Draft[] = [];
+    for (let first = 0; first < copies.length; first += DRAFTS_AT_ONCE) {
+      const ends = await Promise.allSettled(copies.slice(first, first + DRAFTS_AT_ONCE).map(draftOf));
+      made.push(...ends.flatMap((end) => (end.status === 'fulfilled' ? (end.value ?? []) : [])));
+      const failed = ends.find((end) => end.status === 'rejected');
+      if (!failed) continue;
+      for (const draft of made) rmSync(draft.path, { force: true });
+      throw failed.reason;
+    }
+    return made;
   }
 
   return {

@@ -96,6 +96,27 @@ describe('a mail in the queue', () => {
     assert.deepEqual(folder.queued(), []);
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
   });
+
+  it('of a hundred copies has few of them under way at once, and none in the queue before the last is written', async () => {
+    const descriptors = (): number => readdirSync('/proc/self/fd').length;
+    const before = descriptors();
+    let most = 0;
+    const copies = (failing: number | null) =>
+      Array.from({ length: 100 }, (_, n) => ({
+        header: newCopy({ recipients: [`p${n}@o.example`] }, n).header,
+        pieces: (function* (): Generator<Uint8Array> {
+          most = Math.max(most, descriptors() - before);
+          assert.deepEqual(folder.queued(), []);
+          if (n === failing) throw new Error('stage broke');
+          yield Buffer.from('text\r\n');
+        })(),
+      }));
+    await assert.rejects(folder.writer.write(copies(99)), /stage broke/);
+    assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
+    await folder.writer.write(copies(null));
+    assert.equal(folder.queued().length, 100);
+    assert.ok(most < 50, `${most} descriptors`);
+  });
 });
 
 describe('the name of a copy', () => {
