@@ -16,6 +16,7 @@ import type { SpoolHeader } from '#domain/smtp/envelope.ts';
 import type { Layout } from '#node/config/layout.ts';
 import { FILE_MODE } from '#node/files/modes.ts';
 import { syncFolder } from '#node/files/sync-folder.ts';
+import { whileUnchanged } from '#node/files/while-unchanged.ts';
 import { SPOOL_FILE_SUFFIX, spoolIdOfFile } from './spool-id.ts';
 
 /** What is told of a held mail (queue tools, page); a storage format. */
@@ -49,7 +50,8 @@ export interface ReleaseWish {
 /** The reason of a mail whose header says that it goes back to its sender. */
 export const BEING_RETURNED = 'being returned';
 
-type HoldFolder = Pick<Layout, 'spoolHold' | 'spoolReady'>;
+type Holds = Pick<Layout, 'spoolHold'>;
+type HoldFolder = Holds & Pick<Layout, 'spoolReady'>;
 
 const DIGEST_CHARS = 12; // 48 bits tell the parts of one mail apart.
 /** In the place of the digest, with a number: the file cannot be read, so nobody may know for whom it is. */
@@ -60,7 +62,7 @@ const RELEASE_SUFFIX = '.release';
 
 export const sealedOf = (layout: HoldFolder, holdId: string): string =>
   join(layout.spoolHold, `${holdId}${SPOOL_FILE_SUFFIX}`);
-const sidecarOf = (layout: HoldFolder, holdId: string): string => join(layout.spoolHold, `${holdId}.json`);
+const sidecarOf = (layout: Holds, holdId: string): string => join(layout.spoolHold, `${holdId}.json`);
 
 /** The same recipients of the same mail are one hold. */
 export function holdIdOf(spoolId: string, recipients: readonly string[]): string {
@@ -79,12 +81,23 @@ export function damagedHoldId(layout: HoldFolder, spoolId: string): string {
 
 export const isDamaged = (holdId: string): boolean => holdId.slice(-DIGEST_CHARS, -1) === DAMAGED;
 
-/** All that are held; null beside those whose sidecar was lost, which costs its texts, not the mail. */
-export function heldMails(layout: HoldFolder): { holdId: string; spoolId: string; held: HeldMail | null }[] {
-  return holdsIn(layout).map((hold) => ({ ...hold, held: sidecar(layout, hold.holdId) }));
+interface Hold {
+  readonly holdId: string;
+  readonly spoolId: string;
+  /** Null: its sidecar was lost, which costs its texts, not the mail. */
+  readonly held: HeldMail | null;
 }
 
-function holdsIn(layout: HoldFolder): { holdId: string; spoolId: string }[] {
+const allHolds = whileUnchanged(
+  (spoolHold): readonly Hold[] =>
+    holdsIn({ spoolHold }).map((hold) => ({ ...hold, held: sidecar({ spoolHold }, hold.holdId) })),
+  (holds) => holds.every(({ held }) => held !== null),
+);
+
+/** All that are held. */
+export const heldMails = (layout: HoldFolder): readonly Hold[] => allHolds(layout.spoolHold);
+
+function holdsIn(layout: Holds): { holdId: string; spoolId: string }[] {
   return namesIn(layout).flatMap((name) => {
     if (!name.endsWith(SPOOL_FILE_SUFFIX)) return [];
     const holdId = name.slice(0, -SPOOL_FILE_SUFFIX.length);
@@ -94,19 +107,21 @@ function holdsIn(layout: HoldFolder): { holdId: string; spoolId: string }[] {
 }
 
 /** The one with this id; null: none is held. */
-export function heldMail(layout: HoldFolder, holdId: string): ReturnType<typeof heldMails>[number] | null {
+export function heldMail(layout: HoldFolder, holdId: string): Hold | null {
   const spoolId = spoolIdOfHold(holdId);
   return spoolId !== null && isHeld(layout, holdId)
     ? { holdId, spoolId, held: sidecar(layout, holdId) }
     : null;
 }
 
-/** Those whose release was asked for. */
-export function askedReleases(layout: HoldFolder): string[] {
-  return namesIn(layout)
+const allAsked = whileUnchanged((spoolHold): readonly string[] =>
+  namesIn({ spoolHold })
     .filter((name) => name.endsWith(RELEASE_SUFFIX))
-    .map((name) => name.slice(0, -RELEASE_SUFFIX.length));
-}
+    .map((name) => name.slice(0, -RELEASE_SUFFIX.length)),
+);
+
+/** Those whose release was asked for. */
+export const askedReleases = (layout: HoldFolder): readonly string[] => allAsked(layout.spoolHold);
 
 /** False when it is not held. An id from outside never becomes a path by itself. */
 export function askRelease(layout: HoldFolder, holdId: string, wish: ReleaseWish): boolean {
@@ -188,11 +203,11 @@ function isHeld(layout: HoldFolder, holdId: string): boolean {
   return spoolIdOfHold(holdId) !== null && existsSync(sealedOf(layout, holdId));
 }
 
-function namesIn({ spoolHold }: HoldFolder): string[] {
+function namesIn({ spoolHold }: Holds): string[] {
   return existsSync(spoolHold) ? readdirSync(spoolHold) : [];
 }
 
-function sidecar(layout: HoldFolder, holdId: string): HeldMail | null {
+function sidecar(layout: Holds, holdId: string): HeldMail | null {
   try {
     return JSON.parse(readFileSync(sidecarOf(layout, holdId), 'utf8')) as HeldMail;
   } catch {
