@@ -44,7 +44,7 @@ export class BerStream {
   /** The next identifier octet; null at the end of the container (or of the source, outside of all). */
   get peek(): number | null {
     const { end } = this.#container;
-    if (end !== null) return this.#offset >= end ? null : this.#byteAt(0);
+    if (end !== null) return this.offset >= end ? null : this.#byteAt(0);
     if (this.#containers.length === 0) return this.#available(1) ? this.#byteAt(0) : null;
     const first = this.#byteAt(0);
     if (first !== 0) return first;
@@ -113,12 +113,18 @@ export class BerStream {
     }
   }
 
+  /** Goes past whole elements whose size is known from an earlier reading of the same octets. */
+  pass(sizeBytes: number): void {
+    for (const _ of this.#pieces(this.#inside(sizeBytes)));
+  }
+
   /** Lets the source close what it holds open. */
   close(): void {
     this.#source.return?.();
   }
 
-  get #offset(): number {
+  /** Octets that were read. */
+  get offset(): number {
     return this.#pieceOffset + this.#at;
   }
 
@@ -130,7 +136,7 @@ export class BerStream {
     if ((tag & CONSTRUCTED) === 0) throw new Asn1Error('malformed', 'element has no parts');
     if (this.#containers.length >= DEPTH_MAX)
       throw new Asn1Error('too-deep', `more than ${DEPTH_MAX} levels`);
-    const end = length === null ? null : this.#offset + length;
+    const end = length === null ? null : this.offset + length;
     this.#containers.push({ end, limit: end ?? this.#container.limit });
   }
 
@@ -165,7 +171,7 @@ export class BerStream {
   }
 
   #inside(length: number): number {
-    if (this.#offset + length > this.#container.limit) {
+    if (this.offset + length > this.#container.limit) {
       throw new Asn1Error('truncated', 'an element reaches beyond its container');
     }
     return length;

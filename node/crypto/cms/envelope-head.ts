@@ -62,8 +62,8 @@ function readRecipients(
 ): Pick<Head, 'match' | 'usesDiffieHellman'> {
   let match: RecipientMatch | null = null;
   let usesDiffieHellman = false;
-  if (seen.entriesFor) stream.element(SKIPPED_BYTES_MAX);
-  for (const raw of seen.entriesFor?.(keys) ?? entriesIn(stream, seen)) {
+  if (seen.list) stream.pass(seen.list.sizeBytes);
+  for (const raw of seen.list?.entriesFor(keys) ?? entriesIn(stream, seen)) {
     match ??= matchRecipient(raw, keys);
     usesDiffieHellman ||= match === null && isDiffieHellman(raw);
   }
@@ -72,6 +72,7 @@ function readRecipients(
 
 function* entriesIn(stream: BerStream, seen: SeenRecipients): Generator<Uint8Array> {
   const kept: Uint8Array[] = [];
+  const start = stream.offset;
   let sizeBytes = 0;
   stream.enter(TAG.set);
   for (let count = 0; stream.peek !== null; count++) {
@@ -82,5 +83,6 @@ function* entriesIn(stream: BerStream, seen: SeenRecipients): Generator<Uint8Arr
     yield raw;
   }
   stream.leave();
-  if (sizeBytes <= SEEN_BYTES_MAX) seen.entriesFor = entryFinder(kept);
+  if (sizeBytes <= SEEN_BYTES_MAX)
+    seen.list = { sizeBytes: stream.offset - start, entriesFor: entryFinder(kept) };
 }

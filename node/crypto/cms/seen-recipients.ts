@@ -11,13 +11,15 @@ export const SEEN_BYTES_MAX = 4 * 1024 * 1024;
 /** For the readings of one and the same message. */
 export interface SeenRecipients {
   /** Absent: it was not read yet, or the list is too long. */
-  entriesFor?: (keys: readonly DecryptionKey[]) => Uint8Array[];
+  list?: { readonly sizeBytes: number; readonly entriesFor: EntryFinder };
 }
+
+type EntryFinder = (keys: readonly DecryptionKey[]) => Uint8Array[];
 
 const textOf = (octets: Uint8Array): string => Buffer.from(octets).toString('latin1');
 
 /** In their order, the entries that can tell these keys anything: those that may name one, and those that tell everybody the same. */
-export function entryFinder(entries: readonly Uint8Array[]): NonNullable<SeenRecipients['entriesFor']> {
+export function entryFinder(entries: readonly Uint8Array[]): EntryFinder {
   let places: Map<string | null, number[]> | null = null;
   return (keys) => {
     const known = places ?? placesByName(entries);

@@ -11,11 +11,11 @@ interface EncryptedRecipient {
   readonly keyId: string | null;
   /** Of the key, by its number (RFC 9580 §9.1). */
   readonly algorithm: number;
+  /** Its session key packet, as it stands. */
+  readonly pkesk: Uint8Array;
 }
 
 export interface EncryptedParts {
-  /** All session key packets for public keys, as they stand. */
-  readonly pkesk: Uint8Array;
   readonly recipients: readonly EncryptedRecipient[];
   /** `none`: a packet whose changes nobody would notice (RFC 9580 §5.7). */
   readonly integrity: 'mdc' | 'aead' | 'none';
@@ -44,8 +44,10 @@ export function encryptedParts(binary: Uint8Array): EncryptedParts | null {
         }
         return {
           data: place,
-          pkesk: Buffer.concat(sessionKeys.map(({ start, end }) => binary.subarray(start, end))),
-          recipients: sessionKeys.map((pkesk) => recipientOf(binary, pkesk)),
+          recipients: sessionKeys.map((one) => ({
+            ...recipientOf(binary, one),
+            pkesk: binary.subarray(one.start, one.end),
+          })),
           ...protectionOf(binary, place),
         };
       case TAG.skesk:
@@ -70,7 +72,7 @@ function protectionOf(
 }
 
 /** RFC 9580 §5.1.1 (version 3: key id) and §5.1.2 (version 6: key version and fingerprint, or nothing). */
-function recipientOf(binary: Uint8Array, { body, end }: PacketPlace): EncryptedRecipient {
+function recipientOf(binary: Uint8Array, { body, end }: PacketPlace): Omit<EncryptedRecipient, 'pkesk'> {
   const fields = Buffer.from(binary.subarray(body, end));
   if (fields[0] !== 6) {
     const keyId = fields.toString('hex', 1, 9);

@@ -40,7 +40,7 @@ export interface OwnKey {
 }
 
 export interface OpenRequest {
-  /** Armoured or binary. */
+  /** Armoured or binary. An array that is given again, for another recipient, must not have changed: it is read once. */
   readonly message: Uint8Array;
   /** Keys of the recipient this is opened for, and of no one else. */
   readonly ownKeys: readonly OwnKey[];
@@ -58,15 +58,14 @@ type EncryptedReport = Extract<LayerReport, { kind: 'encrypted' }>;
 
 /** Never throws for what the mail brings. Rejects with the `keys` process's error when that is not there. */
 export async function openOpenPgp(request: OpenRequest): Promise<Opening> {
-  let parts: EncryptedParts | null;
-  let binary: Uint8Array;
+  let read: ReadMessage;
   try {
-    binary = binaryOf(request.message);
-    parts = encryptedParts(binary);
+    read = readOnce(request.message);
   } catch (error) {
     if (!(error instanceof OpenPgpError)) throw error;
     return notOpened(failedReport(error.message));
   }
+  const { binary, parts } = read;
   if (parts === null) return openSigned(binary, request);
   if (parts.integrity === 'none') return notOpened(failedReport('no integrity protection'));
   const found = await sessionKeys(parts, request);
@@ -92,6 +91,22 @@ export async function openOpenPgp(request: OpenRequest): Promise<Opening> {
   });
 }
 
+interface ReadMessage {
+  readonly binary: Uint8Array;
+  readonly parts: EncryptedParts | null;
+}
+
+const readMessages = new WeakMap<Uint8Array, ReadMessage>();
+
+function readOnce(message: Uint8Array): ReadMessage {
+  const known = readMessages.get(message);
+  if (known) return known;
+  const binary = binaryOf(message);
+  const read = { binary, parts: encryptedParts(binary) };
+  readMessages.set(message, read);
+  return read;
+}
+
 function binaryOf(message: Uint8Array): Uint8Array {
   if (message.length > 2 * MESSAGE_BYTES_MAX) throw new OpenPgpError('too-large', 'too large for OpenPGP');
   if (!isArmoured(message)) return message;
@@ -113,19 +128,18 @@ async function sessionKeys(parts: EncryptedParts, request: OpenRequest): Promise
   let recipient: NamedAlgorithm | null = null;
   for (const own of request.ownKeys) {
     const key = await parsedKey(own.publicKey);
-    const addressed = parts.recipients.find(({ keyId }) => keyId !== null && hasKeyId(key, keyId));
-    const anonymous = parts.recipients.some(({ keyId }) => keyId === null);
-    if (!addressed && !anonymous) continue;
-    const sessionKey = await request.keys.openPgpSessionKey({ keyId: own.keyId, pkesk: parts.pkesk });
+    const ids = new Set(key.getKeys().map((part) => part.getKeyID().toHex()));
+    const entries = parts.recipients.filter(({ keyId }) => keyId === null || ids.has(keyId));
+    if (entries.length === 0) continue;
+    const addressed = entries.find(({ keyId }) => keyId !== null);
+    const pkesk = Buffer.concat(entries.map((entry) => entry.pkesk));
+    const sessionKey = await request.keys.openPgpSessionKey({ keyId: own.keyId, pkesk });
     if (!sessionKey) continue;
     candidates.push(sessionKey);
     recipient ??= keyName(key, addressed?.keyId ?? null);
   }
   return { candidates, recipient };
 }
-
-const hasKeyId = (key: Key, keyId: string): boolean =>
-  key.getKeys().some((part) => part.getKeyID().toHex() === keyId);
 
 function keyName(key: Key, keyId: string | null): NamedAlgorithm | null {
   const part = key.getKeys().find((p) => p.getKeyID().toHex() === keyId) ?? key.subkeys[0];
@@ -142,7 +156,8 @@ async function decrypted(
     if (parts.data.tag === TAG.seipd && hasNativeAead(parts.cipher ?? 0, parts.aead ?? 0)) {
       return await packetsInside(decryptAead(bodyOf(binary, parts.data), sessionKey.key));
     }
-    const message = await readMessage({ binaryMessage: plainOctets(binary), config: OPENING });
+    const data = binary.subarray(parts.data.start); // The library would read the entry of each recipient.
+    const message = await readMessage({ binaryMessage: plainOctets(data), config: OPENING });
     const decrypt = message as unknown as DecryptingMessage;
     const key = { data: Uint8Array.from(sessionKey.key), algorithm: sessionKey.algorithm };
     return await packetsOfMessage(await decrypt.decrypt(undefined, undefined, [key], undefined, OPENING));

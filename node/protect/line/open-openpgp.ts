@@ -12,6 +12,7 @@ import { newBoundary } from '#node/crypto/boundary.ts';
 import { openInline } from '#node/crypto/openpgp/inline.ts';
 import { failedReport, type OpenRequest, openOpenPgp } from '#node/crypto/openpgp/open.ts';
 import { type FindSigners, verifyDetached } from '#node/crypto/openpgp/verify.ts';
+import { keptBody } from './kept-body.ts';
 import { entityOf, type LayerEnd, type OpenContext, type OpeningMail } from './layer.ts';
 import { fileEntity, insideOf, payloadOf, signedPart, textEntity } from './payload.ts';
 import { signedBySender } from './signer-address.ts';
@@ -37,6 +38,9 @@ function requestOf(message: Uint8Array, context: OpenContext): OpenRequest {
   };
 }
 
+const messageIn = (part: OpeningMail): Uint8Array =>
+  keptBody(part) ?? gather(decodedBody(part.octets, part.entity));
+
 /** RFC 3156 §4: the version part first, the message in the second. */
 export async function openPgpEncrypted(mail: OpeningMail, context: OpenContext): Promise<LayerEnd> {
   const part = mail.entity.children[1];
@@ -48,7 +52,7 @@ export async function openPgpEncrypted(mail: OpeningMail, context: OpenContext):
 
 /** A part whose body is an encrypted message that holds an entity, or a file. */
 export async function openPgpMessage(part: OpeningMail, context: OpenContext): Promise<LayerEnd> {
-  const end = await openOpenPgp(requestOf(gather(decodedBody(part.octets, part.entity)), context));
+  const end = await openOpenPgp(requestOf(messageIn(part), context));
   const layers = end.layers.map((layer) => withAddress(layer, context));
   if (end.kind === 'not-opened') return { layers, inside: null, unwraps: false };
   const payload = payloadOf(octetsOf(end.content), insideOf(part, context));
@@ -59,7 +63,7 @@ export async function openPgpMessage(part: OpeningMail, context: OpenContext): P
 
 /** An encrypted file (`offer.pdf.pgp`): it stays a file, whatever is in it, so no text around it meets its content. */
 export async function openPgpFile(part: OpeningMail, context: OpenContext): Promise<LayerEnd> {
-  const end = await openOpenPgp(requestOf(gather(decodedBody(part.octets, part.entity)), context));
+  const end = await openOpenPgp(requestOf(messageIn(part), context));
   const layers = end.layers.map((layer) => withAddress(layer, context));
   if (end.kind === 'not-opened') return { layers, inside: null, unwraps: false };
   const { fileName = '' } = insideOf(part, context);

@@ -18,6 +18,7 @@ import { sealedScratch } from '#node/spool/sealed-scratch.ts';
 import { announce } from './announce.ts';
 import { certificateForAnswers } from './certificate-for-answers.ts';
 import { judgedSigner } from './judged-signers.ts';
+import { keptBody } from './kept-body.ts';
 import type { LayerEnd, OpenContext, OpeningMail } from './layer.ts';
 import { insideOf, payloadOf, signedPart } from './payload.ts';
 import { rememberedCertificate } from './remembered-certificate.ts';
@@ -45,8 +46,9 @@ async function openEncrypted(mail: OpeningMail, cms: Source, context: OpenContex
   const scratch = sealedScratch(context.ports.settings.layout.scratch);
   const seen = seenIn.get(mail.entity) ?? {};
   seenIn.set(mail.entity, seen);
+  const kept = keptBody(mail);
   const report = await openEnvelope({
-    cms,
+    cms: kept ? () => [kept] : cms,
     seen,
     keys: context.recipient.decryptCertificates.map((own) => ({
       keyId: own.keyId,

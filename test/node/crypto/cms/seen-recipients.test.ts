@@ -36,7 +36,7 @@ describe('a message that was read for another recipient', () => {
       const [cms, seen]: [Buffer, SeenRecipients] = [enveloped(namedBy), {}];
       const told: unknown[] = [];
       for (const one of [...named, stranger])
-        told.push([(await opened(cms, one, seen)).keyId, seen.entriesFor?.([one.decryption]).length]);
+        told.push([(await opened(cms, one, seen)).keyId, seen.list?.entriesFor([one.decryption]).length]);
       assert.deepEqual(told, [...named.map(({ name }) => [name, 1]), [null, 0]]);
     });
 
