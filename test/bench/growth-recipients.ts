@@ -1,6 +1,6 @@
 /** P27: a mail of 10 KB to 1, 10, 100 and 1,000 recipients. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { generateKey } from 'openpgp';
+import { createMessage, encrypt, generateKey, type PrivateKey } from 'openpgp';
 import { DAY, type Made, pem, person } from '../node/crypto/x509/made-certificate.ts';
 import { importFile, PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
@@ -81,6 +81,33 @@ async function encryptedForEach({ gateway }: Stand, ca: MailAuthority, issuer: M
   };
 }
 
+/** The same in OpenPGP, without a signature. */
+async function openPgpForEach({ gateway }: Stand, path: string): Promise<Kind> {
+  const keys: PrivateKey[] = [];
+  for (const email of people(MOST))
+    keys.push((await generateKey({ userIDs: [{ email }], format: 'object' })).privateKey);
+  writeFileSync(path, keys.map((key) => key.armor()).join('\n'));
+  await importFile(gateway, path);
+  const binary = new TextEncoder().encode(`Content-Type: text/plain\r\n\r\n${textOf(10_000)}`);
+  const mailTo = new Map<number, Buffer>();
+  for (const count of [WARM_UP_RECIPIENTS, ...STEPS.map(([step]) => step)]) {
+    const message = await createMessage({ binary });
+    const lines = [
+      `From: ${PARTNER}\nTo: all@example.org\nSubject: Minutes\nMIME-Version: 1.0`,
+      'Content-Type: multipart/encrypted; protocol="application/pgp-encrypted"; boundary=b\n',
+      '--b\nContent-Type: application/pgp-encrypted\n\nVersion: 1\n',
+      '--b\nContent-Type: application/octet-stream\n',
+      await encrypt({ message, encryptionKeys: keys.slice(0, count).map((key) => key.toPublic()) }),
+      '--b--\n',
+    ];
+    mailTo.set(count, Buffer.from(lines.join('\n').replace(/\r?\n/g, '\r\n')));
+  }
+  return (count, mails) => ({
+    ...{ from: PARTNER, to: people(count), mail: mailTo.get(count) as Buffer },
+    ...{ mails: count === 1 ? mails : Math.ceil(mails / 4), isIncoming: true },
+  });
+}
+
 async function importOpenPgpKeys({ gateway }: Stand, path: string): Promise<void> {
   const keys: string[] = [];
   for (const email of partners(MOST)) keys.push((await generateKey({ userIDs: [{ email }] })).publicKey);
@@ -111,6 +138,10 @@ export function bench(): Promise<BenchRow[]> {
     rows.push(await rowFor('S/MIME, blind copies', stand, blind));
     await importOpenPgpKeys(stand, ca.at('partners.asc'));
     rows.push(await rowFor('OpenPGP', stand, named(BY_OPENPGP)));
-    return [...rows, await rowFor('incoming S/MIME', stand, await encryptedForEach(stand, ca, authority))];
+    rows.push(await rowFor('incoming S/MIME', stand, await encryptedForEach(stand, ca, authority)));
+    return [
+      ...rows,
+      await rowFor('incoming OpenPGP', stand, await openPgpForEach(stand, ca.at('people.asc'))),
+    ];
   }).finally(ca.remove);
 }
