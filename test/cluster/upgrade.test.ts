@@ -49,9 +49,7 @@ async function upgrade(gateway: Gateway): Promise<void> {
   await stage.goesOn(stage.gateways, endedMs);
 }
 
-it('loses and refuses nothing, and writes no newer form before the last gateway reads it', {
-  timeout: 600_000,
-}, async (t) => {
+it('loses and refuses nothing, and writes no newer form before the last gateway reads it', async (t) => {
   const [first, second, third] = stage.gateways as [Gateway, Gateway, Gateway];
   installed('new');
   for (const gateway of [first, second]) {

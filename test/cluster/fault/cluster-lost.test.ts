@@ -13,7 +13,7 @@ const SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 1);
 const PAST = 2000; // Events before the new one joins: more than one piece of the log.
 
 describe('a cluster whose gateways stand still or are lost', () => {
-  it(`loses nothing, seed ${SEED}`, { timeout: 600_000 }, async (t) => {
+  it(`loses nothing, seed ${SEED}`, async (t) => {
     const result = await stopAndLose({ pauses: 1, losses: 1, past: PAST }, SEED);
     t.diagnostic(JSON.stringify(result));
     assert.deepEqual(wrongOf(result), [], JSON.stringify(result));

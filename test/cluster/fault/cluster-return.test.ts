@@ -11,7 +11,6 @@ import { wrongOf } from '../../support/fault/cluster-stage.ts';
 const SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 407_059);
 
 describe('a cluster whose gateways come back', () => {
-  // No limit for the whole test: each wait has its own, and its gateway starts take as long as the machine is busy.
   it(`loses nothing, seed ${SEED}`, async (t) => {
     const result = await comeBackAll(1, SEED);
     t.diagnostic(JSON.stringify(result));

@@ -12,7 +12,7 @@ const SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 1);
 const BUDGET_MS = 170_000; // Of kills; a busy machine that makes fewer says so.
 
 describe('a gateway whose processes are killed under load', () => {
-  it(`loses nothing in ${KILLS} kills, seed ${SEED}`, { timeout: 600_000 }, async (t) => {
+  it(`loses nothing in ${KILLS} kills, seed ${SEED}`, async (t) => {
     const counted = await killUnderLoad(KILLS, SEED, BUDGET_MS);
     t.diagnostic(JSON.stringify(counted));
     assert.deepEqual(counted.lost, [], JSON.stringify(counted));

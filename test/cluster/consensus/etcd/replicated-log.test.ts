@@ -46,7 +46,7 @@ describe('three gateways on three members', () => {
     await etcd.remove();
   });
 
-  it('loses, doubles and reorders nothing while leaders die', { timeout: 600_000 }, async () => {
+  it('loses, doubles and reorders nothing while leaders die', async () => {
     const told: { batch: Draft[]; appended: Appended }[] = [];
     let stopped = false;
     const writers = cluster.gateways.flatMap((gateway, i) =>
