@@ -20,10 +20,12 @@ import {
 } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { dirname, join } from 'node:path';
+import { SettingsError } from '#node/config/settings-error.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/files/modes.ts';
 
 const LOOK_MS = 1000;
 const OPEN_MODE = 0o666;
+const PATH_BYTES_MAX = 108; // sun_path, unix(7).
 
 export class SocketInUse extends Error {}
 
@@ -44,6 +46,10 @@ export interface SocketOwner {
 
 export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnSocket> {
   const path = placeOf(named);
+  if (Buffer.byteLength(path) > PATH_BYTES_MAX)
+    throw new SettingsError(
+      `The socket path ${path} is longer than ${PATH_BYTES_MAX} bytes. Use a data folder with a shorter path.`,
+    );
   const sockets = new Set<Socket>();
   let server: Server;
   let inode: bigint;
@@ -55,7 +61,7 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
       socket.on('close', () => sockets.delete(socket));
       owner.onConnection(socket);
     });
-    // Not longer than the shortest name of ours: a path to a socket has 107 octets (unix(7)).
+    // Shorter than any socket name, so it is within the limit, too.
     const draft = join(dirname(path), `.${randomBytes(2).toString('hex')}`);
     await new Promise<void>((resolve, reject) => {
       next.once('error', reject);

@@ -161,6 +161,15 @@ describe('a data folder with a running gateway', () => {
     assert.ok(status.processes.some(({ name, state }) => name === 'portal' && state === 'ready'));
   });
 
+  it('does not mistake a socket path that is too long for another owner', () => {
+    const { status, stdout, stderr } = sealgate('start', '--data', join(gateway.folder, 'long'.repeat(25)));
+    assert.equal(status, 2);
+    assert.match(
+      stdout + stderr,
+      /start\.sock is longer than 108 bytes\. Use a data folder with a shorter path/,
+    );
+  });
+
   it('starts again after a kill, while old processes still end, and with any reused process id', async () => {
     const old = processes().map(({ pid }) => pid);
     await gateway.stop('SIGKILL');
