@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { createSocket, type Socket } from 'node:dgram';
 import { after, before, describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { dnsRecords } from '#node/fetch/dns-records.ts';
 import { type Resolver, startResolver } from '../../../support/gateway/validating-resolver.ts';
 
@@ -34,8 +35,9 @@ describe('records of other domains', () => {
     const ask = dnsRecords({ host: '127.0.0.1', port: silent.address().port });
     const question = (n: number) => ask({ name: `n${n}.example`, type: 'A', timeoutMs: 100 });
     for (let n = 0; n < 8; n += 1) assert.equal((await question(n)).kind, 'timeout');
-    const startedMs = performance.now();
-    for (let n = 10; n < 30; n += 1) assert.equal((await question(n)).kind, 'timeout');
-    assert.ok(performance.now() - startedMs < 100);
+    for (let n = 10; n < 30; n += 1) {
+      const answer = await Promise.race([question(n), setImmediate({ kind: 'still waiting' })]);
+      assert.equal(answer.kind, 'timeout');
+    }
   });
 });

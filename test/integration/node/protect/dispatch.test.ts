@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it, mock } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { processLog } from '#node/process/log.ts';
 import { type Dispatcher, dispatcher } from '#node/protect/dispatch.ts';
@@ -77,7 +78,7 @@ async function withoutWaits(dispatch: Dispatcher, job: SpooledJob): Promise<void
   while (dispatch.underWay > 0) {
     if (isWaiting) mock.timers.tick(30_000);
     isWaiting = false;
-    await new Promise((resolve) => setImmediate(resolve));
+    await setImmediate();
   }
   mock.timers.reset();
 }
@@ -101,7 +102,7 @@ describe('the worker pool', () => {
     mock.timers.enable({ apis: ['setTimeout'] });
     const hanging = Array.from({ length: 8 }, () => p.run({ spoolId: 'x', path: 'hang' }, 'together'));
     const waiting = p.run({ spoolId: 'a', path: 'a' }, 'together');
-    while (p.busy < hanging.length) await new Promise((resolve) => setImmediate(resolve));
+    while (p.busy < hanging.length) await setImmediate();
     mock.timers.tick(20_000);
     mock.timers.reset();
     assert.ok((await Promise.all(hanging)).every(({ kind }) => kind === 'crashed'));
@@ -145,11 +146,12 @@ describe('a mail that another gateway took over', () => {
 describe('a suspect that has to wait', () => {
   it('has not used up an attempt', async () => {
     const mark = join(marks, 's.attempt');
-    const { held, dispatch } = gateway(undefined, new Set(['s']));
+    const deferred = Promise.withResolvers<void>();
+    const { held, dispatch } = gateway(undefined, new Set(['s']), () => true, { onWait: deferred.resolve });
     dispatch.take({ spoolId: 's', path: 'later' });
-    for (const there of [true, false]) {
-      while (existsSync(mark) !== there) await new Promise((resolve) => setTimeout(resolve, 1));
-    }
+    await setImmediate();
+    assert.ok(existsSync(mark));
+    await deferred.promise;
     dispatch.stop();
     await dispatch.idle();
     assert.deepEqual([held, existsSync(mark)], [[], false]);
@@ -178,7 +180,7 @@ describe('a stop', () => {
     const { settled, held, dispatch } = gateway();
     for (let i = 0; i < 8; i++) dispatch.take({ spoolId: `s${i}`, path: 'slow' });
     for (let i = 0; i < 50; i++) dispatch.take({ spoolId: `w${i}`, path: 'slow' });
-    await new Promise((resolve) => setImmediate(resolve));
+    await setImmediate();
     dispatch.stop();
     await dispatch.idle();
     assert.deepEqual(

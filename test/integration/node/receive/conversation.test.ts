@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { until } from '../../../support/gateway/until.ts';
 import { type RunningReceive, runningReceive } from '../../../support/node/receive/running-receive.ts';
 import { SmtpTalk } from '../../../support/node/receive/smtp-talk.ts';
 
@@ -310,7 +311,11 @@ describe('receive', () => {
         .map(({ event, listener, zone, peer, recipients, tls, reply }) => {
           return { event, listener, zone, peer, recipients, tls, reply: reply.slice(0, 9) };
         });
-    while (wanted().length < 2) await new Promise((resolve) => setTimeout(resolve, 10));
+    await until(
+      () => wanted().length >= 2,
+      30_000,
+      () => 'two log lines are expected',
+    );
     const common = { listener: 'outside', zone: 'outside', peer: '127.0.0.1', tls: null };
     assert.deepEqual(wanted(), [
       { ...common, event: 'refused', recipients: ['RCPT TO:<b@elsewhere.example>'], reply: '550 5.7.1' },

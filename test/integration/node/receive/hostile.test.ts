@@ -176,15 +176,22 @@ describe('STARTTLS', () => {
 });
 
 describe('limits of connections', () => {
-  it('in all, per peer, by address; idle ones end', async () => {
-    const gateway = await runningReceive({ connectionsMax: 3, connectionsPerPeerMax: 2, idleTimeoutMs: 300 });
+  it('closes an idle connection', async () => {
+    const gateway = await runningReceive({ idleTimeoutMs: 300 });
+    const idle = await SmtpTalk.greeted(gateway.inside);
+    await idle.expect('421 4.4.2');
+    await idle.expectClosed();
+    await gateway.stop();
+    gateway.remove();
+  });
+
+  it('rejects a client that has too many connections, until it closes one', async () => {
+    const gateway = await runningReceive({ connectionsMax: 3, connectionsPerPeerMax: 2 });
     const first = await SmtpTalk.greeted(gateway.inside);
     const second = await SmtpTalk.greeted(gateway.outside);
     const third = await SmtpTalk.to(gateway.inside);
     await third.expect('421 4.7.0');
     await third.expectClosed();
-    await first.expect('421 4.4.2');
-    await first.expectClosed();
     second.close();
     let answer = '421';
     while (answer.startsWith('421')) {
@@ -193,6 +200,7 @@ describe('limits of connections', () => {
       again.close();
     }
     assert.match(answer, /^220 /);
+    first.close();
     await gateway.stop();
     gateway.remove();
   });

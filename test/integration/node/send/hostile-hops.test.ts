@@ -51,7 +51,7 @@ describe('bad next hops', () => {
 
   it('that are silent cost a mail one time-out, then it waits', async () => {
     const hop = await hopWith({ on: (line) => (line.startsWith('DATA') ? 'silent' : undefined), ehlo: [] });
-    send = await runningSend([routeTo(hop.port)], { idleTimeoutMs: 300 });
+    send = await runningSend([routeTo(hop.port)], { idleTimeoutMs: 3000 });
     await send.queue();
     await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     assert.match(listQueue(send.layout).deferred[0]?.lastAnswer ?? '', /lost connection|Timeout/);

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import pino from 'pino';
 import { deliveryFence } from '#node/shadow/delivery-fence.ts';
 import { bootId, fenceTeller } from '#node/shadow/fence-file.ts';
@@ -17,6 +17,8 @@ it('asks again before a later attempt, as long as the fence is closed', async (t
   const path = join(folder, 'fence.json');
   fenceTeller(path, bootId()).publish({ openUntilNs: 0n, askUnless: '', graceMs: 60_000 });
   let answer: Verdict = 'go';
+  let nowMs = 0;
+  t.mock.method(performance, 'now', () => nowMs);
   const fence = deliveryFence({
     path,
     news: {
@@ -30,12 +32,12 @@ it('asks again before a later attempt, as long as the fence is closed', async (t
   const asked = async (): Promise<string> => {
     fence.verdict('a.1.01');
     fence.tick();
-    await wait(10);
+    await setImmediate();
     return fence.verdict('a.1.01');
   };
   assert.equal(await asked(), 'go');
   answer = 'wait';
-  await wait(2100);
+  nowMs += 2100;
   assert.equal(fence.verdict('a.1.01'), 'wait');
   assert.equal(await asked(), 'wait');
 });
