@@ -21,6 +21,8 @@ const FUZZED = [
   'test/integration/node/receive/fuzz.test.ts',
   'test/integration/node/publish/ldap/protocol.test.ts',
   'test/integration/node/pdf/bad-input.test.ts',
+  'test/unit/domain/policy/never-in-clear.test.ts',
+  'test/integration/node/protect/never-in-clear.test.ts',
 ];
 const SIMULATED_RUNS = 10_000;
 

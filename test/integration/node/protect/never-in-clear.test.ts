@@ -23,6 +23,7 @@ import { stampMail } from '#node/protect/line/stamp.ts';
 import type { StampedMail } from '#node/protect/line/stamped-mail.ts';
 import type { QueueCopy } from '#node/queue/queue-writer.ts';
 import { newBoxKey } from '#node/spool/sealed-box.ts';
+import { fuzzSeed } from '../../../support/fault/mutation.ts';
 import {
   calendar,
   type Disguises,
@@ -32,7 +33,7 @@ import {
 import { CERTIFICATE, factsAbout } from '../../../support/node/protect/known-people.ts';
 import { sendFolder } from '../../../support/node/send/running-send.ts';
 
-const SEED = 20_261_220;
+const SEED = fuzzSeed(20_261_220);
 const RUNS = 250;
 const SECRET = 'the price is 4711';
 const HEADER = 'From: alice@example.org\r\nTo: bob@partner.example\r\nSubject: Offer\r\n';

@@ -6,9 +6,10 @@ import { compileRuleBook } from '#domain/policy/compile.ts';
 import { decide } from '#domain/policy/decide.ts';
 import { isSignMethod, type MailFacts, type RecipientFacts } from '#domain/policy/facts.ts';
 import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
+import { fuzzSeed } from '../../../support/fault/mutation.ts';
 import { randomBook, randomMail, randomRecipient } from './random-book.ts';
 
-const SEED = 20_261_220;
+const SEED = fuzzSeed(20_261_220);
 const RUNS = 2500;
 const DEMANDED_MIN = 100; // Fewer: the books are not what this test is about.
 
