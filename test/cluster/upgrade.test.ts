@@ -77,14 +77,14 @@ it('has no way back for what would not read the log any more', async () => {
   const third = stage.gateways[2]!;
   await third.stop();
   installed('old');
-  const started = third.start();
+  const neverReady = assert.rejects(third.start(), /exited during start-up/);
   const refuses = (): boolean =>
     /the log holds events of format 3, this version \(.*\) reads format 2 at most/.test(third.output());
   await stage.wait(refuses, 'the older version does not refuse');
   await stage.cluster.settled(stage.gateways[0]!, ({ writable }) => writable);
   await third.stop();
+  await neverReady;
   installed('new');
   await third.start();
-  await started; // It has waited for a gateway that is ready.
   await stage.cluster.whole(third);
 });

@@ -104,11 +104,16 @@ export async function runGateway(
         output += piece.toString('utf8');
       });
     }
+    let hasEnded = false;
+    started.once('close', () => {
+      hasEnded = true;
+    });
     await until(
-      () => output.includes('is ready'),
+      () => hasEnded || output.includes('is ready'),
       READY_MS,
       () => `gateway not ready:\n${output}`,
     );
+    if (hasEnded) throw new Error(`the gateway exited during start-up:\n${output}`);
   }
 
   async function stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
