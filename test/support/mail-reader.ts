@@ -11,7 +11,7 @@ export interface ShownMail {
 
 export function readByPython(mails: readonly Uint8Array[]): ShownMail[] {
   const input = JSON.stringify(mails.map((mail) => Buffer.from(mail).toString('base64')));
-  const output = execFileSync('python3', [new URL('mail-reader.py', import.meta.url).pathname], {
+  const output = execFileSync('python3', [`${import.meta.dirname}/mail-reader.py`], {
     input,
     maxBuffer: 512 * 1024 * 1024,
   });

@@ -15,7 +15,7 @@ import { htmlMail, PASSWORD, requestFor, textMail } from '../../support/node/pdf
 import { browserHere } from '../../support/node/render/browser-here.ts';
 
 const MAILS = new URL('../../support/fixtures/gallery/', import.meta.url);
-const PICTURES = new URL('../../../docs/images/pdf/', import.meta.url).pathname;
+const PICTURES = `${import.meta.dirname}/../../../docs/images/pdf/`;
 /** Text can be read, and a picture stays below 60 KB. */
 const DOTS_PER_INCH = '58';
 /** Behind the cover. */
