@@ -19,9 +19,13 @@ const APPEARS_MS = 60_000;
 /** Prints each phase as it ends, so that a run that is stopped from outside shows how far it got, and how fast. */
 export async function comeBackAll(rounds: number, seed: number): Promise<FaultResult> {
   const beganMs = performance.now();
-  const report = (phase: string): void =>
-    console.log(`seed ${seed}, ${Math.round((performance.now() - beganMs) / 1000)} s: ${phase}`);
   const stage = await ClusterStage.start(seed, {});
+  const report = (phase: string): void => {
+    const seconds = Math.round((performance.now() - beganMs) / 1000);
+    const { accepted } = stage.load;
+    const queued = stage.counter.missing(accepted).length;
+    console.log(`seed ${seed}, ${seconds} s: ${phase} (${accepted.length} accepted, ${queued} queued)`);
+  };
   try {
     report('cluster formed');
     const random = seededRandom(seed);
