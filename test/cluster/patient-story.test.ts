@@ -2,6 +2,7 @@
  * The whole way of a patient, in a browser, through a cluster of which one gateway dies half-way:
  * the PDF is opened with its password, its button followed, an answer begun on one gateway and sent on another; the
  * doctor gets it protected, the patient has a copy under the same password.
+ * @exclusive
  */
 
 import assert from 'node:assert/strict';

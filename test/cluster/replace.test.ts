@@ -1,6 +1,7 @@
 /**
  * A lost gateway is replaced: the new one first, never two voters of three. Begun by the command line, it goes on on the page.
  * @story
+ * @exclusive
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';

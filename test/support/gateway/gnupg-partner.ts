@@ -15,6 +15,12 @@ export interface GnupgPartner {
 
 export function gnupgPartner(address: string): GnupgPartner {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-gnupg-'));
+  function remove(): void {
+    process.off('exit', remove);
+    spawnSync('gpgconf', ['--homedir', folder, '--kill', 'all']);
+    rmSync(folder, { recursive: true, force: true });
+  }
+  process.once('exit', remove); // gpg-agent would outlive an interrupted test.
   const base = [
     '--homedir',
     folder,
@@ -56,9 +62,6 @@ export function gnupgPartner(address: string): GnupgPartner {
         ],
         plain,
       ),
-    remove() {
-      spawnSync('gpgconf', ['--homedir', folder, '--kill', 'all']);
-      rmSync(folder, { recursive: true, force: true });
-    },
+    remove,
   };
 }

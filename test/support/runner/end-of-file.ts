@@ -10,6 +10,9 @@ import { after, beforeEach } from 'node:test';
 const WRITTEN_MS = 2000;
 const TEARDOWN_MS = 180_000;
 
+// Ctrl-C runs no hooks. Run the exit handlers at least, which stop daemons.
+process.once('SIGINT', () => process.exit(130));
+
 // Hooks run in the order of their registration, so this one runs before those of the file.
 after(() => {
   setTimeout(() => process.exit(1), TEARDOWN_MS).unref();

@@ -97,7 +97,7 @@ export function ensurePackages(packages: readonly PackageName[]): void {
   if (missing.length > 0) {
     if (!existsSync('/etc/debian_version') || process.getuid?.() !== 0)
       throw new Error(
-        `These tests need more Debian packages. Install them, or run the command as root on Debian:\n  ${missing.join(' ')}`,
+        `Packages for these tests are missing. Run this command as root on Debian, or install them:\n  sudo apt-get install --no-install-recommends ${missing.join(' ')}`,
       );
     console.log(`Installing Debian packages for the tests: ${missing.join(' ')} …`);
     installDebianPackages(missing);

@@ -10,6 +10,10 @@ type TestError = Error & { failureType?: string; signal?: string | null };
 
 const secondsSince = (startMs: number): string => `${((performance.now() - startMs) / 1000).toFixed(1)} s`;
 
+/** Node announces the process like a test. It has a result only if it fails, or if none of its tests had one. */
+const isProcess = ({ name, file }: { name: string; file?: string | undefined }): boolean =>
+  resolve(name) === file;
+
 async function printInFull(events: AsyncIterable<TestEvent> | Iterable<TestEvent>): Promise<void> {
   const text = (Readable.from(events).compose(new spec()) as Readable).setEncoding('utf8');
   for await (const piece of text) process.stdout.write(piece);
@@ -17,14 +21,20 @@ async function printInFull(events: AsyncIterable<TestEvent> | Iterable<TestEvent
 
 export class Report {
   readonly #verbose: boolean;
+  readonly #isFiltered: boolean;
   readonly #failures: string[] = [];
   readonly #skipped: string[] = [];
   readonly #sections: string[] = [];
   #passed = 0;
 
-  /** `verbose`: print each test, not only each file. */
-  constructor({ verbose }: { verbose: boolean }) {
+  /** `verbose`: print each test, not only each file. `isFiltered`: a file may have no test to run. */
+  constructor({ verbose, isFiltered }: { verbose: boolean; isFiltered: boolean }) {
     this.#verbose = verbose;
+    this.#isFiltered = isFiltered;
+  }
+
+  get hasFailed(): boolean {
+    return this.#failures.length > 0;
   }
 
   async section(name: string, work: () => Promise<void>): Promise<void> {
@@ -60,12 +70,14 @@ export class Report {
   ): AsyncIterable<TestEvent> {
     const unfinished = new Set<string>();
     for await (const event of stream) {
-      // The process itself is announced like a test, but has a result only if it fails.
-      if (event.type === 'test:enqueue' && resolve(event.data.name) !== event.data.file)
-        unfinished.add(event.data.name);
+      if (event.type === 'test:enqueue' && !isProcess(event.data)) unfinished.add(event.data.name);
       if (event.type === 'test:pass' || event.type === 'test:fail') unfinished.delete(event.data.name);
-      if (event.type === 'test:pass' && event.data.skip !== undefined) {
-        this.#skipped.push(`SKIPPED ${name}: ${event.data.name} (${event.data.skip})`);
+      if (event.type === 'test:pass' && isProcess(event.data)) {
+        if (!this.#isFiltered) unfinished.add('(no test reported a result)');
+        continue;
+      }
+      if (event.type === 'test:pass' && (event.data.skip ?? event.data.todo) !== undefined) {
+        this.#skipped.push(`SKIPPED ${name}: ${event.data.name} (${event.data.skip ?? 'todo'})`);
       } else if (event.type === 'test:pass' && event.data.details.type !== 'suite') {
         counts.passed += 1;
         this.#passed += 1;
@@ -78,8 +90,10 @@ export class Report {
         ) {
           counts.failed += 1;
           const reason = String((cause as Error | undefined)?.message ?? message).slice(0, SUMMARY_CHARS);
+          const { file = name, line } = event.data;
+          const test = isProcess(event.data) ? name : `${relative('.', file)}:${line}: ${event.data.name}`;
           this.#failures.push(
-            `FAILED ${relative('.', event.data.file ?? name)}: ${event.data.name}\n${reason}${signal ? ` (${signal})` : ''}`,
+            `FAILED ${test}\n${reason}${signal ? ` (${signal})` : ''}\nRerun: npm test -- ${name}`,
           );
         }
       }
@@ -94,10 +108,12 @@ export class Report {
     }
   }
 
-  /** Prints the summary. True if nothing failed, and not every test was skipped. */
+  /** Prints the summary. True if nothing failed, and not every test was skipped or filtered out. */
   finish(): boolean {
+    const isEmpty = this.#passed === 0 && (this.#isFiltered || this.#skipped.length > 0);
+    if (isEmpty && !this.hasFailed) console.log('\nNo test has run.');
     console.log(['', ...this.#skipped, ...this.#failures, `Time: ${this.#sections.join(', ')}`].join('\n'));
     console.log(`${this.#passed} passed, ${this.#failures.length} failed`);
-    return this.#failures.length === 0 && (this.#passed > 0 || this.#skipped.length === 0);
+    return !this.hasFailed && !isEmpty;
   }
 }

@@ -5,7 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { buildProgram } from '../build-program.ts';
 import { inParallel } from './in-parallel.ts';
 import type { Report } from './report.ts';
-import { isStory, type Suite } from './suites.ts';
+import type { Selection } from './selection.ts';
+import { isExclusive, isStory, type Suite } from './suites.ts';
 
 /** Ends a test that hangs. The longest take a few minutes on a busy machine. */
 const TIMEOUT_MINUTES = 11;
@@ -17,7 +18,18 @@ const SHARED_PROCESS = fileURLToPath(new URL('./shared-process.ts', import.meta.
 const END_OF_FILE = new URL('./end-of-file.ts', import.meta.url).href;
 const UNIT_GUARD = new URL('./unit-guard.ts', import.meta.url).href;
 
-export async function runFiles(suite: Suite, files: readonly string[], report: Report): Promise<void> {
+/** For running unit tests with Node's own command line, which has the watch mode and measures coverage. */
+export function nodeTestArguments({ files, namePattern }: Selection): string[] {
+  const filter = namePattern === undefined ? [] : [`--test-name-pattern=${namePattern}`];
+  return ['--test', `--import=${UNIT_GUARD}`, ...filter, ...files];
+}
+
+export async function runFiles(
+  suite: Suite,
+  files: readonly string[],
+  report: Report,
+  namePattern?: string,
+): Promise<void> {
   if (!suite.isInProcess && !buildProgram())
     return report.check('build', 'The program could not be built.', 0);
   // These tests load the add-on before a gateway could compile it.
@@ -32,17 +44,23 @@ export async function runFiles(suite: Suite, files: readonly string[], report: R
   const processes = Map.groupBy(files, (file) =>
     suite.isInProcess && !isStory(file) ? dirname(file) : file,
   );
-  await inParallel([...processes], suite.concurrency, ([folder, group]) => {
+  function runProcess([folder, group]: [string, string[]]): Promise<void> {
     const [first = ''] = group;
     const imports = suite.isInProcess ? [END_OF_FILE, UNIT_GUARD] : [END_OF_FILE];
     const events = run({
       ...(group.length > 1 ? { files: [SHARED_PROCESS], argv: group } : { files: group }),
       ...(isStory(first) ? {} : { randomSeed: ORDER_SEED }),
+      ...(namePattern === undefined ? {} : { testNamePatterns: namePattern }),
       timeout,
       signal: AbortSignal.timeout(2 * timeout), // A process that is stuck cannot report its own timeout.
       execArgv: imports.flatMap((url) => ['--import', url]),
     });
-    return report.tests(group.length > 1 ? `${folder}/*` : first, events);
-  });
+    return report.tests(group.length > 1 ? `${folder}/` : first, events);
+  }
+  const { shared = [], exclusive = [] } = Object.groupBy(processes, ([, group]) =>
+    group.some(isExclusive) ? 'exclusive' : 'shared',
+  );
+  await inParallel(shared, suite.concurrency, runProcess);
+  await inParallel(exclusive, 1, runProcess);
   await closeBrowser?.();
 }

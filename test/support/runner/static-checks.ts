@@ -10,11 +10,17 @@ interface Check {
   readonly command: string;
   /** What the output of a successful run must contain. */
   readonly proof?: RegExp;
+  /** Printed before the output of a failed run. */
+  readonly hint?: string;
 }
 
 const TSC = 'typescript-7/bin/tsc --incremental --tsBuildInfoFile';
 const CHECKS: readonly Check[] = [
-  { name: 'lint', command: '@biomejs/biome/bin/biome ci --colors=off --error-on-warnings .' },
+  {
+    name: 'lint',
+    command: '@biomejs/biome/bin/biome ci --colors=off --error-on-warnings .',
+    hint: '`npm run format` fixes formatting and the order of imports.\n',
+  },
   { name: 'types', command: `${TSC} .build/server.tsbuildinfo -p .` },
   { name: 'types of the admin UI', command: `${TSC} .build/admin-ui.tsbuildinfo -p admin-ui` },
   {
@@ -26,11 +32,11 @@ const CHECKS: readonly Check[] = [
 ];
 
 /** Null if the check passes, otherwise its output. */
-function failureOf({ command, proof = /^/ }: Check): Promise<string | null> {
+function failureOf({ command, proof = /^/, hint = '' }: Check): Promise<string | null> {
   return new Promise((resolve) => {
     const args = `node_modules/${command}`.split(' ');
     execFile(process.execPath, args, { maxBuffer: 64 * 1024 * 1024 }, (error, stdout, stderr) =>
-      resolve(error === null && proof.test(stdout) ? null : stdout + stderr),
+      resolve(error === null && proof.test(stdout) ? null : hint + stdout + stderr),
     );
   });
 }

@@ -125,3 +125,8 @@ export function ciPaths(): string[] {
 export function isStory(file: string): boolean {
   return /^ \* @story$/m.test(readFileSync(file, 'utf8'));
 }
+
+/** No other test file runs beside this one. */
+export function isExclusive(file: string): boolean {
+  return /^ \* @exclusive$/m.test(readFileSync(file, 'utf8'));
+}

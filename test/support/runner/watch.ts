@@ -1,8 +1,9 @@
-/** `npm run test:watch -- [PATH…]`: runs the unit tests, then each file again when it or a module that it imports changes. */
+/** Runs unit tests, and reruns a file when it or a module that it imports changes. */
 import { spawnSync } from 'node:child_process';
-import { testFiles } from './suites.ts';
+import { nodeTestArguments } from './run-files.ts';
+import type { Selection } from './selection.ts';
 
-const paths = process.argv.slice(2);
-const files = testFiles(paths.length > 0 ? paths : ['test/unit/']);
-const args = ['--test', '--watch', '--test-reporter=spec', ...files];
-process.exitCode = spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1;
+export function watch(selection: Selection): number {
+  const args = ['--watch', '--test-reporter=spec', ...nodeTestArguments(selection)];
+  return spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1;
+}

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { select } from '../../support/runner/selection.ts';
+
+const THIS_FILE = 'test/unit/runner/selection.test.ts';
+
+describe('the command line of the test runner', () => {
+  it('selects the unit tests, the checks and the smoke test by default, and needs only OpenSSL and GnuPG', () => {
+    const { files, withChecks, packages } = select([]);
+    assert.deepEqual([...new Set(files.map((file) => file.split('/')[1]))], ['unit', 'smoke']);
+    assert.deepEqual([withChecks, packages], [true, ['openssl', 'gnupg', 'gpg-agent']]);
+  });
+
+  it('installs packages for a whole suite and for CI', () => {
+    for (const args of [['--suite', 'system'], ['--ci'], ['--all']]) assert.ok(select(args).installsPackages);
+  });
+
+  it('narrows a suite to the given paths, and installs nothing for them', () => {
+    const { files, withChecks, installsPackages } = select(['--suite', 'unit', THIS_FILE]);
+    assert.deepEqual([files, withChecks, installsPackages], [[THIS_FILE], false, false]);
+  });
+
+  it('rejects an unknown option, a path without tests and a path in another suite', () => {
+    assert.throws(() => select(['--grep']), /Unknown option '--grep'\n\nUsage/);
+    assert.throws(() => select(['test/unit/nowhere']), /No test file matches/);
+    assert.throws(() => select(['--suite', 'cluster', THIS_FILE]), /is not in the cluster suite/);
+  });
+});
