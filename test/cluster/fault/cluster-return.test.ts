@@ -1,5 +1,8 @@
 /**
- * Three gateways restart one by one; one comes back with a harmed, an old, a forged log.
+ * Three gateways restart one by one; one comes back with a damaged, an old or a forged log.
+ *
+ * The run time depends on the available CPU. After a timeout, read the backlog printed after each
+ * phase: a starved cluster completes its phases slowly with a short queue, a stalled one does not.
  *
  * SEALGATE_FAULT_SEED sets another seed; `npm run fault -- cluster-return` makes many.
  */
