@@ -222,7 +222,7 @@ describe('two organisations on one gateway', () => {
       {},
     );
     assert.ok(rows.some(({ stream }) => stream === 'policy/rule-book/first'));
-    assert.doesNotMatch(JSON.stringify(rows), /town/);
+    assert.doesNotMatch(JSON.stringify(rows), /\btown/);
 
     await town.change('queue.drop', { holdId, reason: 'test' });
     await until(

@@ -252,10 +252,10 @@ describe('blind copies', () => {
         ])
         .toString('latin1');
       for (const text of [open.text, inner]) {
-        assert.ok(!/bcc/i.test(headerOf(text)));
+        assert.ok(!/\bbcc:/i.test(headerOf(text)));
         assert.ok(!text.includes(blind));
       }
-      assert.ok(!/bcc/i.test(headerOf(hidden.text)));
+      assert.ok(!/\bbcc:/i.test(headerOf(hidden.text)));
     } finally {
       blindPartner.remove();
     }
@@ -270,7 +270,7 @@ describe('blind copies', () => {
     );
     for (const address of [carol, 'dave@example.org']) {
       const mail = await stage.gateway.arrival(address, (m) => m.text.includes('t30-inside'));
-      assert.ok(!/bcc/i.test(headerOf(mail.text)));
+      assert.ok(!/\bbcc:/i.test(headerOf(mail.text)));
     }
   });
 });

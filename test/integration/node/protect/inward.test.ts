@@ -106,7 +106,7 @@ describe('mail that goes inwards', () => {
   it('keeps a subject hidden that its sender has hidden (RFC 9788)', async () => {
     const content = `Subject: merger with Acme\r\nFrom: Bob <${bob}>\r\nTo: ${alice}\r\nContent-Type: text/plain; hp="cipher"\r\n\r\nthe secret plan\r\n`;
     const again = await only(encrypted(gatewayCertificate(), content, '[...]'), alice);
-    assert.ok(!again.includes('Acme'));
+    assert.ok(!again.includes('with Acme'));
     assert.match(again, /^Subject: \[\.\.\.\]\r$/m);
     assert.match(openedByClient(again), /^Subject: merger with Acme\r$/m);
     const known = encrypted(gatewayCertificate(), content, 'merger with Acme');

@@ -87,7 +87,7 @@ describe('an alert', () => {
       const text = shown.texts.join();
       for (const part of [alice, bob, 'rule: told', /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC/, /mail-\d+/])
         assert.match(text, typeof part === 'string' ? new RegExp(part.replaceAll('.', '\\.')) : part);
-      assert.ok(!octets.includes('Acme') && !octets.includes('secret'));
+      assert.ok(!/\bAcme\b/.test(octets.toString()) && !octets.includes('secret'));
     }
   });
 

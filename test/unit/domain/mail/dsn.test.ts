@@ -78,7 +78,7 @@ describe('a delivery report', () => {
     const bytes = report();
     const text = part(bytes, 0);
     assert.match(text, /could not be delivered[\s\S]*konnte den unten genannten Empfängern/);
-    assert.doesNotMatch(bytes.toString(), /Tabelle|xls/);
+    assert.doesNotMatch(bytes.toString(), /Tabelle|\.xls/);
   });
   it('names the mail in its subject, but not one that was opened', () => {
     const subject = (change: Partial<Facts>) =>

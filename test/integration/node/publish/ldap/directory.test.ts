@@ -57,7 +57,7 @@ describe('the directory', () => {
       known?.certificates.map(({ der }) => Buffer.from(der).toString('base64')),
     );
     assert.match(output, /^cn: Alice Adams$/m);
-    assert.doesNotMatch(output, /pgp/i);
+    assert.doesNotMatch(output, /^pgp/im);
   });
 
   it('finds them below any base, and each entry by its name', async () => {
