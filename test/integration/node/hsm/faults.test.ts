@@ -327,9 +327,16 @@ describe('a token with faults', () => {
     const ask = (given: Uint8Array) =>
       token.unwrapRsa({ uri, transport, ciphertext: given, lengthBytes: 32 });
     assert.deepEqual(Buffer.from(await ask(ciphertext)), secret);
-    const wrong = publicEncrypt({ key, oaepHash: 'sha1' }, secret);
-    assert.notDeepEqual(await ask(wrong), await ask(wrong));
-    assert.equal((await ask(wrong)).length, 32);
+    // A module with implicit rejection (OpenSSL 3.2) may answer the same bad padding the same way twice, so each is new.
+    const badPadding = () => publicEncrypt({ key, oaepHash: 'sha1' }, secret);
+    const tooShort = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret.subarray(16));
+    const seen = new Set([secret.toString('hex')]);
+    for (const wrong of [badPadding(), badPadding(), tooShort, tooShort]) {
+      const answer = Buffer.from(await ask(wrong));
+      assert.equal(answer.length, 32);
+      seen.add(answer.toString('hex'));
+    }
+    assert.equal(seen.size, 5, 'the answers differ from the key and from each other');
     faulty.be(`lacks ${CKM_RSA_X_509}`, 'gone 1'); // It says the same then as of a wrong padding.
     await assert.rejects(ask(ciphertext), refuses('unavailable'));
     faulty.be(`lacks ${CKM_RSA_X_509}`);
