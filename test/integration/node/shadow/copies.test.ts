@@ -5,7 +5,6 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
 import { readDone } from '#node/shadow/done-recipients.ts';
-import { RECONCILE_MS } from '#node/shadow/timing.ts';
 import { newSpoolId } from '#node/spool/spool-id.ts';
 import { until } from '../../../support/gateway/until.ts';
 import { FakeCluster, type FakeGateway } from './fake-cluster.ts';
@@ -75,8 +74,7 @@ describe('a mail with a copy', () => {
     assert.deepEqual(copies(b), [sgf(id)]);
     rmSync(join(a.layout.queueReady, sgf(queueId)));
     await a.tell({ type: 'gone', spoolId: id, queueId: `${queueId}.f1.0` });
-    // If a comparison saw the message while it was arriving, only the next comparison drops the copy.
-    await until(() => copies(b).length === 0, RECONCILE_MS + WITHIN_MS, waiting('copy still there'));
+    await until(() => copies(b).length === 0, WITHIN_MS, waiting('copy still there'));
     assert.deepEqual(a.names(a.layout.spoolKept), []);
   });
 
