@@ -122,7 +122,7 @@ describe('a gateway that is to leave', () => {
     const id = mailOf('a');
     await cluster.at('a').accept(id, Buffer.from('sealed'));
     cluster.depart('a');
-    await cluster.end('a');
+    await cluster.end('a', { keepsLease: true });
     const again = await cluster.start('a');
     assert.equal(accepting(again), false);
     await held(again, id);
@@ -158,9 +158,12 @@ describe('a gateway that is to leave', () => {
     const a = cluster.at('a');
     const ids = [mailOf('a'), mailOf('a'), mailOf('a')] as const;
     const [waits, stopped, asked] = ids;
-    await a.accept(asked, Buffer.from('sealed'));
     const { spoolReady, spoolKept, queueReady, queueCommands, shadow } = a.layout;
-    renameSync(join(spoolReady, sgf(asked)), join(spoolKept, sgf(asked)));
+    // A drain puts a message on hold only if it can be handed over, which takes its original.
+    for (const id of [waits, asked]) {
+      await a.accept(id, Buffer.from('sealed'));
+      renameSync(join(spoolReady, sgf(id)), join(spoolKept, sgf(id)));
+    }
     mkdirSync(queueReady, { recursive: true });
     for (const id of ids) {
       writeFileSync(join(queueReady, `${queueIdFor(id)}.sgf`), 'queued');
@@ -176,9 +179,10 @@ describe('a gateway that is to leave', () => {
         .sort()
         .join();
     await until(() => commands() === 'hold 0,hold 2', WITHIN_MS, commands);
-    for (const id of [waits, asked]) queued(a, id, true);
+    queued(a, asked, true);
     const isAsked = (): boolean => existsSync(join(shadow, 'handing.json'));
     await until(isAsked, WITHIN_MS, () => 'nobody was asked to take a mail');
+    queued(a, waits, true);
     cluster.depart(null);
     await until(() => commands() === 'hold 0,hold 2,release 0', WITHIN_MS, commands);
   });
