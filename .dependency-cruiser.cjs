@@ -28,13 +28,16 @@ module.exports = {
       name: 'ui-imports-one-server-type',
       severity: 'error',
       from: { path: '^admin-ui/' },
-      to: { path: '^(node|consensus|domain|projections|test)/', pathNot: '^node/web/admin-router\\.ts$' },
+      to: {
+        path: '^(node|consensus|domain|projections|test)/',
+        pathNot: '^node/admin/server/admin-router\\.ts$',
+      },
     },
     {
       name: 'receive-and-send-have-no-keys',
       severity: 'error',
-      from: { path: '^node/(receive|send)/' },
-      to: { path: '^node/(keys|ledger|protect|web|crypto)/' },
+      from: { path: '^node/mail/(receive|send)/' },
+      to: { path: '^node/(pki/keys|storage/ledger|mail/protect|admin|formats/crypto)/' },
     },
     {
       name: 'not-to-dev-dep',

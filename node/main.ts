@@ -9,36 +9,36 @@
  */
 
 import { parseArgs } from 'node:util';
-import { layoutOf } from '#node/config/layout.ts';
-import type { Settings } from '#node/config/settings.ts';
-import { SettingsError } from '#node/config/settings-error.ts';
-import { ExtensionError } from '#node/extensions/extension-error.ts';
-import { followLogLevel } from '#node/levels/log-level.ts';
-import { OwnedError, ownPart } from '#node/owner/own-part.ts';
-import type { ProcessName } from '#node/owner/process-table.ts';
-import { type SupervisorLink, supervisorLink } from '#node/owner/supervisor-link.ts';
-import { AFTER_START_MS, giveBackAtRest } from '#node/process/give-back-at-rest.ts';
-import { processLog, writeLogLine } from '#node/process/log.ts';
-import type { ProcessContext, RunningProcess, StartProcess } from '#node/process/running-process.ts';
-import { isAbandoned, isSupervised, isUnit, STOP_WAIT_MS } from '#node/process/started-by.ts';
+import { ExtensionError } from '#node/formats/extensions/extension-error.ts';
+import { OwnedError, ownPart } from '#node/host/supervisor/own-part.ts';
+import type { ProcessName } from '#node/host/supervisor/process-table.ts';
+import { type SupervisorLink, supervisorLink } from '#node/host/supervisor/supervisor-link.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { SettingsError } from '#node/platform/config/settings-error.ts';
+import { followLogLevel } from '#node/platform/levels/log-level.ts';
+import { AFTER_START_MS, giveBackAtRest } from '#node/platform/runtime/give-back-at-rest.ts';
+import { processLog, writeLogLine } from '#node/platform/runtime/log.ts';
+import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
+import { isAbandoned, isSupervised, isUnit, STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
 
 /** Each process loads only its own code: what `receive` does not import it cannot be tricked into using. */
 const PROCESSES: Record<ProcessName, () => Promise<{ start: StartProcess }>> = {
-  ledger: () => import('#node/ledger/process/start.ts'),
-  hsm: () => import('#node/hsm/process/start.ts'),
-  keys: () => import('#node/keys/process/start.ts'),
-  peer: () => import('#node/peer/start.ts'),
-  receive: () => import('#node/receive/start.ts'),
-  protect: () => import('#node/protect/start.ts'),
-  send: () => import('#node/send/start.ts'),
-  fetch: () => import('#node/fetch/start.ts'),
-  validate: () => import('#node/validate/start.ts'),
-  render: () => import('#node/render/start.ts'),
-  web: () => import('#node/web/start.ts'),
-  mailbox: () => import('#node/mailbox/start.ts'),
-  portal: () => import('#node/portal/start.ts'),
-  publish: () => import('#node/publish/start.ts'),
-  webmail: () => import('#node/webmail/start.ts'),
+  ledger: () => import('#node/storage/ledger/process/start.ts'),
+  hsm: () => import('#node/pki/hsm/process/start.ts'),
+  keys: () => import('#node/pki/keys/process/start.ts'),
+  peer: () => import('#node/cluster/peer/start.ts'),
+  receive: () => import('#node/mail/receive/start.ts'),
+  protect: () => import('#node/mail/protect/start.ts'),
+  send: () => import('#node/mail/send/start.ts'),
+  fetch: () => import('#node/platform/fetch/start.ts'),
+  validate: () => import('#node/pki/revocation/start.ts'),
+  render: () => import('#node/formats/render/start.ts'),
+  web: () => import('#node/admin/server/start.ts'),
+  mailbox: () => import('#node/mail/demo/start.ts'),
+  portal: () => import('#node/partners/portal/start.ts'),
+  publish: () => import('#node/partners/key-server/start.ts'),
+  webmail: () => import('#node/partners/webmail/start.ts'),
 };
 
 const asksForHelp = (words: readonly string[]): boolean => words.includes('--help') || words.includes('-h');
@@ -55,7 +55,7 @@ function optionsIn(word: string, args: string[]): { readonly config?: string; re
 /** Loaded at need: the schema and the YAML parser take 3 MB, which a process saves that gets its settings from the supervisor. */
 async function settingsReader(word: string, args: string[]): Promise<() => Settings> {
   const { config, data } = optionsIn(word, args);
-  const { loadSettings } = await import('#node/config/load-settings.ts');
+  const { loadSettings } = await import('#node/platform/config/load-settings.ts');
   return () => loadSettings(config, data);
 }
 
@@ -120,7 +120,7 @@ async function runProcess(name: ProcessName, args: string[], link: SupervisorLin
   const { start } = await PROCESSES[name]();
   const running = await start(context).catch(async (error: Error) => {
     if (error instanceof ExtensionError) throw new SettingsError(error.message);
-    const { portProblem } = await import('#node/config/start-problem.ts');
+    const { portProblem } = await import('#node/platform/config/start-problem.ts');
     const problem = portProblem(error, context.settings);
     throw problem === null ? error : new SettingsError(problem);
   });
@@ -132,14 +132,14 @@ async function runProcess(name: ProcessName, args: string[], link: SupervisorLin
 async function runSupervisor(args: string[]): Promise<void> {
   const read = await settingsReader('start', args);
   const context = contextOf('start', read());
-  const { tryExtensions } = await import('#node/extensions/try-extensions.ts');
+  const { tryExtensions } = await import('#node/formats/extensions/try-extensions.ts');
   tryExtensions(context.settings);
   const readSettings = (): Settings => {
     const settings = read();
     tryExtensions(settings);
     return settings;
   };
-  const { superviseGateway } = await import('./supervisor.ts');
+  const { superviseGateway } = await import('./host/supervisor/supervisor.ts');
   stopOnSignals(await superviseGateway(context, args, readSettings), context);
   giveBackAtRest(AFTER_START_MS);
 }
@@ -154,14 +154,14 @@ async function main(): Promise<void> {
       link = await supervisorLink();
       await runProcess(own.name, own.args, link);
     } else if (word === 'rights' && args.length === 0) {
-      process.exitCode = await (await import('#node/units/prepare-units.ts')).prepareUnits();
+      process.exitCode = await (await import('#node/host/systemd/prepare-units.ts')).prepareUnits();
     } else if (word === 'network' && args[0] === 'serve' && !asksForHelp(words)) {
       // It runs as root, and so reads no settings.
-      await (await import('#node/network/serve-network.ts')).serveNetwork(args.slice(1));
+      await (await import('#node/host/network/serve-network.ts')).serveNetwork(args.slice(1));
     } else if (word === 'start' && !asksForHelp(words)) {
       await runSupervisor(args);
     } else {
-      const { commandLine } = await import('#node/cli/command-line.ts');
+      const { commandLine } = await import('#node/admin/cli/command-line.ts');
       process.exitCode = await commandLine([word, ...args]);
     }
   } catch (error) {

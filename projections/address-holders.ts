@@ -1,6 +1,6 @@
 /** Who had an address last in a connected directory, also when no entry names it any more. */
-import { entryKey, type ListEntry } from '#domain/people/list-entry.ts';
-import { idsOf, isAddress } from '#domain/people/other-names.ts';
+import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
+import { idsOf, isAddress } from '#domain/users/other-names.ts';
 
 export interface Holder {
   /** Each an `idKey`; several where entries share their main address. */

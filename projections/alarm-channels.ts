@@ -1,11 +1,12 @@
 /** The channels of alarms. A read model, because they are needed most while the log does not answer. */
-import { decodeEvent } from '#domain/decider.ts';
+
 import {
   ALARM_CHANNELS_STREAM,
   type AlarmChannelEvent,
   type AlarmChannels,
   alarmChannelsDecider,
-} from '#domain/operators/alarm-channels.ts';
+} from '#domain/admin/operators/alarm-channels.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 export class AlarmChannelsProjection implements Projection<AlarmChannels> {

@@ -1,6 +1,7 @@
 /** Tokens of the API for machines. Those of an operator end when the operator is disabled, and do not come back. */
-import { decodeEvent } from '#domain/decider.ts';
-import { type ApiToken, type ApiTokenEvent, apiTokenDecider } from '#domain/machines/api-token.ts';
+
+import { type ApiToken, type ApiTokenEvent, apiTokenDecider } from '#domain/admin/api-tokens/api-token.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export type KnownApiToken = Exclude<ApiToken, { status: 'absent' }> & { readonly makerDisabled: boolean };

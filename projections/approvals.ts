@@ -1,14 +1,19 @@
 /**
  * Requests for a second person's consent, with who decided and why, and the acts that need it.
  */
-import { type Approval, type ApprovalEvent, approvalDecider, isOpen } from '#domain/approvals/approval.ts';
+import {
+  type Approval,
+  type ApprovalEvent,
+  approvalDecider,
+  isOpen,
+} from '#domain/admin/approvals/approval.ts';
 import {
   CONSENT_POLICY_STREAM,
   type ConsentDemanded,
   consentPolicyDecider,
-} from '#domain/approvals/consent-policy.ts';
-import type { ChosenAct, GuardedAct } from '#domain/approvals/guarded-acts.ts';
-import { decodeEvent } from '#domain/decider.ts';
+} from '#domain/admin/approvals/consent-policy.ts';
+import type { ChosenAct, GuardedAct } from '#domain/admin/approvals/guarded-acts.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export type KnownApproval = Exclude<Approval, { status: 'absent' }> & {

@@ -1,9 +1,14 @@
 /**
  * Trust anchors, and our own certification authority with its latest CRL.
  */
-import { type Authority, type AuthorityEvent, authorityDecider } from '#domain/certificates/authority.ts';
-import { type AnchorEvent, type TrustAnchor, trustAnchorDecider } from '#domain/certificates/trust-anchor.ts';
-import { decodeEvent } from '#domain/decider.ts';
+
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { type Authority, type AuthorityEvent, authorityDecider } from '#domain/pki/certificates/authority.ts';
+import {
+  type AnchorEvent,
+  type TrustAnchor,
+  trustAnchorDecider,
+} from '#domain/pki/certificates/trust-anchor.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export type ActiveAuthority = Extract<Authority, { status: 'active' }>;

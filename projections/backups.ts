@@ -4,15 +4,15 @@ import {
   type BackupPlanSet,
   backupPlanDecider,
   type PlannedBackups,
-} from '#domain/backup/backup-plan.ts';
+} from '#domain/admin/backup/backup-plan.ts';
 import {
   BACKUP_STREAMS,
   type BackupEvent,
   type BackupRun,
   backupDecider,
   hasPassed,
-} from '#domain/backup/backup-run.ts';
-import { decodeEvent } from '#domain/decider.ts';
+} from '#domain/admin/backup/backup-run.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
 
 const RUNS_KEPT = 60; // Of one gateway: two months of daily backups. The log has all.

@@ -2,7 +2,7 @@
  * Certificates in a few blocks of memory: some 300 octets each, where objects take a thousand, and a snapshot that is written
  * and read at once. A row becomes an object when somebody asks for it.
  */
-import type { Certificate, CertificateFacts } from '#domain/certificates/certificate.ts';
+import type { Certificate, CertificateFacts } from '#domain/pki/certificates/certificate.ts';
 import { PackedTexts } from './packed-texts.ts';
 import { StoredCertificate } from './stored-facts.ts';
 import type { TextStore } from './text-store.ts';

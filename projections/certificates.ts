@@ -1,12 +1,13 @@
 /**
  * Certificates by fingerprint, by address and by public key.
  */
+
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   type CertificateEvent,
   certificateDecider,
   isOnlyInDirectory,
-} from '#domain/certificates/certificate.ts';
-import { decodeEvent } from '#domain/decider.ts';
+} from '#domain/pki/certificates/certificate.ts';
 import { type CertificateRow, CertificateTable, type SavedTable } from './certificate-table.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
 import { RowIndex, type SavedIndex } from './row-index.ts';

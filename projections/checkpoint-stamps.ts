@@ -7,8 +7,8 @@ import {
   type Stamps,
   stampPolicyDecider,
   stampsDecider,
-} from '#domain/audit/checkpoint-stamp.ts';
-import { decodeEvent } from '#domain/decider.ts';
+} from '#domain/admin/audit/checkpoint-stamp.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 interface SavedStamps {

@@ -1,16 +1,13 @@
 /** Which certificates the connected directories have for the mail programs of our people. */
-import { decodeEvent } from '#domain/decider.ts';
-import {
-  type ClientCertificatesRead,
-  clientCertificatesDecider,
-} from '#domain/people/client-certificates.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { type ClientCertificatesRead, clientCertificatesDecider } from '#domain/users/client-certificates.ts';
 import {
   DIRECTORIES_STREAM,
   type DirectoriesEvent,
   directoriesDecider,
   directoryKey,
-} from '#domain/people/directories.ts';
-import { entryKey } from '#domain/people/list-entry.ts';
+} from '#domain/users/directories.ts';
+import { entryKey } from '#domain/users/list-entry.ts';
 import type { DirectoryProjection } from './directory.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 

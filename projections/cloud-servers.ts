@@ -1,11 +1,12 @@
 /** The mail servers in clouds. */
+
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   type CloudServer,
   type CloudServerEvent,
   cloudServerDecider,
   type KnownCloudServer,
-} from '#domain/cloud/cloud-server.ts';
-import { decodeEvent } from '#domain/decider.ts';
+} from '#domain/mail/cloud/cloud-server.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export interface NamedCloudServer extends KnownCloudServer {

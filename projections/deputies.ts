@@ -1,7 +1,7 @@
 /** Deputies by whom they stand in for, also those whose time is over. */
-import { addressKey } from '#domain/address/address.ts';
-import { decodeEvent } from '#domain/decider.ts';
-import { type DeputyEvent, type DeputyState, type Deputyship, deputyDecider } from '#domain/people/deputy.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { type DeputyEvent, type DeputyState, type Deputyship, deputyDecider } from '#domain/users/deputy.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 interface Row {

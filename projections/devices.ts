@@ -1,7 +1,12 @@
 /** Devices, applications and mail servers that prove that they are inside. */
 
-import { decodeEvent } from '#domain/decider.ts';
-import { type Device, type DeviceEvent, deviceDecider, type KnownDevice } from '#domain/devices/device.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import {
+  type Device,
+  type DeviceEvent,
+  deviceDecider,
+  type KnownDevice,
+} from '#domain/mail/devices/device.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export interface NamedDevice extends KnownDevice {

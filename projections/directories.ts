@@ -1,12 +1,12 @@
 /** Directories of the company that the gateway reads by itself, and how each of them is. */
-import { decodeEvent } from '#domain/decider.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   DIRECTORIES_STREAM,
   type DirectoriesEvent,
   type Directory,
   directoriesDecider,
   directoryNamed,
-} from '#domain/people/directories.ts';
+} from '#domain/users/directories.ts';
 import { type Projection, type RecordedEvent, refill } from './recorded-event.ts';
 
 export class DirectoriesProjection implements Projection<ReadonlyMap<string, Directory>> {

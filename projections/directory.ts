@@ -1,12 +1,12 @@
 /** The directory of people: what all imported lists say of an address together. */
-import { decodeEvent } from '#domain/decider.ts';
-import { entryKey, type ListEntry } from '#domain/people/list-entry.ts';
-import { type GroupWay, groupCircles, waysToGroups, withGroupsAbove } from '#domain/people/nested-groups.ts';
-import { isAddress, isGroupAddress } from '#domain/people/other-names.ts';
-import { unpacked } from '#domain/people/packed-entries.ts';
-import { type PeopleList, type PeopleListEvent, peopleListDecider } from '#domain/people/people-list.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import type { DirectoryNames } from '#domain/policy/directory-names.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
+import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
+import { type GroupWay, groupCircles, waysToGroups, withGroupsAbove } from '#domain/users/nested-groups.ts';
+import { isAddress, isGroupAddress } from '#domain/users/other-names.ts';
+import { unpacked } from '#domain/users/packed-entries.ts';
+import { type PeopleList, type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
 import { addressesById, type Holder, noteHolder } from './address-holders.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 

@@ -1,12 +1,12 @@
 /** Keys by which our mail domains sign, and what is checked of mail from outside. */
-import { decodeEvent } from '#domain/decider.ts';
-import { type DkimEvent, type DkimKeys, type DomainDkim, dkimDecider } from '#domain/dkim/dkim-keys.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { type DkimEvent, type DkimKeys, type DomainDkim, dkimDecider } from '#domain/mail/dkim/dkim-keys.ts';
 import {
   MAIL_CHECKS_STREAM,
   type MailChecks,
   type MailChecksChosen,
   mailChecksDecider,
-} from '#domain/dkim/mail-checks.ts';
+} from '#domain/mail/dkim/mail-checks.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
 
 interface SavedDkim {

@@ -1,6 +1,6 @@
 /** Who may connect and what they may say: connection rules, and limits for all connections. */
-import { decodeEvent } from '#domain/decider.ts';
-import { DOOR_STREAM, type Door, type DoorEvent, doorDecider } from '#domain/door/door.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { DOOR_STREAM, type Door, type DoorEvent, doorDecider } from '#domain/mail/connection-rules/door.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 export class DoorProjection implements Projection<Door> {

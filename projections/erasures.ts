@@ -1,6 +1,6 @@
 /** Erasures: those that are under way, and where the statements of the others stand in the log. */
-import { decodeEvent } from '#domain/decider.ts';
-import { type ErasureEvent, type ErasureUnderWay, erasureDecider } from '#domain/erasure/erasure.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { type ErasureEvent, type ErasureUnderWay, erasureDecider } from '#domain/users/erasure/erasure.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export interface ErasureRecord {

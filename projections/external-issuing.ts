@@ -1,16 +1,17 @@
 /** Which issuers of others there are, and what our people have asked them for. */
+
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   EXTERNAL_ISSUERS_STREAM,
   type ExternalIssuerEvent,
   type ExternalIssuers,
   externalIssuersDecider,
-} from '#domain/certificates/external-issuers.ts';
+} from '#domain/pki/certificates/external-issuers.ts';
 import {
   type ExternalRequest,
   type ExternalRequestEvent,
   externalRequestDecider,
-} from '#domain/certificates/external-request.ts';
-import { decodeEvent } from '#domain/decider.ts';
+} from '#domain/pki/certificates/external-request.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 interface SavedIssuing {

@@ -9,7 +9,7 @@ import {
 } from '#domain/cluster/cluster.ts';
 import type { ClusterEvent } from '#domain/cluster/cluster-messages.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
-import { decodeEvent } from '#domain/decider.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 /** A gateway's right to sign events. */

@@ -1,5 +1,5 @@
 /** The sections of the gateway's state about certificates, keys and authorities. */
-import type { Capability } from '#domain/partners/partner.ts';
+import type { Capability } from '#domain/pki/partners/partner.ts';
 import type { ReadModels } from './read-models.ts';
 import { markOf, type StateRow } from './state-row.ts';
 

@@ -1,11 +1,11 @@
 /** Where keys of partners are looked for. */
-import { decodeEvent } from '#domain/decider.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   KEY_SEARCH_STREAM,
   type KeySearch,
   type KeySearchSet,
   keySearchDecider,
-} from '#domain/partners/key-search.ts';
+} from '#domain/pki/partners/key-search.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 export class KeySearchProjection implements Projection<KeySearch> {

@@ -1,12 +1,12 @@
 /** The words of notices that mail domains have of their own. */
-import { decodeEvent } from '#domain/decider.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   ALL_DOMAINS,
   type NoticeTemplate,
   type NoticeTemplateEvent,
   noticeTemplateDecider,
-} from '#domain/notices/notice-template.ts';
-import { FIRST_ORGANISATION } from '#domain/people/organisation.ts';
+} from '#domain/partners/notices/notice-template.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export class NoticesProjection implements Projection<ReadonlyMap<string, NoticeTemplate>> {

@@ -1,8 +1,9 @@
 /**
  * Operators with their roles and password hashes; only the sign-in reads the latter.
  */
-import { decodeEvent } from '#domain/decider.ts';
-import { type Operator, type OperatorEvent, operatorDecider } from '#domain/operators/operator.ts';
+
+import { type Operator, type OperatorEvent, operatorDecider } from '#domain/admin/operators/operator.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export type KnownOperator = Exclude<Operator, { status: 'absent' }> & { readonly createdAtMs: number };

@@ -1,11 +1,11 @@
 /** The organisations on this cluster. */
-import { decodeEvent } from '#domain/decider.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   FIRST_ORGANISATION,
   type Organisation,
   type OrganisationEvent,
   organisationDecider,
-} from '#domain/people/organisation.ts';
+} from '#domain/users/organisation.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export class OrganisationsProjection implements Projection<ReadonlyMap<string, Organisation>> {

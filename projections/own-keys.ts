@@ -1,9 +1,13 @@
 /**
  * Our private keys by id, by owner and by fingerprint; public facts only.
  */
-import { decodeEvent } from '#domain/decider.ts';
-import { COMPANY_KEY_STREAM, type CompanyKeyChosen, companyKeyDecider } from '#domain/keys/company-key.ts';
-import { type KeyEvent, type KeyRecord, keyRecordDecider } from '#domain/keys/key-record.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import {
+  COMPANY_KEY_STREAM,
+  type CompanyKeyChosen,
+  companyKeyDecider,
+} from '#domain/pki/keys/company-key.ts';
+import { type KeyEvent, type KeyRecord, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
 import { IdIndex } from './id-index.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
 

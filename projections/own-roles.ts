@@ -1,6 +1,7 @@
 /** The roles that the company has made itself, with their permissions. */
-import { decodeEvent } from '#domain/decider.ts';
-import { type OwnRoleEvent, ownRoleDecider } from '#domain/operators/own-role.ts';
+
+import { type OwnRoleEvent, ownRoleDecider } from '#domain/admin/operators/own-role.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 type Roles = ReadonlyMap<string, readonly string[]>;

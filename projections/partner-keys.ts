@@ -1,8 +1,8 @@
 /**
  * Partners' OpenPGP keys by fingerprint and by address.
  */
-import { decodeEvent } from '#domain/decider.ts';
-import { type PartnerKey, type PartnerKeyEvent, partnerKeyDecider } from '#domain/keys/partner-key.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { type PartnerKey, type PartnerKeyEvent, partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
 import { IdIndex } from './id-index.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
 import { StoredPartnerKey } from './stored-facts.ts';

@@ -2,9 +2,9 @@
  * Partners by address: what they announced and what an operator chose for them.
  */
 
-import { addressKey } from '#domain/address/address.ts';
-import { decodeEvent } from '#domain/decider.ts';
-import { type Partner, type PartnerEvent, partnerDecider, withDomain } from '#domain/partners/partner.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { type Partner, type PartnerEvent, partnerDecider, withDomain } from '#domain/pki/partners/partner.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export class PartnersProjection implements Projection<ReadonlyMap<string, Partner>> {

@@ -2,29 +2,34 @@
  * PDF mail: passwords of pairs (never a secret), invitations, lock-outs, policy and templates.
  */
 
-import { addressKey } from '#domain/address/address.ts';
-import { decodeEvent } from '#domain/decider.ts';
-import { type PdfAccess, type PdfAccessEvent, pdfAccessDecider } from '#domain/pdf/pdf-access.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { type PdfAccess, type PdfAccessEvent, pdfAccessDecider } from '#domain/partners/pdf/pdf-access.ts';
 import {
   type PdfInvitation,
   type PdfInvitationEvent,
   pdfInvitationDecider,
-} from '#domain/pdf/pdf-invitation.ts';
-import { anySenderOf, type PdfPair, type PdfPairEvent, pdfPairDecider } from '#domain/pdf/pdf-pair.ts';
+} from '#domain/partners/pdf/pdf-invitation.ts';
+import {
+  anySenderOf,
+  type PdfPair,
+  type PdfPairEvent,
+  pdfPairDecider,
+} from '#domain/partners/pdf/pdf-pair.ts';
 import {
   PDF_POLICY_STREAM,
   type PdfPolicy,
   type PdfPolicyEvent,
   pdfPolicyDecider,
-} from '#domain/pdf/pdf-policy.ts';
+} from '#domain/partners/pdf/pdf-policy.ts';
 import {
   DEFAULT_TEMPLATE,
   EMPTY_TEMPLATE,
   type TemplateEvent,
   type TemplateRecord,
   templateDecider,
-} from '#domain/pdf/template-record.ts';
-import { FIRST_ORGANISATION } from '#domain/people/organisation.ts';
+} from '#domain/partners/pdf/template-record.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export type OpenInvitation = Exclude<PdfInvitation, { status: 'absent' }>;

@@ -1,7 +1,7 @@
 /**
  * Our mail domains and the people in them who hold a seat.
  */
-import { decodeEvent } from '#domain/decider.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   DEFAULT_RECIPIENT_CHECK,
   type MailDomain,
@@ -9,10 +9,10 @@ import {
   type MailDomainSettings,
   mailDomainDecider,
   type RecipientCheck,
-} from '#domain/people/mail-domain.ts';
-import { FIRST_ORGANISATION } from '#domain/people/organisation.ts';
-import { type Person, type PersonEvent, personDecider } from '#domain/people/person.ts';
-import { SEATS_STREAM, type SeatLimitChosen, type Seats, seatsDecider } from '#domain/people/seats.ts';
+} from '#domain/users/mail-domain.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
+import { type Person, type PersonEvent, personDecider } from '#domain/users/person.ts';
+import { SEATS_STREAM, type SeatLimitChosen, type Seats, seatsDecider } from '#domain/users/seats.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 interface PersonRow {

@@ -2,7 +2,7 @@
  * The rule books: the one that all organisations have in common, and those of their own. Of each the published one and the
  * draft beside it, with who, when and why.
  */
-import { decodeEvent } from '#domain/decider.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import { RULE_BOOK_STREAM, type RuleBookEvent, ruleBookDecider } from '#domain/policy/rule-book-record.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';

@@ -2,9 +2,9 @@
  * What operators said of addresses and domains: keys assigned to them, and tags in their addresses.
  */
 
-import { addressKey } from '#domain/address/address.ts';
-import { decodeEvent } from '#domain/decider.ts';
-import { type Reach, type ReachEvent, reachDecider, withoutTag } from '#domain/partners/reach.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { type Reach, type ReachEvent, reachDecider, withoutTag } from '#domain/pki/partners/reach.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export interface AssignedKey {

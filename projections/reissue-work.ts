@@ -1,6 +1,7 @@
 /** Whose certificates are still to be issued anew, and which old ones are still to be revoked, by the certificates themselves. */
-import type { ReissueScope } from '#domain/certificates/reissue.ts';
-import type { Instant } from '#domain/decider.ts';
+
+import type { Instant } from '#domain/kernel/decider.ts';
+import type { ReissueScope } from '#domain/pki/certificates/reissue.ts';
 import type { KnownCertificate } from './certificates.ts';
 import type { EnrolledPerson } from './people.ts';
 import type { ReadModels } from './read-models.ts';

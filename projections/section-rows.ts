@@ -1,5 +1,5 @@
 /** The sections of the gateway's state, each as rows for JSON: one table. No secret and no password hash is in it. */
-import type { Credentials } from '#domain/operators/credentials.ts';
+import type { Credentials } from '#domain/admin/operators/credentials.ts';
 import { KEY_ROWS } from './key-rows.ts';
 import { PDF_AND_WEBMAIL_ROWS } from './pdf-and-webmail-rows.ts';
 import type { ReadModels } from './read-models.ts';

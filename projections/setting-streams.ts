@@ -4,21 +4,21 @@ import {
   STAMPS_STREAM,
   stampPolicyDecider,
   stampsDecider,
-} from '#domain/audit/checkpoint-stamp.ts';
-import { BACKUP_PLAN_STREAM, backupPlanDecider, placeOf } from '#domain/backup/backup-plan.ts';
-import { certificateProfileDecider } from '#domain/certificates/certificate-profile.ts';
-import { ISSUING_STREAM, issuingDecider } from '#domain/certificates/issuing.ts';
-import { OWNER_NOTICE_STREAM, ownerNoticeDecider } from '#domain/certificates/owner-notice.ts';
-import { REISSUE_STREAM, reissueDecider } from '#domain/certificates/reissue.ts';
+} from '#domain/admin/audit/checkpoint-stamp.ts';
+import { BACKUP_PLAN_STREAM, backupPlanDecider, placeOf } from '#domain/admin/backup/backup-plan.ts';
+import { settingsDecider } from '#domain/admin/setup/settings-record.ts';
 import { KEY_HOME_STREAM, keyHomeDecider } from '#domain/cluster/key-home.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { UPGRADE_STREAM, upgradeDecider } from '#domain/cluster/upgrade.ts';
-import { type Decider, decodeEvent } from '#domain/decider.ts';
-import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/keys/company-key.ts';
-import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/keys/key-residence.ts';
+import { type Decider, decodeEvent } from '#domain/kernel/decider.ts';
 import { HELD_DIGEST_STREAM, heldDigestDecider } from '#domain/mail/held-digest.ts';
-import { SEATS_STREAM, seatsDecider } from '#domain/people/seats.ts';
-import { settingsDecider } from '#domain/setup/settings-record.ts';
+import { certificateProfileDecider } from '#domain/pki/certificates/certificate-profile.ts';
+import { ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
+import { OWNER_NOTICE_STREAM, ownerNoticeDecider } from '#domain/pki/certificates/owner-notice.ts';
+import { REISSUE_STREAM, reissueDecider } from '#domain/pki/certificates/reissue.ts';
+import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
+import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/pki/keys/key-residence.ts';
+import { SEATS_STREAM, seatsDecider } from '#domain/users/seats.ts';
 import type { RecordedEvent } from './recorded-event.ts';
 import { markOf, type StateRow } from './state-row.ts';
 

@@ -1,23 +1,29 @@
 /** What the sign-in of operators asks: its settings, each operator's credentials, and the sessions of the last hours. */
-import { decodeEvent } from '#domain/decider.ts';
-import { formatOf, LOG_FORMAT_STREAM, type LogFormatRaised, logFormatDecider } from '#domain/log-format.ts';
+
 import {
   type Credentials,
   type CredentialsEvent,
   credentialsDecider,
-} from '#domain/operators/credentials.ts';
+} from '#domain/admin/operators/credentials.ts';
 import {
   SESSION_ABSOLUTE_MS,
   type Session,
   type SessionEvent,
   sessionDecider,
-} from '#domain/operators/session.ts';
+} from '#domain/admin/operators/session.ts';
 import {
   SIGN_IN_STREAM,
   type SignInEvent,
   type SignInSettings,
   signInDecider,
-} from '#domain/operators/sign-in-settings.ts';
+} from '#domain/admin/operators/sign-in-settings.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import {
+  formatOf,
+  LOG_FORMAT_STREAM,
+  type LogFormatRaised,
+  logFormatDecider,
+} from '#domain/kernel/log-format.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
 
 const SESSIONS_FORMAT = formatOf({ kind: 'OperatorSignedIn', schema: 1 }) ?? 1;

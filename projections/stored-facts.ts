@@ -1,7 +1,7 @@
 /** Facts whose long text lies in a store; they look like all others, and a copy by `...` leaves that text out. */
-import type { Base64Url } from '#domain/canonical-json.ts';
-import type { CertificateFacts, CertificateUsage } from '#domain/certificates/certificate.ts';
-import type { PartnerKeyFacts } from '#domain/keys/partner-key.ts';
+import type { Base64Url } from '#domain/kernel/canonical-json.ts';
+import type { CertificateFacts, CertificateUsage } from '#domain/pki/certificates/certificate.ts';
+import type { PartnerKeyFacts } from '#domain/pki/keys/partner-key.ts';
 import type { TextStore } from './text-store.ts';
 
 export class StoredCertificate implements CertificateFacts {

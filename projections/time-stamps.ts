@@ -1,11 +1,12 @@
 /** The authorities that stamp our signatures with the time. */
+
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   TIME_STAMP_STREAM,
   type TimeStampEvent,
   type TimeStampServers,
   timeStampDecider,
-} from '#domain/certificates/time-stamp-servers.ts';
-import { decodeEvent } from '#domain/decider.ts';
+} from '#domain/pki/certificates/time-stamp-servers.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 export class TimeStampsProjection implements Projection<TimeStampServers> {

@@ -1,6 +1,6 @@
 /** The last upgrade of the gateways, and who has asked for it. */
 import { UPGRADE_STREAM, type Upgrade, type UpgradeEvent, upgradeDecider } from '#domain/cluster/upgrade.ts';
-import { decodeEvent } from '#domain/decider.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 export interface AskedUpgrade extends Upgrade {

@@ -1,23 +1,23 @@
 /** Webmail: the accounts of partners (never a secret), the servers, the policy. */
-import { addressKey } from '#domain/address/address.ts';
-import { decodeEvent } from '#domain/decider.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   type WebmailAccount,
   type WebmailAccountEvent,
   webmailAccountDecider,
-} from '#domain/webmail/webmail-account.ts';
+} from '#domain/partners/webmail/webmail-account.ts';
 import {
   WEBMAIL_POLICY_STREAM,
   type WebmailPolicy,
   type WebmailPolicyEvent,
   webmailPolicyDecider,
-} from '#domain/webmail/webmail-policy.ts';
+} from '#domain/partners/webmail/webmail-policy.ts';
 import {
   type WebmailServer,
   type WebmailServerEvent,
   type WebmailServerFacts,
   webmailServerDecider,
-} from '#domain/webmail/webmail-server.ts';
+} from '#domain/partners/webmail/webmail-server.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export interface NamedWebmailServer extends WebmailServerFacts {

@@ -1,6 +1,6 @@
 /** Completion for bash, zsh and fish, made of the table of commands. After an option that takes a value, the shell offers files. */
-import { COMMANDS } from '#node/cli/commands.ts';
-import { COMMON_OPTIONS, COMMON_SWITCHES, OTHER_COMMANDS } from '#node/cli/help.ts';
+import { COMMANDS } from '#node/admin/cli/commands.ts';
+import { COMMON_OPTIONS, COMMON_SWITCHES, OTHER_COMMANDS } from '#node/admin/cli/help.ts';
 
 /** What may follow the one or two words of a command, or no word at all. */
 interface Offer {

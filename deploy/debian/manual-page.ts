@@ -1,6 +1,6 @@
 /** `man sealgate`, made of the table of commands. */
-import { COMMANDS } from '#node/cli/commands.ts';
-import { COMMON_HELP, OTHER_COMMANDS } from '#node/cli/help.ts';
+import { COMMANDS } from '#node/admin/cli/commands.ts';
+import { COMMON_HELP, OTHER_COMMANDS } from '#node/admin/cli/help.ts';
 import type { Source } from './source.ts';
 
 /** In ASCII: `man` reads a page by the locale of its reader. */

@@ -17,7 +17,7 @@ import { lockfileOf, neededPackages } from './lockfile.ts';
 import { packageFolders } from './parts.ts';
 import { ROOT, runTool } from './run-tool.ts';
 
-const ADDON = join(ROOT, 'node/hsm/addon.ts');
+const ADDON = join(ROOT, 'node/pki/hsm/addon.ts');
 const NODE = `node-linux-${process.arch}`;
 
 /** Below `node_modules`. */
@@ -31,7 +31,7 @@ const LEFT_OUT = [
   // For other machines.
   `classic-level/prebuilds/!(linux-${process.arch})`,
   'classic-level/prebuilds/*/*.musl.node',
-  // `readSlice` in node/pdf/text/font-catalogue.ts reads two weights, as WOFF.
+  // `readSlice` in node/formats/pdf/text/font-catalogue.ts reads two weights, as WOFF.
   '@fontsource/*/{*.css,scss}',
   '@fontsource/*/files/!(*-[47]00-*.woff)',
 ];

@@ -40,7 +40,7 @@ export function builtCopy({ commit, dirty }: Source, isEarlier: boolean, folder:
   return folder;
 }
 
-/** What npm would install, without npm's launcher. `node/process/version.ts` reads the version. */
+/** What npm would install, without npm's launcher. `node/platform/runtime/version.ts` reads the version. */
 export function putProgram(
   sources: string,
   program: string,

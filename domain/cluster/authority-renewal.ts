@@ -5,8 +5,8 @@
  *
  * A step ends when every member has taken it, so all wait for one that is away, until it is back or removed, too.
  */
-import type { Base64Url } from '../canonical-json.ts';
-import type { Instant } from '../decider.ts';
+import type { Base64Url } from '#domain/kernel/canonical-json.ts';
+import type { Instant } from '#domain/kernel/decider.ts';
 import type { GatewayRole } from './gateway-role.ts';
 
 export interface NodeAuthority {

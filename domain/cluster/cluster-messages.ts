@@ -1,6 +1,6 @@
 /** What is asked of the cluster's decider, what it records, and what is known of a member (`cluster.ts`). */
-import type { Base64Url } from '../canonical-json.ts';
-import type { Instant } from '../decider.ts';
+import type { Base64Url } from '#domain/kernel/canonical-json.ts';
+import type { Instant } from '#domain/kernel/decider.ts';
 import type { NodeAuthorities, RenewalCommand, RenewalEvent } from './authority-renewal.ts';
 import type { DepartureCommand, DepartureEvent } from './departure.ts';
 import type { GatewayRole } from './gateway-role.ts';

@@ -5,7 +5,7 @@
  * standby). The first gateways vote; with the third member the first three do. Roles that follow from a command are
  * decided with it, in one batch.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '../decider.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import {
   advance,
   decideRenewal,

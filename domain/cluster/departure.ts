@@ -6,7 +6,7 @@
  *     │ └──▶ emptied, and stays so ─▶ called off: accepts mail again
  *     └────▶ given up: accepts mail again, and the reason stands until it is begun anew or called off
  */
-import { accept, type Decision, type Instant, refuse } from '../decider.ts';
+import { accept, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { GatewayRole } from './gateway-role.ts';
 import { rolesAfterRemoval, type VoterRefusal } from './voters.ts';
 

@@ -4,10 +4,10 @@
  *
  * Every gateway tells its token's wrapping key, and which of the others' its security officer has marked as trusted: a key
  * leaves a token only wrapped for one of these. A move is begun here and carried out by one gateway
- * (node/keys/process/replace-cluster-key.ts); one into the other direction takes its place.
+ * (node/pki/keys/process/replace-cluster-key.ts); one into the other direction takes its place.
  */
-import type { Base64Url } from '../canonical-json.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '../decider.ts';
+import type { Base64Url } from '#domain/kernel/canonical-json.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
 export const KEY_HOME_STREAM = 'cluster-key';
 

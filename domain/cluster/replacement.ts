@@ -1,9 +1,9 @@
 /**
  * Another member in the place of one: that it is wanted, and who was there when it was, so that the cluster can bring it
- * about (node/cluster/member/replacement-chore.ts). What has been done since is seen at the members. One at a time; stream
+ * about (node/cluster/membership/member/replacement-chore.ts). What has been done since is seen at the members. One at a time; stream
  * `replacement`.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '../decider.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { GatewayRole } from './gateway-role.ts';
 
 export const REPLACEMENT_STREAM = 'replacement';

@@ -1,13 +1,13 @@
 /**
  * A new version for all gateways, one after the other: that it is wanted, whose turn it is, and how far that one is. Each gateway
- * does its own steps (node/upgrade/own-turn.ts). One upgrade at a time; stream `upgrade`.
+ * does its own steps (node/host/upgrade/own-turn.ts). One upgrade at a time; stream `upgrade`.
  *
  *   wait ─▶ drain ─▶ install ─▶ check ─▶ accept ─▶ the next gateway, or complete
  *     └───────┴─────────┴─────────┴────────┴─────▶ stopped, until an operator goes on or calls it off
  *
  * The version before has to read every event that a new one writes here: they run side by side while they are written.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '../decider.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
 export const UPGRADE_STREAM = 'upgrade';
 

@@ -1,9 +1,9 @@
 /** What a mail's header says of who wrote it and how it came here. */
 
-import { addressListIn, parseFrom } from '#domain/address/address-list.ts';
-import { fieldsNamed, type Header } from '#domain/mime/header.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
-import type { Envelope } from '#domain/smtp/envelope.ts';
+import { addressListIn, parseFrom } from '#domain/formats/address/address-list.ts';
+import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { Envelope } from '#domain/formats/smtp/envelope.ts';
 import type { AuthorClaim } from './author.ts';
 import { isBounce } from './bounce.ts';
 import { hasCalendar } from './meeting-request.ts';

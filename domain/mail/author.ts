@@ -10,7 +10,7 @@
  * The own mail server decides who may send for whom. Calendar messages are the exception: any attendee can forward a meeting,
  * with added text, under its organiser's From address.
  */
-import { addressKey } from '#domain/address/address.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
 
 /** What the mail says of itself. */
 export interface AuthorClaim {

@@ -3,9 +3,9 @@
  *
  * `Autocrypt-Gossip`, in which one partner tells of another one's key, is never read.
  */
-import { addressKey } from '#domain/address/address.ts';
-import { fieldsNamed, type Header, type HeaderField, structuredField } from '#domain/mime/header.ts';
-import { isAscii } from '#domain/mime/text.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { fieldsNamed, type Header, type HeaderField, structuredField } from '#domain/formats/mime/header.ts';
+import { isAscii } from '#domain/formats/mime/text.ts';
 
 /** §2.1: larger fields are not to be sent, and not to be believed. */
 const FIELD_BYTES_MAX = 10 * 1024;

@@ -3,7 +3,7 @@
  *
  * Strict on purpose: what was altered in CBC mode has octets in it that no text has, and is not shown as one.
  */
-import { decodeText } from '#domain/text/decode-text.ts';
+import { decodeText } from '#domain/kernel/text/decode-text.ts';
 
 /** Windows-1252 beside ASCII: letters, and the signs that Western texts have. */
 const WESTERN = new Set([...Buffer.from('80848593949697a0a7abb0bb', 'hex'), ...range(0xc0, 0xff)]);

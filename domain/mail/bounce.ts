@@ -3,9 +3,9 @@
  * and read receipts (RFC 3834 §3.3, RFC 8098 §2). A report may quote a mail; a reply is as good as its writer's mail.
  */
 
-import { parseFrom } from '#domain/address/address-list.ts';
-import { firstValue } from '#domain/mime/header.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
+import { parseFrom } from '#domain/formats/address/address-list.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { isAutomatic } from './notice.ts';
 
 /** For a mail with the null reverse-path; what has no known form is a report, which is the careful side. */

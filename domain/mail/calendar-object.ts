@@ -1,8 +1,8 @@
 /** What rules need to know about an iCalendar part (RFC 5545): its method, and the files embedded in it. Pure. */
-import type { Octets } from '#domain/mime/octets.ts';
-import { gather, latin1Text } from '#domain/mime/text.ts';
-import { decodedBody } from '#domain/mime/transfer.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { gather, latin1Text } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
 /** Read in memory. A recurring meeting with hundreds of attendees and exceptions takes a fraction of this. */
 const CALENDAR_BYTES_MAX = 4 * 1024 * 1024;

@@ -3,15 +3,15 @@
  * A wrapper that cannot be inspected is marked as opaque. Ciphertext and archives are not looked into. Pure.
  */
 import { Buffer } from 'node:buffer';
-import { dispositionOf, fileNameOf, isWinmail } from '#domain/mime/attachment.ts';
-import { fieldsNamed, firstValue } from '#domain/mime/header.ts';
-import { lineRunsOf } from '#domain/mime/lines.ts';
-import { type Octets, octetsOf } from '#domain/mime/octets.ts';
-import { hasPartInEpilogue, unindentedParameters } from '#domain/mime/stray-text.ts';
-import { gather } from '#domain/mime/text.ts';
-import { decodedBody } from '#domain/mime/transfer.ts';
-import { type MimeEntity, parseMime } from '#domain/mime/tree.ts';
-import { isUuencode } from '#domain/mime/uuencode.ts';
+import { dispositionOf, fileNameOf, isWinmail } from '#domain/formats/mime/attachment.ts';
+import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
+import { lineRunsOf } from '#domain/formats/mime/lines.ts';
+import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { hasPartInEpilogue, unindentedParameters } from '#domain/formats/mime/stray-text.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
+import { isUuencode } from '#domain/formats/mime/uuencode.ts';
 import type { AttachmentFacts } from '#domain/policy/facts.ts';
 import { calendarLines, embedsFile, isCalendarPart } from './calendar-object.ts';
 import { signedCmsContent } from './cms-structure.ts';

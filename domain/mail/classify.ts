@@ -5,11 +5,12 @@
  * inside. "Encrypted" means for a mail from inside that all of it is: a mail with one encrypted attachment still
  * has to be encrypted.
  */
-import { addressKey } from '#domain/address/address.ts';
-import { addressListIn, parseFrom } from '#domain/address/address-list.ts';
-import { decodeEncodedWords } from '#domain/mime/encoded-word.ts';
-import { fieldsNamed, type Header } from '#domain/mime/header.ts';
-import type { PdfFacts } from '#domain/pdf/pdf-facts.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { addressListIn, parseFrom } from '#domain/formats/address/address-list.ts';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
+import type { PdfFacts } from '#domain/partners/pdf/pdf-facts.ts';
+import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import { commandsGiven } from '#domain/policy/commands-given.ts';
 import type {
   ClientFacts,
@@ -20,7 +21,6 @@ import type {
   PersonFacts,
   RecipientFacts,
 } from '#domain/policy/facts.ts';
-import type { WebmailFacts } from '#domain/webmail/webmail-facts.ts';
 
 import type { Author } from './author.ts';
 import { isBounce } from './bounce.ts';

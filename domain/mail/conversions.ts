@@ -1,7 +1,7 @@
 /** What the gateway's conversions could not carry over, and how the reader is told. The originals are attached to the message. */
-import { cleanLine } from '#domain/mime/subject.ts';
-import type { Language } from '#domain/people/mail-domain.ts';
-import { withoutSteering } from '#domain/text/direction.ts';
+import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { withoutSteering } from '#domain/kernel/text/direction.ts';
+import type { Language } from '#domain/users/mail-domain.ts';
 import { STATUS_TEXTS } from './status-texts.ts';
 
 export interface Conversions {

@@ -1,8 +1,8 @@
 /** What tells a deputy for whom a mail was: a word in front of the subject, and a field for programs. */
-import { textField } from '#domain/mime/header.ts';
-import { cleanLine, subjectOf } from '#domain/mime/subject.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
-import type { Language } from '#domain/people/mail-domain.ts';
+import { textField } from '#domain/formats/mime/header.ts';
+import { cleanLine, subjectOf } from '#domain/formats/mime/subject.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { Language } from '#domain/users/mail-domain.ts';
 import { type HeaderEdit, replaceNamed } from './rewrite.ts';
 
 const FOR: Readonly<Record<Language, string>> = { en: 'for', de: 'für', nl: 'voor', fr: 'pour' };

@@ -5,17 +5,17 @@
  * disarmed (SVG, very large HTML) becomes an attachment that opens as text; XML that is data keeps its type, and is no longer shown inline.
  */
 import { Buffer } from 'node:buffer';
-import type { SmallFile } from '#domain/mime/attach-files.ts';
-import { fileNameOf, isWinmail } from '#domain/mime/attachment.ts';
-import { encodeBase64 } from '#domain/mime/base64.ts';
-import { bodyText } from '#domain/mime/body-text.ts';
-import { firstValue, structuredField } from '#domain/mime/header.ts';
-import { type Octets, octetsOf } from '#domain/mime/octets.ts';
-import { formatParameterised } from '#domain/mime/parameters.ts';
-import { asciiBytes, gather, utf8Bytes } from '#domain/mime/text.ts';
-import { endedField } from '#domain/mime/tidy-field.ts';
-import { decodedBody } from '#domain/mime/transfer.ts';
-import { entitiesOf, type MimeEntity, PARTS_MAX, parseMime } from '#domain/mime/tree.ts';
+import type { SmallFile } from '#domain/formats/mime/attach-files.ts';
+import { fileNameOf, isWinmail } from '#domain/formats/mime/attachment.ts';
+import { encodeBase64 } from '#domain/formats/mime/base64.ts';
+import { bodyText } from '#domain/formats/mime/body-text.ts';
+import { firstValue, structuredField } from '#domain/formats/mime/header.ts';
+import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { formatParameterised } from '#domain/formats/mime/parameters.ts';
+import { asciiBytes, gather, utf8Bytes } from '#domain/formats/mime/text.ts';
+import { endedField } from '#domain/formats/mime/tidy-field.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, type MimeEntity, PARTS_MAX, parseMime } from '#domain/formats/mime/tree.ts';
 import { disarmHtml } from './html-disarm.ts';
 
 /** HTML is held as text while it is disarmed; a page of a newsletter has 100 KiB, a thread of years one MiB. */

@@ -6,7 +6,7 @@
  * from the null sender and never answers a mail that came from it (RFC 3834 §2, RFC 5321 §6.1).
  */
 import { Buffer } from 'node:buffer';
-import { multipart } from '#domain/mime/compose.ts';
+import { multipart } from '#domain/formats/mime/compose.ts';
 import {
   addressField,
   firstValue,
@@ -14,14 +14,14 @@ import {
   HeaderField,
   structuredField,
   textField,
-} from '#domain/mime/header.ts';
-import { encodeQuotedPrintable } from '#domain/mime/quoted-printable.ts';
-import { entityPieces } from '#domain/mime/split-header.ts';
-import { subjectOf } from '#domain/mime/subject.ts';
-import { asciiBytes, isAscii, latin1Text, utf8Bytes } from '#domain/mime/text.ts';
-import { tidyField } from '#domain/mime/tidy-field.ts';
-import { inOwnWords, type NoticeText } from '#domain/notices/notice-template.ts';
-import type { Language } from '#domain/people/mail-domain.ts';
+} from '#domain/formats/mime/header.ts';
+import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
+import { entityPieces } from '#domain/formats/mime/split-header.ts';
+import { subjectOf } from '#domain/formats/mime/subject.ts';
+import { asciiBytes, isAscii, latin1Text, utf8Bytes } from '#domain/formats/mime/text.ts';
+import { tidyField } from '#domain/formats/mime/tidy-field.ts';
+import { inOwnWords, type NoticeText } from '#domain/partners/notices/notice-template.ts';
+import type { Language } from '#domain/users/mail-domain.ts';
 import { dateText } from './date-text.ts';
 import { REPORT_TEXTS, type ReportKind, reportLanguages } from './report-texts.ts';
 

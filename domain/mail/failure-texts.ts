@@ -2,8 +2,8 @@
  * Why a mail could not go on, for people who read a delivery report. They name no host, policy, key or setting, because a
  * report may go to a stranger.
  */
-import type { FailureName } from '#domain/outcome.ts';
-import type { Language } from '#domain/people/mail-domain.ts';
+import type { FailureName } from '#domain/kernel/outcome.ts';
+import type { Language } from '#domain/users/mail-domain.ts';
 
 export const FAILURE_TEXTS: Record<FailureName, Record<Language, string>> = {
   'recipient-key-missing': {

@@ -1,8 +1,8 @@
 /** Mail clients disagree about the name of a file when its header fields conflict or are malformed. Rules see every reading. Pure. */
-import { decodeEncodedWords, decodeLikeOthers } from '#domain/mime/encoded-word.ts';
-import { firstValue } from '#domain/mime/header.ts';
-import { parseParameterised } from '#domain/mime/parameters.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
+import { decodeEncodedWords, decodeLikeOthers } from '#domain/formats/mime/encoded-word.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { parseParameterised } from '#domain/formats/mime/parameters.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
 const DOCUMENT_TYPES = new Map([
   ['.pdf', 'application/pdf'],

@@ -1,8 +1,8 @@
 /** Files that are encoded into a plain text, which mail clients show as attachments: uuencode, yEnc, BinHex, OpenPGP. Pure. */
 import { Buffer } from 'node:buffer';
-import { lineRunsOf, linesIn } from '#domain/mime/lines.ts';
-import { cleanLine } from '#domain/mime/subject.ts';
-import { fieldText } from '#domain/mime/text.ts';
+import { lineRunsOf, linesIn } from '#domain/formats/mime/lines.ts';
+import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { fieldText } from '#domain/formats/mime/text.ts';
 import type { AttachmentFacts } from '#domain/policy/facts.ts';
 import { startsUnencrypted } from './openpgp-structure.ts';
 

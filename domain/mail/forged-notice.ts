@@ -5,9 +5,9 @@
  * Only the words that make a reader believe go, with a mark in their place: an answer quotes the notice that its first mail had.
  * Where they stand in a signed text, its signature goes too: the reader's program would else vouch for them.
  */
-import { placedSkeleton, skeletonOf } from '#domain/address/look-alike.ts';
-import type { Octets } from '#domain/mime/octets.ts';
-import { entitiesOf, type MimeEntity } from '#domain/mime/tree.ts';
+import { placedSkeleton, skeletonOf } from '#domain/formats/address/look-alike.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { BODY_FRAMES } from './body-notice.ts';
 import { STATUS_TEXTS } from './status-texts.ts';
 import {

@@ -2,12 +2,12 @@
  * Removes what looks like our status from a foreign mail: field names in look-alike letters, subject tags
  * with invisible characters, other brackets, inside encoded words of any charset.
  */
-import { joinSkeleton, skeletonOf, skeletonOfCharacter } from '#domain/address/look-alike.ts';
-import { decodeEncodedWords, decodeLikeOthers } from '#domain/mime/encoded-word.ts';
-import { textField } from '#domain/mime/header.ts';
-import { cleanLine } from '#domain/mime/subject.ts';
-import { fieldText } from '#domain/mime/text.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
+import { joinSkeleton, skeletonOf, skeletonOfCharacter } from '#domain/formats/address/look-alike.ts';
+import { decodeEncodedWords, decodeLikeOthers } from '#domain/formats/mime/encoded-word.ts';
+import { textField } from '#domain/formats/mime/header.ts';
+import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { fieldText } from '#domain/formats/mime/text.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { HeaderEdit } from './rewrite.ts';
 import { SUBJECT_TAGS } from './subject-tags.ts';
 

@@ -2,10 +2,10 @@
  * Which copies can leave as one mail: the same outcome, the same version, and nobody learns of a blind copy.
  */
 
-import { addressKey } from '#domain/address/address.ts';
-import { withAddress } from '#domain/address/with-address.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { withAddress } from '#domain/formats/address/with-address.ts';
+import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
-import type { EnvelopeRecipient } from '#domain/smtp/envelope.ts';
 import { conversionWords } from './conversions.ts';
 import type { PlannedMail, Version } from './line.ts';
 

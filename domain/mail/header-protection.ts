@@ -7,14 +7,14 @@
  * The legacy display element (RFC 9788 §5.2.2, optional) is not made: a gateway does not write into the text.
  */
 import { Buffer } from 'node:buffer';
-import { isNeverProtected, isShown, isTrace } from '#domain/mime/field-classes.ts';
-import { inspect, isSevenBit } from '#domain/mime/findings.ts';
-import { type HeaderField, structuredField } from '#domain/mime/header.ts';
-import { formatParameterised } from '#domain/mime/parameters.ts';
-import { contentFields, isContentField } from '#domain/mime/split-header.ts';
-import { asciiBytes, bufferOver, latin1Text } from '#domain/mime/text.ts';
-import { tidyField } from '#domain/mime/tidy-field.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
+import { isNeverProtected, isShown, isTrace } from '#domain/formats/mime/field-classes.ts';
+import { inspect, isSevenBit } from '#domain/formats/mime/findings.ts';
+import { type HeaderField, structuredField } from '#domain/formats/mime/header.ts';
+import { formatParameterised } from '#domain/formats/mime/parameters.ts';
+import { contentFields, isContentField } from '#domain/formats/mime/split-header.ts';
+import { asciiBytes, bufferOver, latin1Text } from '#domain/formats/mime/text.ts';
+import { tidyField } from '#domain/formats/mime/tidy-field.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
 /** RFC 5322 §2.1.1 */
 const LINE_SHOULD = 78;

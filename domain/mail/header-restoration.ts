@@ -6,15 +6,15 @@
  * valid signature is of that address; otherwise the outer one stays and the difference is reported (§4.4).
  */
 import { Buffer } from 'node:buffer';
-import { addressKey } from '#domain/address/address.ts';
-import { parseFrom } from '#domain/address/address-list.ts';
-import { dispositionOf } from '#domain/mime/attachment.ts';
-import { isNeverProtected, isShown, isStructural, isTrace } from '#domain/mime/field-classes.ts';
-import { type Header, type HeaderField, structuredField } from '#domain/mime/header.ts';
-import { formatParameterised } from '#domain/mime/parameters.ts';
-import { isContentField } from '#domain/mime/split-header.ts';
-import { endedField } from '#domain/mime/tidy-field.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { parseFrom } from '#domain/formats/address/address-list.ts';
+import { dispositionOf } from '#domain/formats/mime/attachment.ts';
+import { isNeverProtected, isShown, isStructural, isTrace } from '#domain/formats/mime/field-classes.ts';
+import { type Header, type HeaderField, structuredField } from '#domain/formats/mime/header.ts';
+import { formatParameterised } from '#domain/formats/mime/parameters.ts';
+import { isContentField } from '#domain/formats/mime/split-header.ts';
+import { endedField } from '#domain/formats/mime/tidy-field.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
 interface RestoredHeader {
   /** Header of the opened mail, complete but for the empty line: outer traces, inner fields, inner Content fields. */

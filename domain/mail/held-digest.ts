@@ -4,7 +4,7 @@
  *
  * Stream `held-digest`.
  */
-import { accept, type Decider, type Decision, type Instant, refuse } from '../decider.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
 export const HELD_DIGEST_STREAM = 'held-digest';
 

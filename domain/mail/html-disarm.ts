@@ -5,7 +5,7 @@
  * Formatting and embedded images stay. Link targets become text in a form that clients do not turn back into links.
  * Disarming the result again changes nothing.
  */
-import { withoutSteering } from '#domain/text/direction.ts';
+import { withoutSteering } from '#domain/kernel/text/direction.ts';
 import { isSafeValue, SafeStyles } from './html-style.ts';
 import { attributesOf, decodeReferences, htmlTokens, REFERENCE } from './html-tokens.ts';
 

@@ -3,7 +3,7 @@
  *
  * Streams `mail/<spoolId>`, and `mail/to-<domain>`. It has no state: whether the mail is still there is known to its folder alone.
  */
-import { accept, type Decider, type Instant } from '../decider.ts';
+import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 
 export const mailStream = (spoolId: string): string => `mail/${spoolId}`;
 /** Of what is done with all waiting mails for a domain. */

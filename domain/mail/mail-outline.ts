@@ -2,11 +2,11 @@
  * What an operator may see of a mail that is held: where its header says that it comes from and goes, and the tree of its
  * parts. Never the subject, a text, or what a part holds. Pure.
  */
-import { fileNameOf } from '#domain/mime/attachment.ts';
-import { decodeEncodedWords } from '#domain/mime/encoded-word.ts';
-import type { Octets } from '#domain/mime/octets.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
-import { withoutSteering } from '#domain/text/direction.ts';
+import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { withoutSteering } from '#domain/kernel/text/direction.ts';
 import { protectionOf } from './protection-kind.ts';
 import type { Technology } from './verdict.ts';
 

@@ -1,8 +1,8 @@
 /** Whether a whole message is a meeting request, a reply to one or a cancellation (RFC 6047), and nothing else. Pure. */
-import { dispositionOf, fileNameOf } from '#domain/mime/attachment.ts';
-import { firstValue } from '#domain/mime/header.ts';
-import type { Octets } from '#domain/mime/octets.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
+import { dispositionOf, fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { calendarLines, embedsFile, eventMethodOf, isCalendarPart } from './calendar-object.ts';
 import { carriedFiles } from './carried-files.ts';
 

@@ -11,10 +11,10 @@ import {
   namedAddressField,
   structuredField,
   textField,
-} from '#domain/mime/header.ts';
-import { encodeQuotedPrintable } from '#domain/mime/quoted-printable.ts';
-import { entityPieces } from '#domain/mime/split-header.ts';
-import { utf8Bytes } from '#domain/mime/text.ts';
+} from '#domain/formats/mime/header.ts';
+import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
+import { entityPieces } from '#domain/formats/mime/split-header.ts';
+import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import { dateText } from './date-text.ts';
 import { referenceFields } from './dsn.ts';
 

@@ -1,5 +1,5 @@
 /** Removes the tags that the gateway writes for its own users from a subject, so that replies do not carry them outside. Pure. */
-import { commandWord } from '#domain/mime/subject.ts';
+import { commandWord } from '#domain/formats/mime/subject.ts';
 import { isDeputyMark } from './deputy-mark.ts';
 import { SUBJECT_TAGS } from './subject-tags.ts';
 

@@ -2,10 +2,10 @@
  * What rules may ask about a mail itself, read from its header and structure.
  */
 
-import { firstValue, type Header } from '#domain/mime/header.ts';
-import type { Octets } from '#domain/mime/octets.ts';
-import { markedWords, subjectForRules } from '#domain/mime/subject.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
+import { firstValue, type Header } from '#domain/formats/mime/header.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { markedWords, subjectForRules } from '#domain/formats/mime/subject.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { AttachmentFacts } from '#domain/policy/facts.ts';
 import { carriedFiles } from './carried-files.ts';
 import { isMeetingRequest } from './meeting-request.ts';

@@ -3,11 +3,11 @@
  * message from encryption; whole-encryption.ts decides that.
  */
 import { Buffer } from 'node:buffer';
-import { fileNameOf } from '#domain/mime/attachment.ts';
-import type { Octets } from '#domain/mime/octets.ts';
-import { bufferOver, gather, latin1Text } from '#domain/mime/text.ts';
-import { decodedBody, decodedFront } from '#domain/mime/transfer.ts';
-import { entitiesOf, type MimeEntity } from '#domain/mime/tree.ts';
+import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { bufferOver, gather, latin1Text } from '#domain/formats/mime/text.ts';
+import { decodedBody, decodedFront } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { isUnencryptedArmour } from './openpgp-structure.ts';
 import type { Technology } from './verdict.ts';
 

@@ -4,7 +4,7 @@
  * The gateway's own name is the one that the first organisation, or the data centre, has given it. People of another
  * organisation get these mails from their own mail domain.
  */
-import { FIRST_ORGANISATION } from '#domain/people/organisation.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 
 /** `organisation`: of the address; null or absent: it is a stranger's, or there is one organisation only. */
 export function reportDomain(to: string, hostname: string, organisation: string | null | undefined): string {

@@ -2,7 +2,7 @@
  * Texts for people in delivery reports. They name no host, policy, key or setting.
  */
 
-import type { Language } from '#domain/people/mail-domain.ts';
+import type { Language } from '#domain/users/mail-domain.ts';
 
 export type ReportKind = 'failed' | 'delayed' | 'relayed';
 

@@ -4,9 +4,9 @@
  *
  * The status field only shows the intent, so its MAC is not checked: the result goes to the owner of the keys.
  */
-import { addressKey } from '#domain/address/address.ts';
-import { firstValue } from '#domain/mime/header.ts';
-import { entitiesOf } from '#domain/mime/tree.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { entitiesOf } from '#domain/formats/mime/tree.ts';
 import type { ParsedMail } from './line.ts';
 
 export function asksForRetry({ header, entity }: ParsedMail, recipient: string): boolean {

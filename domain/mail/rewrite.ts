@@ -2,8 +2,8 @@
  * Changes to a mail's header while every other octet stays as it is.
  */
 
-import type { Header } from '#domain/mime/header.ts';
-import type { Octets } from '#domain/mime/octets.ts';
+import type { Header } from '#domain/formats/mime/header.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
 
 /** Offsets are those of the mail; `bytes` are whole fields with their line ends. */
 export type HeaderEdit =

@@ -6,7 +6,7 @@
  * `%` and `!` of bounce addresses, dots at odd places as some mobile providers give them out (kept in quotes, which says
  * the same), domains with an underscore or a dot at their end.
  */
-import { type AddressRefusal, canonicalDomain, parseMailbox } from '#domain/address/address.ts';
+import { type AddressRefusal, canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 
 type SenderPath =
   | { readonly ok: true; readonly address: string }

@@ -7,8 +7,8 @@
  *
  * Some programs write a field for each of these properties instead, or as well: `msip_label_<GUID>_name: Confidential`.
  */
-import { decodeEncodedWords } from '#domain/mime/encoded-word.ts';
-import type { Header } from '#domain/mime/header.ts';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import type { Header } from '#domain/formats/mime/header.ts';
 import type { SensitivityLabel } from '#domain/policy/facts.ts';
 
 const LABELS_MAX = 50; // Each organisation on the way of a mail adds one.

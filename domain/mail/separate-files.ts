@@ -3,14 +3,14 @@
  *
  * What belongs to a signature, a page of text or a meeting stays where it is; all other octets stay as they are.
  */
-import { attachmentsOf } from '#domain/mime/attachment.ts';
-import { structuredField } from '#domain/mime/header.ts';
-import { withoutFiles } from '#domain/mime/loose-files.ts';
-import type { Octets } from '#domain/mime/octets.ts';
-import { encodeQuotedPrintable } from '#domain/mime/quoted-printable.ts';
-import { contentFields, entityPieces, messageFields } from '#domain/mime/split-header.ts';
-import { asciiBytes, gather, utf8Bytes } from '#domain/mime/text.ts';
-import { type MimeEntity, parseMime } from '#domain/mime/tree.ts';
+import { attachmentsOf } from '#domain/formats/mime/attachment.ts';
+import { structuredField } from '#domain/formats/mime/header.ts';
+import { withoutFiles } from '#domain/formats/mime/loose-files.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
+import { contentFields, entityPieces, messageFields } from '#domain/formats/mime/split-header.ts';
+import { asciiBytes, gather, utf8Bytes } from '#domain/formats/mime/text.ts';
+import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import { type BodyWord, withBodyNotice } from './body-notice.ts';
 
 const CALENDAR = /^(?:text\/calendar|application\/ics)$/;

@@ -9,13 +9,13 @@
  * the report; each line ends with LF.
  */
 import { Buffer } from 'node:buffer';
-import { parseFrom } from '#domain/address/address-list.ts';
-import { decodeEncodedWords } from '#domain/mime/encoded-word.ts';
-import { fieldsNamed, type Header, structuredField, textField } from '#domain/mime/header.ts';
-import { cleanLine, subjectOf } from '#domain/mime/subject.ts';
-import { utf8Bytes } from '#domain/mime/text.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
-import type { Language } from '#domain/people/mail-domain.ts';
+import { parseFrom } from '#domain/formats/address/address-list.ts';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { fieldsNamed, type Header, structuredField, textField } from '#domain/formats/mime/header.ts';
+import { cleanLine, subjectOf } from '#domain/formats/mime/subject.ts';
+import { utf8Bytes } from '#domain/formats/mime/text.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { Language } from '#domain/users/mail-domain.ts';
 import { type Conversions, conversionNotices, conversionWords } from './conversions.ts';
 import { type HeaderEdit, replaceNamed } from './rewrite.ts';
 import { STATUS_TEXTS, type StatusTexts } from './status-texts.ts';

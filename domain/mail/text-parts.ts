@@ -2,15 +2,15 @@
  * The texts that a reader sees in a mail, and the mail with other ones. What is not replaced keeps its octets.
  */
 import { Buffer } from 'node:buffer';
-import { dispositionOf, fileNameOf } from '#domain/mime/attachment.ts';
-import { bodyText } from '#domain/mime/body-text.ts';
-import { decodeCharset } from '#domain/mime/encoded-word.ts';
-import { joinOctets, type Octets, octetsOf, windowOf } from '#domain/mime/octets.ts';
-import { encodeQuotedPrintable } from '#domain/mime/quoted-printable.ts';
-import { contentFields, entityPieces, messageFields } from '#domain/mime/split-header.ts';
-import { gather, utf8Bytes } from '#domain/mime/text.ts';
-import { decodedBody } from '#domain/mime/transfer.ts';
-import { entitiesOf, type MimeEntity } from '#domain/mime/tree.ts';
+import { dispositionOf, fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { bodyText } from '#domain/formats/mime/body-text.ts';
+import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
+import { joinOctets, type Octets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
+import { contentFields, entityPieces, messageFields } from '#domain/formats/mime/split-header.ts';
+import { gather, utf8Bytes } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { protectionOf } from './protection-kind.ts';
 
 /** A text is held as a whole while it is changed; a thread of years has one MiB. */

@@ -3,12 +3,12 @@
  * encrypted structure, with nothing readable before, after or beside it. Pure.
  */
 import { Buffer } from 'node:buffer';
-import { isMailboxLine } from '#domain/mime/header.ts';
-import { linesOf } from '#domain/mime/lines.ts';
-import type { Octets } from '#domain/mime/octets.ts';
-import { decodedBody } from '#domain/mime/transfer.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
-import { isUuencode } from '#domain/mime/uuencode.ts';
+import { isMailboxLine } from '#domain/formats/mime/header.ts';
+import { linesOf } from '#domain/formats/mime/lines.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { isUuencode } from '#domain/formats/mime/uuencode.ts';
 import { expectContent, unlessUnexpected } from './byte-reader.ts';
 import { isEnvelopedCms } from './cms-structure.ts';
 import { isEncryptedOpenPgp } from './openpgp-structure.ts';

@@ -2,7 +2,7 @@
  * Whether a partner has written a mail in a browser, signed in: in the portal or in webmail. Such a mail came protected, so nothing of
  * it goes back in clear. Pure.
  */
-import type { SessionFacts } from '../smtp/envelope.ts';
+import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
 
 export interface WrittenIn {
   readonly place: 'portal' | 'webmail';

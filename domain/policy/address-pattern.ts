@@ -4,8 +4,8 @@
  * An address in a mail is canonical (`address.ts`): domain in lower case as A-labels. A pattern that is written otherwise
  * would never match, and the rule that it stands in would never hold.
  */
-import { canonicalDomain, parseMailbox } from '#domain/address/address.ts';
-import { writtenAddresses } from '#domain/address/written-addresses.ts';
+import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
+import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
 import { isRegExp, regExpProblem } from './regexp-pattern.ts';
 
 /** `/one/, /two/`: no address holds a comma behind a slash and a slash behind that. */

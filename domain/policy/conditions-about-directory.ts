@@ -1,6 +1,6 @@
 /** Conditions about what the directory of people says of sender and recipient. */
 import { z } from 'zod';
-import { attributeName } from '#domain/people/attribute-names.ts';
+import { attributeName } from '#domain/users/attribute-names.ts';
 import { type ConditionRow, type Says, text } from './condition-row.ts';
 import { type MailFacts, type PersonFacts, type RecipientFacts, UNLISTED } from './facts.ts';
 import { askedProblems, compileAsked, type NamedLists } from './named-lists.ts';

@@ -2,7 +2,7 @@
  * The record of a decision: all that it saw and what came of it, so that it can be made again, with the same rule book or with
  * another one. Pure.
  *
- * It holds subjects, names of attachments and what is known of people: it lies sealed (node/decisions/). Never a body.
+ * It holds subjects, names of attachments and what is known of people: it lies sealed (node/storage/decisions/). Never a body.
  */
 import type { Condition } from './condition.ts';
 import { type BookOf, type DecisionView, decide } from './decide.ts';

@@ -1,7 +1,7 @@
 /**
  * What a rule may ask about a mail and about one of its recipients, taken from one snapshot at one log position.
  */
-import type { Zone } from '#domain/smtp/envelope.ts';
+import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { CheckResults } from './mail-authentication.ts';
 
 export type Direction = 'outgoing' | 'incoming' | 'internal' | 'relay';
@@ -23,9 +23,9 @@ export interface SensitivityLabel {
   readonly name: string;
 }
 
-/** What the directory of people says of somebody (node/protect/answers/people-directory.ts). */
+/** What the directory of people says of somebody (node/mail/protect/answers/people-directory.ts). */
 export interface PersonFacts {
-  /** `department` → its values; the names are those of domain/people/attribute-names.ts. */
+  /** `department` → its values; the names are those of domain/users/attribute-names.ts. */
   readonly attributes: Readonly<Record<string, readonly string[]>>;
   /** With the groups that these are in. */
   readonly groups: readonly string[];

@@ -2,7 +2,7 @@
  * Subject commands that every rule book has: `{send_keys}`, `{send_keys_pgp}` and `{send_keys_smime}` let the sender's keys
  * and certificates go along. A book may rename them among its own commands (docs/rules.md).
  */
-import { commandWord, wordsInBraces } from '#domain/mime/subject.ts';
+import { commandWord, wordsInBraces } from '#domain/formats/mime/subject.ts';
 import { typoTarget } from './commands-given.ts';
 import type { SignMethod } from './facts.ts';
 

@@ -1,5 +1,5 @@
 /** People whom a rule names beside the recipients of a mail: who gets it too, and who is told of it. Pure. */
-import { parseMailbox } from '#domain/address/address.ts';
+import { parseMailbox } from '#domain/formats/address/address.ts';
 import type { Action } from './actions.ts';
 import { type CompiledRuleBook, chooseRule } from './compile.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';

@@ -1,7 +1,7 @@
 /**
  * Patterns of addresses and texts in rules: exact, wildcard, domain, subdomains, regular expression.
  */
-import { comparable } from '#domain/text/comparable.ts';
+import { comparable } from '#domain/kernel/text/comparable.ts';
 import { addressPatterns } from './address-pattern.ts';
 import { compileRegExp } from './regexp-pattern.ts';
 

@@ -1,8 +1,8 @@
 /**
  * Decides for one recipient: which rule, which copies leave, how each is protected, or why none does. Pure.
  */
-import { addressKey } from '#domain/address/address.ts';
-import type { FailureName } from '#domain/outcome.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import type { FailureName } from '#domain/kernel/outcome.ts';
 import { type Action, isMoved, type Pass } from './actions.ts';
 import { isTypoCommand } from './commands-given.ts';
 import { type CompiledRuleBook, chooseRule } from './compile.ts';

@@ -5,7 +5,7 @@
  * fact that is a function of a name, such as a header field, is recorded with the answers that it gave while it was
  * watched; read back, it gives these, and `NotRecorded` for every other name. Pure.
  */
-import { fromBase64Url, toBase64Url } from '#domain/canonical-json.ts';
+import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 
 type ByName = (name: string) => unknown;
 

@@ -1,5 +1,5 @@
 /** Patterns between slashes: regular expressions that cannot take long, whatever text they are asked about. */
-import { linearRegExp } from '#domain/text/linear-regexp.ts';
+import { linearRegExp } from '#domain/kernel/text/linear-regexp.ts';
 
 export const isRegExp = (pattern: string): boolean =>
   pattern.length > 1 && pattern.startsWith('/') && pattern.endsWith('/');

@@ -7,8 +7,8 @@
  * the decider reads it again.
  */
 
-import { commandWord } from '#domain/mime/subject.ts';
-import { accept, type Decider, type Decision, type Instant, refuse } from '../decider.ts';
+import { commandWord } from '#domain/formats/mime/subject.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { Action } from './actions.ts';
 import { typoTarget } from './commands-given.ts';
 import { CONDITION_KINDS, schemaOfCondition } from './condition.ts';

@@ -6,12 +6,12 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import type { HeldRow, QueueRow } from '#node/web/queue/queue-port.ts';
+import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-port.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../support/node/send/next-hop.ts';
+import { type NextHop, nextHop } from '../support/node/mail/send/next-hop.ts';
 import { runningCommand } from './running-command.ts';
 
 const WITHIN_MS = 120_000;

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { authorityFile } from '#node/cluster/authorities/node-certificates.ts';
-import { examineForInit, examineForJoin } from '#node/cluster/engine/external-engine.ts';
+import { authorityFile } from '#node/cluster/membership/authorities/node-certificates.ts';
+import { examineForInit, examineForJoin } from '#node/cluster/membership/engine/external-engine.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';

@@ -6,15 +6,15 @@ import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
-import { issueCertificates } from '#node/cluster/authorities/issue-certificates.ts';
-import { authorityFile, pemOf } from '#node/cluster/authorities/node-certificates.ts';
-import type { NodeCertificate } from '#node/cluster/certificate-names.ts';
-import type { KnownMember } from '#node/cluster/cluster-file.ts';
-import { endpointOf } from '#node/cluster/engine/own-engine.ts';
-import { hostsOfMember } from '#node/cluster/own-addresses.ts';
-import type { Layout } from '#node/config/layout.ts';
-import { keysClient } from '#node/keys/client.ts';
-import { peerClient, splitAddress } from '#node/peer/link/peer-client.ts';
+import { issueCertificates } from '#node/cluster/membership/authorities/issue-certificates.ts';
+import { authorityFile, pemOf } from '#node/cluster/membership/authorities/node-certificates.ts';
+import type { NodeCertificate } from '#node/cluster/membership/certificate-names.ts';
+import type { KnownMember } from '#node/cluster/membership/cluster-file.ts';
+import { endpointOf } from '#node/cluster/membership/engine/own-engine.ts';
+import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
+import { peerClient, splitAddress } from '#node/cluster/peer/link/peer-client.ts';
+import { keysClient } from '#node/pki/keys/client.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
 
 const ASK_MS = 60_000; // Who is let in is answered at once, but on a busy machine.
 const FIRST_SERIES = 1;

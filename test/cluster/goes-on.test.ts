@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { DrainState } from '#node/shadow/drain-protocol.ts';
-import type { ClusterStatus } from '#node/web/cluster/cluster-port.ts';
+import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-port.ts';
+import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';

@@ -6,14 +6,14 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { DkimKeysRow } from '#node/web/dkim/dkim-port.ts';
+import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-port.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { comesToRest } from '../support/gateway/disk-changes.ts';
 import { publishRules, selectorsIn } from '../support/gateway/dkim-stage.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
-import { SmtpTalk } from '../support/node/receive/smtp-talk.ts';
+import { SmtpTalk } from '../support/node/mail/receive/smtp-talk.ts';
 
 const WITHIN_MS = 30_000;
 const OURS = 'ours.example';

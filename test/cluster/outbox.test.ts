@@ -6,10 +6,10 @@
 import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { after, before, describe, it } from 'node:test';
-import type { Page } from '#node/web/api/admin-request.ts';
-import { REQUEST_HEADER } from '#node/web/api/request-guard.ts';
-import type { AuditRow } from '#node/web/audit/audit-port.ts';
-import type { GatewayStatus } from '#node/web/status/status-port.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { Page } from '#node/admin/server/api/admin-request.ts';
+import { REQUEST_HEADER } from '#node/admin/server/api/request-guard.ts';
 import { stopEngines } from '../support/cluster/etcd-leash.ts';
 import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { childrenOf } from '../support/fault/process-tree.ts';

@@ -15,7 +15,7 @@ import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../support/node/send/next-hop.ts';
+import { type NextHop, nextHop } from '../support/node/mail/send/next-hop.ts';
 import { type Replacing, replacing } from './replacing.ts';
 import { tellsCondition } from './tells-condition.ts';
 

@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { HeldRow } from '#node/web/queue/queue-port.ts';
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-port.ts';
 import { dies } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { ownersOf, untilTwoCopies } from '../support/cluster/two-copies.ts';
@@ -14,7 +14,7 @@ import { acceptMessage, quarantineByRule } from '../support/cluster/waiting-mess
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../support/node/send/next-hop.ts';
+import { type NextHop, nextHop } from '../support/node/mail/send/next-hop.ts';
 
 const WITHIN_MS = 120_000;
 const CHANGES = 30;

@@ -18,7 +18,7 @@ import { passwordIn, pdfOf } from '../support/gateway/pdf-partner.ts';
 import { alice, pdfStage } from '../support/gateway/pdf-stage.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
-import { readByPdfJs } from '../support/node/pdf/pdf-reader.ts';
+import { readByPdfJs } from '../support/node/formats/pdf/pdf-reader.ts';
 import { type PortalFront, portalFront } from './portal-front.ts';
 
 const PUBLIC = 'https://portal.example.org';

@@ -8,11 +8,11 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Page } from '#node/web/api/admin-request.ts';
-import type { AuditRow } from '#node/web/audit/audit-port.ts';
-import type { HeldRow } from '#node/web/queue/queue-port.ts';
-import type { Alarm } from '#node/web/status/alarms.ts';
-import type { GatewayStatus } from '#node/web/status/status-port.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { Alarm } from '#node/admin/features/monitoring/status/alarms.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { dies } from '../support/cluster/kill-gateway.ts';
 import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { freePort } from '../support/free-port.ts';

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { readClusterFile, writeClusterFile } from '#node/cluster/cluster-file.ts';
+import { readClusterFile, writeClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { dies } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { acceptMessage } from '../support/cluster/waiting-messages.ts';

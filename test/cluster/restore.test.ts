@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { newAgeKey } from '#node/backup/format/age-file.ts';
+import { newAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { stopEngines } from '../support/cluster/etcd-leash.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { untilTwoCopies } from '../support/cluster/two-copies.ts';

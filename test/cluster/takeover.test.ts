@@ -13,7 +13,7 @@ import { childrenOf } from '../support/fault/process-tree.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../support/node/send/next-hop.ts';
+import { type NextHop, nextHop } from '../support/node/mail/send/next-hop.ts';
 
 const WITHIN_MS = 180_000;
 const LOAD_MAILS = 100; // Many are under way, and many are done and discarded, when the gateway dies.

@@ -1,6 +1,6 @@
 /** A gateway says how its cluster is in every place where it is asked: `/readyz`, metrics, the cluster's status, the command line. */
 import assert from 'node:assert/strict';
-import type { ClusterCondition } from '#node/web/cluster/cluster-condition.ts';
+import type { ClusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import { cli, type ScratchCluster } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';

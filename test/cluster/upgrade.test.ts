@@ -3,12 +3,12 @@
  * side by side. While one is old nobody writes what it does not read; afterwards the old version does not start any more.
  *
  * The old version is the same program that announces, writes and accepts only the format of the log that 33c3f97 reads
- * (SEALGATE_TEST_READS_FORMAT, node/ledger/log/own-format.ts): a real older one is not to be had in a checkout without history.
+ * (SEALGATE_TEST_READS_FORMAT, node/storage/ledger/log/own-format.ts): a real older one is not to be had in a checkout without history.
  * @story
  */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import type { PdfPolicy } from '#domain/pdf/pdf-policy.ts';
+import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
 import { ClusterStage, wrongOf } from '../support/fault/cluster-stage.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 

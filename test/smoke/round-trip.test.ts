@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { ImportReport } from '#node/web/certificates/certificates-port.ts';
+import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
 import { type GnupgPartner, gnupgPartner } from '../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.ts';
 import { addOurDomain } from '../support/gateway/our-domain.ts';
@@ -14,7 +14,7 @@ import { passwordIn, pdfOf } from '../support/gateway/pdf-partner.ts';
 import { pdfStage } from '../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
-import { readByPdfJs } from '../support/node/pdf/pdf-reader.ts';
+import { readByPdfJs } from '../support/node/formats/pdf/pdf-reader.ts';
 
 const ALICE = 'alice@example.org';
 const SMIME_PARTNER = 'bob@smime.example';

@@ -3,7 +3,7 @@
  */
 
 import { createTRPCClient, httpBatchLink, TRPCClientError } from '@trpc/client';
-import type { AdminRouter } from '../../../node/web/admin-router.ts';
+import type { AdminRouter } from '../../../node/admin/server/admin-router.ts';
 import { confirmationLink } from './confirmation.ts';
 import { AT } from './past.ts';
 

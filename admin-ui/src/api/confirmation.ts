@@ -1,7 +1,7 @@
 /** A call that the gateway refuses until the operator has proven again who they are: asks once, then repeats it. */
 import type { TRPCLink } from '@trpc/client';
 import { observable } from '@trpc/server/observable';
-import type { AdminRouter } from '../../../node/web/admin-router.ts';
+import type { AdminRouter } from '../../../node/admin/server/admin-router.ts';
 
 /** Resolves with whether they have. */
 let ask = (): Promise<boolean> => Promise.resolve(false);

@@ -1,4 +1,4 @@
-/** Makes a passkey, or signs with one (Web Authentication), in the form that node/sign-in/passkey.ts reads. */
+/** Makes a passkey, or signs with one (Web Authentication), in the form that node/platform/auth/passkey.ts reads. */
 import { api } from '../api/client.ts';
 import { TextError } from '../api/error-text.ts';
 

@@ -8,8 +8,8 @@ import { type ClientRequest, get, type IncomingMessage } from 'node:http';
 import { get as getOverTls } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { checkServerIdentity } from 'node:tls';
-import type { KnownMember } from '#node/cluster/cluster-file.ts';
-import type { Layout } from '#node/config/layout.ts';
+import type { KnownMember } from '#node/cluster/membership/cluster-file.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
 import { ContainerError, hasSettings, ownLayout } from './volume.ts';
 import { witnessIn } from './witness.ts';
 

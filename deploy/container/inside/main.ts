@@ -3,7 +3,7 @@
  *
  * Exit codes: 0 done, 1 refused or not well, 2 wrong use; `start` ends with the code of the gateway.
  */
-import { SettingsError } from '#node/config/settings-error.ts';
+import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { checkHealth } from './health.ts';
 import { acceptInvitation, invite } from './invitation.ts';
 import { keepRunning } from './keep-running.ts';

@@ -1,6 +1,6 @@
 /** The addresses that a port mapping puts in the place of the client's: Docker that of the router, Podman the container's own. */
 import { networkInterfaces } from 'node:os';
-import { readTextIfThere } from '#node/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
 
 /** proc_net(5): one column of a table of routes, where it is hexadecimal and names a router. */
 function routersIn(table: string, column: number): Buffer[] {

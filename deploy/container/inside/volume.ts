@@ -1,10 +1,10 @@
 /** The one folder that a container can write: `sealgate.yaml`, and `data/` beside it. And who the environment says that it is. */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { bracketed } from '#node/config/bracketed.ts';
-import { type Layout, layoutOf } from '#node/config/layout.ts';
-import { loadSettings } from '#node/config/load-settings.ts';
-import { SETTINGS_FILE } from '#node/config/settings-path.ts';
+import { bracketed } from '#node/platform/config/bracketed.ts';
+import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { loadSettings } from '#node/platform/config/load-settings.ts';
+import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
 
 /** The message is for the administrator. */
 export class ContainerError extends Error {}

@@ -1,5 +1,5 @@
 /** `sealgate.service`, the one that an administrator starts and stops, and the two that come and go with it. */
-import { PACKAGE_DATA, UNIT_VARIABLE } from '#node/process/unit.ts';
+import { PACKAGE_DATA, UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
 import { SOCKET_UNITS, SUPERVISED } from './process-units.ts';
 import { sandbox } from './sandbox.ts';
 

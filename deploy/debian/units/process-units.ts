@@ -1,6 +1,6 @@
-/** A service and the socket that starts it (node/process/unit.ts): for each process, for the backup, and for etcd. */
-import { PROCESS_NAMES, type ProcessName } from '#node/owner/process-table.ts';
-import { PACKAGE_DATA, UNIT_SOCKETS, UNIT_VARIABLE, unitNameOf } from '#node/process/unit.ts';
+/** A service and the socket that starts it (node/platform/runtime/unit.ts): for each process, for the backup, and for etcd. */
+import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
+import { PACKAGE_DATA, UNIT_SOCKETS, UNIT_VARIABLE, unitNameOf } from '#node/platform/runtime/unit.ts';
 import { type Needs, sandbox } from './sandbox.ts';
 
 export const RUN_WORDS = '/usr/lib/sealgate/run-words';

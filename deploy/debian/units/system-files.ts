@@ -1,6 +1,6 @@
 /** All files of the package that systemd reads: units and users. */
 import { readFileSync } from 'node:fs';
-import { EVERYBODY, userOf } from '#node/units/rights-table.ts';
+import { EVERYBODY, userOf } from '#node/host/systemd/rights-table.ts';
 import { UPGRADE_FILES } from '../upgrade/upgrade-files.ts';
 import { GATEWAY_UNITS } from './gateway-units.ts';
 import { processUnits, RUN_WORDS } from './process-units.ts';

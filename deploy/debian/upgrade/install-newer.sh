@@ -8,7 +8,7 @@
 #   install VERSION  begun, or: refused TEXT                    goes on after the answer, also when the caller is stopped
 #
 # The caller's line is only compared with what is on offer. It never becomes a file, an option or a program.
-# It is a shell script so that it needs no file of the package that it replaces. Its client is node/upgrade/installer.ts.
+# It is a shell script so that it needs no file of the package that it replaces. Its client is node/host/upgrade/installer.ts.
 set -eu
 export LC_ALL=C
 packages=$1

@@ -2,10 +2,10 @@
  * Changes the network from a console. It writes the same files as the admin page does, but needs no gateway and makes no trial:
  * the console stays, whatever becomes of the network.
  */
-import { applyPlan, planChange, tookEffect } from '#node/network/apply-network.ts';
-import type { NetworkChange } from '#node/network/network-change.ts';
-import { RESOLVED_FILE } from '#node/network/network-files.ts';
-import { readNetwork, runProgram } from '#node/network/read-network.ts';
+import { applyPlan, planChange, tookEffect } from '#node/host/network/apply-network.ts';
+import type { NetworkChange } from '#node/host/network/network-change.ts';
+import { RESOLVED_FILE } from '#node/host/network/network-files.ts';
+import { readNetwork, runProgram } from '#node/host/network/read-network.ts';
 import { askNetwork, type Dialogue } from './network-questions.ts';
 
 async function apply(change: NetworkChange): Promise<void> {

@@ -4,9 +4,9 @@
  */
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
-import { readTextIfThere } from '#node/files/read-if-there.ts';
-import { writeDurable } from '#node/files/write-durable.ts';
-import type { AuditRow } from '#node/web/audit/audit-port.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { gatewayCommand } from './gateway-command.ts';
 import { RUN_FOLDER } from './situation.ts';
 

@@ -1,7 +1,7 @@
 /** The questions for the network. A wrong answer gets a message and the same question again. */
 import { BlockList, isIPv4 } from 'node:net';
-import { type NetworkChange, networkChange } from '#node/network/network-change.ts';
-import type { LinkState } from '#node/network/read-network.ts';
+import { type NetworkChange, networkChange } from '#node/host/network/network-change.ts';
+import type { LinkState } from '#node/host/network/read-network.ts';
 
 export interface Dialogue {
   /** Rejects when the questions are broken off. */

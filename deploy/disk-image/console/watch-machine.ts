@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import { connect } from 'node:tls';
-import { writeDurable } from '#node/files/write-durable.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { firstPassword } from './first-visit.ts';
 import { gatewayCommand } from './gateway-command.ts';
 import { type AdminPage, SITUATION_FILE, type Situation } from './situation.ts';

@@ -7,9 +7,9 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { ledgerClient } from '#node/ledger/client.ts';
-import type { AuditRow } from '#node/web/audit/audit-port.ts';
-import type { CheckpointStampsState } from '#node/web/checkpoint-stamps/checkpoint-stamps-procedures.ts';
+import type { CheckpointStampsState } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-procedures.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
+import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { cli } from '../../support/cluster/run-cluster.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
@@ -17,13 +17,13 @@ import { passwordIn } from '../../support/gateway/pdf-partner.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { alice, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
-import { secondVerifier } from '../../support/node/audit/second-verifier.ts';
+import { secondVerifier } from '../../support/node/admin/audit/second-verifier.ts';
 import {
   type Clock,
   type ClockServer,
   opensslClock,
   serveClock,
-} from '../../support/node/crypto/time-stamp/openssl-clock.ts';
+} from '../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
 
 const bob = 'bob@partner.example'; // Has a certificate.
 const paula = 'paula@pdf.example';

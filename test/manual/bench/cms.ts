@@ -8,10 +8,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
-import type { Content } from '#node/crypto/cms/content.ts';
-import { envelop } from '#node/crypto/cms/envelope.ts';
-import { type SignRequest, signDetached } from '#node/crypto/cms/sign.ts';
-import { readCertificate } from '#node/crypto/x509/certificate.ts';
+import type { Content } from '#node/formats/crypto/cms/content.ts';
+import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { type SignRequest, signDetached } from '#node/formats/crypto/cms/sign.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { type BenchRow, median, rowOf } from './bench-row.ts';
 
 const CONTENT = Buffer.from(

@@ -1,13 +1,13 @@
 /** P32: a directory of 100,000 people, read from OpenLDAP with a seat for each: the first time, and again without a change. */
 import assert from 'node:assert/strict';
-import { directorySchema } from '#domain/people/directories.ts';
-import { allowedRanges } from '#node/fetch/address-guard.ts';
-import { searchDirectory } from '#node/fetch/directory.ts';
-import type { DirectorySearch } from '#node/fetch/port.ts';
-import { directoriesPort } from '#node/web/directory-sync/directories-adapter.ts';
-import { readings } from '#node/web/directory-sync/readings.ts';
+import { directorySchema } from '#domain/users/directories.ts';
+import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-adapter.ts';
+import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { searchDirectory } from '#node/platform/fetch/directory.ts';
+import type { DirectorySearch } from '#node/platform/fetch/port.ts';
 import { LDAP_ADMIN, LDAP_BASE, startSlapd } from '../../support/gateway/slapd.ts';
-import { realParts } from '../../support/node/web/real-parts.ts';
+import { realParts } from '../../support/node/admin/server/real-parts.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 
 const PEOPLE = Number(process.env.BENCH_PEOPLE ?? 100_000);

@@ -1,7 +1,7 @@
 /** P27: a mail at a gateway that knows 1,000 to 100,000 people of its own, and the certificates of as many partners. */
 import type { Draft } from '#consensus/event-log.ts';
-import { encodeEvent } from '#domain/decider.ts';
-import { personDecider, personStream } from '#domain/people/person.ts';
+import { encodeEvent } from '#domain/kernel/decider.ts';
+import { personDecider, personStream } from '#domain/users/person.ts';
 import { PARTNER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { type Costs, carry, mailCost, mailOf, slopeRow, type Traffic } from './growth-cost.ts';

@@ -1,7 +1,7 @@
 /** P27: a mail of 10 KB to 1, 10, 100 and 1,000 recipients. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createMessage, encrypt, generateKey, type PrivateKey } from 'openpgp';
-import { DAY, type Made, pem, person } from '../../support/node/crypto/x509/made-certificate.ts';
+import { DAY, type Made, pem, person } from '../../support/node/formats/crypto/x509/made-certificate.ts';
 import { importFile, PARTNER, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import {

@@ -1,14 +1,14 @@
 /** The gateway of P27: the sender's address chooses the protection, so that one gateway serves all kinds. */
 import { randomUUID } from 'node:crypto';
 import type { Draft } from '#consensus/event-log.ts';
-import { toBase64Url } from '#domain/canonical-json.ts';
-import { anchorStream, trustAnchorDecider } from '#domain/certificates/trust-anchor.ts';
-import { encodeEvent } from '#domain/decider.ts';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { encodeEvent } from '#domain/kernel/decider.ts';
+import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import { ledgerClient } from '#node/ledger/client.ts';
+import { ledgerClient } from '#node/storage/ledger/client.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
-import { type Made, make } from '../../support/node/crypto/x509/made-certificate.ts';
+import { type Made, make } from '../../support/node/formats/crypto/x509/made-certificate.ts';
 import { benchGateway, PASS_THROUGH, protectedBy } from './bench-gateway.ts';
 import type { Stand } from './growth-cost.ts';
 import { countingSink } from './mail-load.ts';

@@ -7,9 +7,9 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import { layoutOf } from '#node/config/layout.ts';
-import { hsmClient } from '#node/hsm/client.ts';
-import { softHsm } from '../../support/node/hsm/softhsm.ts';
+import { hsmClient } from '#node/pki/hsm/client.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { softHsm } from '../../support/node/pki/hsm/softhsm.ts';
 import { type BenchRow, figureOf, inTurns, rowOf } from './bench-row.ts';
 import { residentKeysRow } from './resident-keys.ts';
 

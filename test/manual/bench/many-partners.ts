@@ -4,8 +4,8 @@
  */
 import { createHash, randomBytes, sign } from 'node:crypto';
 import type { Draft } from '#consensus/event-log.ts';
-import { certificateDecider, certificateStream } from '#domain/certificates/certificate.ts';
-import { encodeEvent } from '#domain/decider.ts';
+import { encodeEvent } from '#domain/kernel/decider.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import {
   bitString,
   encodeDer,
@@ -18,13 +18,18 @@ import {
   oid,
   sequence,
   time,
-} from '#node/crypto/asn1/der-writer.ts';
-import { OID } from '#node/crypto/asn1/oid-table.ts';
-import { readCertificate, type X509Certificate } from '#node/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/crypto/x509/certificate-facts.ts';
-import { writeName } from '#node/crypto/x509/distinguished-name.ts';
-import { writeSignatureAlgorithm } from '#node/crypto/x509/signature-algorithm.ts';
-import { DAY, extension, type Made, rfc822 } from '../../support/node/crypto/x509/made-certificate.ts';
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { writeName } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
+import {
+  DAY,
+  extension,
+  type Made,
+  rfc822,
+} from '../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const MODULUS_BYTES = 384;
 const SCHEME = { scheme: 'ecdsa', hash: 'sha256' } as const;

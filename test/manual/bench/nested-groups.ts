@@ -4,14 +4,14 @@
  * Windows gives the members of a group by 1,500 without being asked to; Samba has to be asked for the first part.
  */
 import assert from 'node:assert/strict';
-import { directorySchema } from '#domain/people/directories.ts';
-import { allowedRanges } from '#node/fetch/address-guard.ts';
-import { searchDirectory } from '#node/fetch/directory.ts';
-import type { DirectorySearch } from '#node/fetch/port.ts';
-import { directoriesPort } from '#node/web/directory-sync/directories-adapter.ts';
-import { readings } from '#node/web/directory-sync/readings.ts';
+import { directorySchema } from '#domain/users/directories.ts';
+import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-adapter.ts';
+import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { searchDirectory } from '#node/platform/fetch/directory.ts';
+import type { DirectorySearch } from '#node/platform/fetch/port.ts';
 import { AD_ADMIN, AD_BASE, startSamba } from '../../support/gateway/samba.ts';
-import { realParts } from '../../support/node/web/real-parts.ts';
+import { realParts } from '../../support/node/admin/server/real-parts.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 
 const MEMBERS = 5000;

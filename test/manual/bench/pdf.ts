@@ -6,10 +6,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { octetsOf } from '#domain/mime/octets.ts';
-import { parseMime } from '#domain/mime/tree.ts';
-import { standardTemplate } from '#domain/pdf/standard-texts.ts';
-import { makePdf } from '#node/pdf/make-pdf.ts';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
+import { standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
+import { makePdf } from '#node/formats/pdf/make-pdf.ts';
 import { type BenchRow, inTurns, rowOf } from './bench-row.ts';
 import { pdfLine } from './pdf-line.ts';
 

@@ -5,8 +5,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import { queueFileOf } from '#node/queue/queue-header.ts';
-import { journalPath, type QueuedState } from '#node/queue/queue-state.ts';
+import { queueFileOf } from '#node/storage/queue/queue-header.ts';
+import { journalPath, type QueuedState } from '#node/storage/queue/queue-state.ts';
 import { type MailCatcher, mailCatcher } from '../../support/gateway/mail-catcher.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';

@@ -1,12 +1,12 @@
 /** P31: certificates of many people issued anew, by the real log and `keys` process: with new keys, and for those they have. */
-import { certificateAuthority } from '#node/ca/certificate-authority.ts';
-import type { KeyAlgorithm } from '#node/keys/port.ts';
-import { AT, meta, SETTINGS, scratchGateway } from '../../support/node/ca/scratch-gateway.ts';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import { AT, meta, SETTINGS, scratchGateway } from '../../support/node/pki/ca/scratch-gateway.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 
 const HOUR = 3_600_000;
 const ROUNDS = 3;
-const AT_ONCE = 8; // As node/ca/run-reissue.ts does.
+const AT_ONCE = 8; // As node/pki/ca/run-reissue.ts does.
 const KINDS: readonly (readonly [string, KeyAlgorithm, number])[] = [
   ['RSA 3072', { type: 'rsa', bits: 3072 }, 16], // Two keys each: some hundred milliseconds.
   ['P-256', { type: 'ec', curve: 'P-256' }, 80],

@@ -1,6 +1,6 @@
 /** P25 of webmail: a letter in its mailbox, as a partner sees it after she has signed in. */
 import { testBrowser } from '../../support/e2e/browser.ts';
-import { mailboxStage } from '../../support/node/webmail/mailbox-stage.ts';
+import { mailboxStage } from '../../support/node/partners/webmail/mailbox-stage.ts';
 import type { BenchRow } from './bench-row.ts';
 import { pageFigures } from './page-figures.ts';
 

@@ -15,14 +15,14 @@ import { killUnderLoad } from '../../support/fault/kill-load.ts';
 const FUZZ_SECONDS = 120;
 const FUZZED = [
   'test/unit/domain/mail/fuzz.test.ts',
-  'test/integration/node/crypto/cms/fuzz.test.ts',
-  'test/integration/node/crypto/x509/fuzz.test.ts',
-  'test/integration/node/crypto/openpgp/fuzz.test.ts',
-  'test/integration/node/receive/fuzz.test.ts',
-  'test/integration/node/publish/ldap/protocol.test.ts',
-  'test/integration/node/pdf/bad-input.test.ts',
+  'test/integration/node/formats/crypto/cms/fuzz.test.ts',
+  'test/integration/node/formats/crypto/x509/fuzz.test.ts',
+  'test/integration/node/formats/crypto/openpgp/fuzz.test.ts',
+  'test/integration/node/mail/receive/fuzz.test.ts',
+  'test/integration/node/partners/key-server/ldap/protocol.test.ts',
+  'test/integration/node/formats/pdf/bad-input.test.ts',
   'test/unit/domain/policy/never-in-clear.test.ts',
-  'test/integration/node/protect/never-in-clear.test.ts',
+  'test/integration/node/mail/protect/never-in-clear.test.ts',
 ];
 const SIMULATED_RUNS = 10_000;
 
@@ -76,7 +76,7 @@ console.log(`the spool, ${SPOOL_RUNS} kills at syncs; the gateway's disk; the se
 const files = [
   'test/system/fault/spool.test.ts',
   'test/system/fault/disk.test.ts',
-  'test/integration/node/send/crash.test.ts',
+  'test/integration/node/mail/send/crash.test.ts',
 ];
 if (!passes(files, { SEALGATE_FAULT_RUNS: String(SPOOL_RUNS), SEALGATE_FAULT_SEED: String(SEED) }))
   failed = true;

@@ -8,11 +8,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { makePdf } from '#node/pdf/make-pdf.ts';
-import type { PdfResult } from '#node/pdf/port.ts';
-import { mailPrinter } from '#node/pdf/print-mail.ts';
-import { htmlMail, PASSWORD, requestFor, textMail } from '../../support/node/pdf/pdf-tools.ts';
-import { browserHere } from '../../support/node/render/browser-here.ts';
+import { makePdf } from '#node/formats/pdf/make-pdf.ts';
+import type { PdfResult } from '#node/formats/pdf/port.ts';
+import { mailPrinter } from '#node/formats/pdf/print-mail.ts';
+import { htmlMail, PASSWORD, requestFor, textMail } from '../../support/node/formats/pdf/pdf-tools.ts';
+import { browserHere } from '../../support/node/formats/render/browser-here.ts';
 
 const MAILS = new URL('../../support/fixtures/gallery/', import.meta.url);
 const PICTURES = `${import.meta.dirname}/../../../docs/images/pdf/`;

@@ -1,9 +1,10 @@
 /** Somebody at the admin page during a soak: looks at what the pages ask for, releases held mail, and changes things. */
-import { IDLE_HEADER } from '#node/web/api/request-guard.ts';
-import type { HeldRow } from '#node/web/queue/queue-port.ts';
+
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import { IDLE_HEADER } from '#node/admin/server/api/request-guard.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
-import { webClient } from '../../support/node/web/web-client.ts';
+import { webClient } from '../../support/node/admin/server/web-client.ts';
 
 const PAGES = [
   ...['status.overview', 'queue.list', 'policy.state', 'people.domains', 'alarms.history'].map(

@@ -1,7 +1,7 @@
 /** One soak: a gateway under mixed load for a time, then at rest. */
 import { readdirSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
-import { keepLooking } from '#node/process/keep-looking.ts';
+import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
 import { comesToRest } from '../../support/gateway/disk-changes.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';

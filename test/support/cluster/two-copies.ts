@@ -1,11 +1,11 @@
 /** The invariant of the replicated spool, checked on the disks: a waiting message has one owner and a copy on another gateway. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Layout } from '#node/config/layout.ts';
-import { namesIn } from '#node/shadow/own-mails.ts';
-import { readOwnState } from '#node/shadow/own-state.ts';
-import { spoolPolicyFrom } from '#node/shadow/spool-policy.ts';
-import { spoolIdIn } from '#node/spool/spool-id.ts';
+import { namesIn } from '#node/cluster/shadow/own-mails.ts';
+import { readOwnState } from '#node/cluster/shadow/own-state.ts';
+import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { until } from '../gateway/until.ts';
 
 interface Disk {

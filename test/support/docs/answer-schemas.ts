@@ -5,14 +5,14 @@
  */
 import { writeFileSync } from 'node:fs';
 import ts from 'typescript';
-import { ADMIN_PROCEDURES } from '#node/web/admin-router.ts';
-import type { AnswerSchemas } from '#node/web/machines/openapi-document.ts';
-import { isOpenToTokens } from '#node/web/machines/token-scope.ts';
+import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
+import type { AnswerSchemas } from '#node/admin/server/rest/openapi-document.ts';
+import { isOpenToTokens } from '#node/admin/server/rest/token-scope.ts';
 import { wireSchemas } from './wire-schemas.ts';
 
-export const ANSWERS_FILE = 'node/web/answer-schemas.json';
+export const ANSWERS_FILE = 'node/admin/server/answer-schemas.json';
 export const RENEW_ANSWERS = 'node deploy/run.mjs test/support/docs/answer-schemas.ts';
-const ROUTER_FILE = 'node/web/admin-router.ts';
+const ROUTER_FILE = 'node/admin/server/admin-router.ts';
 const LINE_CHARS_MAX = 200; // Most fields fit on a line with their description, so a changed field is a changed line.
 
 function answerSchemas(): AnswerSchemas {

@@ -5,7 +5,7 @@
  * Errors: throws, with the place, for a type that JSON loses or refuses (bigint, Map, Buffer, functions) and for `any`.
  */
 import ts from 'typescript';
-import { COMPONENTS, type Schema } from '#node/web/machines/openapi-document.ts';
+import { COMPONENTS, type Schema } from '#node/admin/server/rest/openapi-document.ts';
 
 const { TypeFlags: Is } = ts;
 const ABSENT = Is.Undefined | Is.Void;

@@ -7,8 +7,8 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Draft, Expect, StoredEvent } from '#consensus/event-log.ts';
-import { type LedgerClient, ledgerClient } from '#node/ledger/client.ts';
-import { errorCode } from '#node/ledger/execute.ts';
+import { type LedgerClient, ledgerClient } from '#node/storage/ledger/client.ts';
+import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { ScratchCluster } from '../cluster/run-cluster.ts';
 import { History, type Told } from '../consensus/simulation/history.ts';
 import type { OpensslPartner } from '../gateway/openssl.ts';

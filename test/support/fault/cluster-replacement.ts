@@ -4,9 +4,9 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Draft } from '#consensus/event-log.ts';
-import { ledgerClient } from '#node/ledger/client.ts';
-import { errorCode } from '#node/ledger/execute.ts';
-import type { LedgerPort } from '#node/ledger/port.ts';
+import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { errorCode } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import { until } from '../gateway/until.ts';
 import { draftOf, FOREIGN_STREAM } from './cluster-load.ts';

@@ -5,7 +5,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { cpSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
-import { loadIdentity, writeIdentity } from '#node/ledger/log/identity.ts';
+import { loadIdentity, writeIdentity } from '#node/storage/ledger/log/identity.ts';
 import { addDomain } from '../cluster/run-cluster.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import { until } from '../gateway/until.ts';

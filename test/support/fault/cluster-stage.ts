@@ -3,14 +3,14 @@
  *
  * A round's faults come from its seed. Nothing is timed but by conditions: a busy machine is slower, not wrong.
  */
-import { ledgerClient } from '#node/ledger/client.ts';
+import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { addDomain, ScratchCluster, type ScratchClusterOptions } from '../cluster/run-cluster.ts';
 import { untilTwoCopies } from '../cluster/two-copies.ts';
 import { acceptMessage, quarantineByRule } from '../cluster/waiting-messages.ts';
 import { type OpensslPartner, opensslPartner } from '../gateway/openssl.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import { until } from '../gateway/until.ts';
-import { type NextHop, nextHop } from '../node/send/next-hop.ts';
+import { type NextHop, nextHop } from '../node/mail/send/next-hop.ts';
 import { type Fault, type MailCount, MailCounter } from './cluster-count.ts';
 import { BOB, ClusterLoad } from './cluster-load.ts';
 import { signalAll } from './cluster-nemesis.ts';

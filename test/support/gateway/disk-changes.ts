@@ -5,7 +5,7 @@
  */
 import { type FSWatcher, readdirSync, watch } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { Layout } from '#node/config/layout.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
 import { until } from './until.ts';
 
 const SETTLE_MS = 60_000;

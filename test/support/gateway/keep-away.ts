@@ -1,8 +1,8 @@
 /** Takes one process of a running gateway away, as somebody does who stops it for good. */
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { lastHolder } from '#node/owner/process-lock.ts';
-import type { ProcessName } from '#node/owner/process-table.ts';
+import { lastHolder } from '#node/host/supervisor/process-lock.ts';
+import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import type { Gateway } from './run-gateway.ts';
 
 const BUSY_MS = 60_000;

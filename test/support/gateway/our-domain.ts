@@ -1,5 +1,5 @@
 /** A mail domain of the gateway under test, waited for until its outside listener takes mail for it. */
-import { SmtpTalk } from '../node/receive/smtp-talk.ts';
+import { SmtpTalk } from '../node/mail/receive/smtp-talk.ts';
 import type { Gateway } from './run-gateway.ts';
 import { until } from './until.ts';
 

@@ -1,6 +1,7 @@
 /** The authorities of the gateway under test: the root, which partners are given, and those below it. PEM. */
-import type { Page } from '#node/web/api/admin-request.ts';
-import type { CertificateRow } from '#node/web/certificates/certificates-port.ts';
+
+import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { Gateway } from './run-gateway.ts';
 
 export async function ownAuthorities({ admin }: Gateway): Promise<{ root: Buffer; below: Buffer }> {

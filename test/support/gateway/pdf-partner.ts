@@ -4,12 +4,12 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { decodeEncodedWords } from '#domain/mime/encoded-word.ts';
-import { firstValue } from '#domain/mime/header.ts';
-import { octetsOf } from '#domain/mime/octets.ts';
-import { gather } from '#domain/mime/text.ts';
-import { decodedBody } from '#domain/mime/transfer.ts';
-import { entitiesOf, parseMime } from '#domain/mime/tree.ts';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, parseMime } from '#domain/formats/mime/tree.ts';
 import type { CapturedMail } from './mail-catcher.ts';
 
 export interface PdfPartner {

@@ -1,6 +1,6 @@
 /** A gateway with a webmail server, and a partner's browser without a page. */
 import assert from 'node:assert/strict';
-import { type WebmailPolicy, webmailPolicySchema } from '#domain/webmail/webmail-policy.ts';
+import { type WebmailPolicy, webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
 import { freePort } from '../free-port.ts';
 import { type CapturedMail, unquoted } from './mail-catcher.ts';
 import { addOurDomain } from './our-domain.ts';

@@ -1,77 +1,85 @@
 /** A history as projections see it: domain events that went through the storage format, with positions and versions. */
-import { type ApprovalEvent, approvalDecider } from '#domain/approvals/approval.ts';
+import { type ApprovalEvent, approvalDecider } from '#domain/admin/approvals/approval.ts';
 import {
   CONSENT_POLICY_STREAM,
   type ConsentDemanded,
   consentPolicyDecider,
-} from '#domain/approvals/consent-policy.ts';
-import { type AuthorityEvent, authorityDecider } from '#domain/certificates/authority.ts';
-import {
-  type CertificateEvent,
-  type CertificateFacts,
-  certificateDecider,
-} from '#domain/certificates/certificate.ts';
-import {
-  EXTERNAL_ISSUERS_STREAM,
-  type ExternalIssuerEvent,
-  externalIssuersDecider,
-} from '#domain/certificates/external-issuers.ts';
-import {
-  type ExternalRequestEvent,
-  externalRequestDecider,
-  externalRequestStream,
-} from '#domain/certificates/external-request.ts';
-import {
-  TIME_STAMP_STREAM,
-  type TimeStampEvent,
-  timeStampDecider,
-} from '#domain/certificates/time-stamp-servers.ts';
-import { type AnchorEvent, trustAnchorDecider } from '#domain/certificates/trust-anchor.ts';
-import { type CloudServerEvent, cloudServerDecider, cloudServerStream } from '#domain/cloud/cloud-server.ts';
+} from '#domain/admin/approvals/consent-policy.ts';
+import { type OperatorEvent, operatorDecider } from '#domain/admin/operators/operator.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterEvent } from '#domain/cluster/cluster-messages.ts';
 import { UPGRADE_STREAM, type UpgradeEvent, upgradeDecider } from '#domain/cluster/upgrade.ts';
-import { encodeEvent } from '#domain/decider.ts';
-import { type DeviceEvent, deviceDecider, deviceStream } from '#domain/devices/device.ts';
-import { type DkimEvent, dkimDecider, dkimStream } from '#domain/dkim/dkim-keys.ts';
-import { MAIL_CHECKS_STREAM, type MailChecksChosen, mailChecksDecider } from '#domain/dkim/mail-checks.ts';
-import { DOOR_STREAM, type DoorEvent, doorDecider } from '#domain/door/door.ts';
-import { type KeyEvent, keyRecordDecider } from '#domain/keys/key-record.ts';
-import { type PartnerKeyEvent, partnerKeyDecider } from '#domain/keys/partner-key.ts';
-import { type OperatorEvent, operatorDecider } from '#domain/operators/operator.ts';
-import { type PartnerEvent, partnerDecider } from '#domain/partners/partner.ts';
-import { type ReachEvent, reachDecider } from '#domain/partners/reach.ts';
-import { type PdfAccessEvent, pdfAccessDecider } from '#domain/pdf/pdf-access.ts';
-import { type PdfInvitationEvent, pdfInvitationDecider } from '#domain/pdf/pdf-invitation.ts';
-import { type PdfPairEvent, pdfPairDecider } from '#domain/pdf/pdf-pair.ts';
-import { PDF_POLICY_STREAM, type PdfPolicyEvent, pdfPolicyDecider } from '#domain/pdf/pdf-policy.ts';
-import { type TemplateEvent, templateDecider } from '#domain/pdf/template-record.ts';
-import { type DeputyEvent, deputyDecider, deputyStream } from '#domain/people/deputy.ts';
-import { DIRECTORIES_STREAM, type DirectoriesEvent, directoriesDecider } from '#domain/people/directories.ts';
-import { type MailDomainEvent, mailDomainDecider } from '#domain/people/mail-domain.ts';
+import { encodeEvent } from '#domain/kernel/decider.ts';
 import {
-  type OrganisationEvent,
-  organisationDecider,
-  organisationStream,
-} from '#domain/people/organisation.ts';
-import { type PeopleListEvent, peopleListDecider, peopleListStream } from '#domain/people/people-list.ts';
-import { type PersonEvent, personDecider } from '#domain/people/person.ts';
-import { type RuleBookEvent, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
+  type CloudServerEvent,
+  cloudServerDecider,
+  cloudServerStream,
+} from '#domain/mail/cloud/cloud-server.ts';
+import { DOOR_STREAM, type DoorEvent, doorDecider } from '#domain/mail/connection-rules/door.ts';
+import { type DeviceEvent, deviceDecider, deviceStream } from '#domain/mail/devices/device.ts';
+import { type DkimEvent, dkimDecider, dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
+import {
+  MAIL_CHECKS_STREAM,
+  type MailChecksChosen,
+  mailChecksDecider,
+} from '#domain/mail/dkim/mail-checks.ts';
+import { type PdfAccessEvent, pdfAccessDecider } from '#domain/partners/pdf/pdf-access.ts';
+import { type PdfInvitationEvent, pdfInvitationDecider } from '#domain/partners/pdf/pdf-invitation.ts';
+import { type PdfPairEvent, pdfPairDecider } from '#domain/partners/pdf/pdf-pair.ts';
+import { PDF_POLICY_STREAM, type PdfPolicyEvent, pdfPolicyDecider } from '#domain/partners/pdf/pdf-policy.ts';
+import { type TemplateEvent, templateDecider } from '#domain/partners/pdf/template-record.ts';
 import {
   type WebmailAccountEvent,
   webmailAccountDecider,
   webmailAccountStream,
-} from '#domain/webmail/webmail-account.ts';
+} from '#domain/partners/webmail/webmail-account.ts';
 import {
   WEBMAIL_POLICY_STREAM,
   type WebmailPolicyEvent,
   webmailPolicyDecider,
-} from '#domain/webmail/webmail-policy.ts';
+} from '#domain/partners/webmail/webmail-policy.ts';
 import {
   type WebmailServerEvent,
   webmailServerDecider,
   webmailServerStream,
-} from '#domain/webmail/webmail-server.ts';
+} from '#domain/partners/webmail/webmail-server.ts';
+import { type AuthorityEvent, authorityDecider } from '#domain/pki/certificates/authority.ts';
+import {
+  type CertificateEvent,
+  type CertificateFacts,
+  certificateDecider,
+} from '#domain/pki/certificates/certificate.ts';
+import {
+  EXTERNAL_ISSUERS_STREAM,
+  type ExternalIssuerEvent,
+  externalIssuersDecider,
+} from '#domain/pki/certificates/external-issuers.ts';
+import {
+  type ExternalRequestEvent,
+  externalRequestDecider,
+  externalRequestStream,
+} from '#domain/pki/certificates/external-request.ts';
+import {
+  TIME_STAMP_STREAM,
+  type TimeStampEvent,
+  timeStampDecider,
+} from '#domain/pki/certificates/time-stamp-servers.ts';
+import { type AnchorEvent, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
+import { type KeyEvent, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
+import { type PartnerKeyEvent, partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
+import { type PartnerEvent, partnerDecider } from '#domain/pki/partners/partner.ts';
+import { type ReachEvent, reachDecider } from '#domain/pki/partners/reach.ts';
+import { type RuleBookEvent, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
+import { type DeputyEvent, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
+import { DIRECTORIES_STREAM, type DirectoriesEvent, directoriesDecider } from '#domain/users/directories.ts';
+import { type MailDomainEvent, mailDomainDecider } from '#domain/users/mail-domain.ts';
+import {
+  type OrganisationEvent,
+  organisationDecider,
+  organisationStream,
+} from '#domain/users/organisation.ts';
+import { type PeopleListEvent, peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
+import { type PersonEvent, personDecider } from '#domain/users/person.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
 
 /** An event of any stream, with who and why where a test cares. */

@@ -10,9 +10,9 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
-import { adminClient } from '#node/cli/admin-client.ts';
-import { layoutOf } from '#node/config/layout.ts';
-import type { MailboxMail, MailboxRow } from '#node/web/mailbox/mailbox-port.ts';
+import { adminClient } from '#node/admin/cli/admin-client.ts';
+import type { MailboxMail, MailboxRow } from '#node/admin/features/mail/demo/mailbox-port.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
 import { runTryOut } from '../../support/e2e/try-out-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';

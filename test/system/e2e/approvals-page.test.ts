@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import type { RunningWeb } from '../../support/node/web/running-web.ts';
+import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 describe('the page of approvals', () => {

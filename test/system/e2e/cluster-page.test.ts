@@ -7,12 +7,12 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { type MailParts, NO_PARTS } from '#node/web/mails/trace-records.ts';
-import { momentOf } from '#node/web/mails/trace-story.ts';
-import { degraded, glanceOf, pairWithWitness, single } from '../../support/node/web/demo-cluster.ts';
-import { healthy } from '../../support/node/web/demo-ports.ts';
-import { PASSWORD, type RunningWeb } from '../../support/node/web/running-web.ts';
-import { journals } from '../../support/node/web/trace-fixture.ts';
+import { type MailParts, NO_PARTS } from '#node/admin/features/mail/messages/trace-records.ts';
+import { momentOf } from '#node/admin/features/mail/messages/trace-story.ts';
+import { degraded, glanceOf, pairWithWitness, single } from '../../support/node/admin/server/demo-cluster.ts';
+import { healthy } from '../../support/node/admin/server/demo-ports.ts';
+import { PASSWORD, type RunningWeb } from '../../support/node/admin/server/running-web.ts';
+import { journals } from '../../support/node/admin/server/trace-fixture.ts';
 import { DESK, NARROW, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const COPIES = {

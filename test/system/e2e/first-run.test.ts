@@ -18,8 +18,8 @@ import { freePort } from '../../support/free-port.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { type NextHop, nextHop } from '../../support/node/send/next-hop.ts';
-import { type Postfix, postfix } from '../../support/node/send/real-servers.ts';
+import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
+import { type Postfix, postfix } from '../../support/node/mail/send/real-servers.ts';
 import { PROGRAM } from '../../support/program.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;

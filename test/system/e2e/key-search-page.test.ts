@@ -7,11 +7,18 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { readCertificate } from '#node/crypto/x509/certificate.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { savedOctets, type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
-import { ALICE, type PublishedPeople, publishedPeople } from '../../support/node/publish/published-people.ts';
-import { type RunningKeyServer, runningKeyServer } from '../../support/node/publish/running-key-server.ts';
+import {
+  ALICE,
+  type PublishedPeople,
+  publishedPeople,
+} from '../../support/node/partners/key-server/published-people.ts';
+import {
+  type RunningKeyServer,
+  runningKeyServer,
+} from '../../support/node/partners/key-server/running-key-server.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const SEARCHES = {

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { HELD_ID, journals } from '../../support/node/web/trace-fixture.ts';
+import { HELD_ID, journals } from '../../support/node/admin/server/trace-fixture.ts';
 import { type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const MAIL_ID = 'gateway-1.1.01JDC0A0000000000000000009';

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
-import { PASSWORD, type RunningWeb } from '../../support/node/web/running-web.ts';
+import { PASSWORD, type RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 const PAGE_GZIP_BYTES_MAX = 500 * 1024;

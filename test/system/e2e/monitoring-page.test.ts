@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { PASSWORD } from '../../support/node/web/running-web.ts';
+import { PASSWORD } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 const WAYS = [

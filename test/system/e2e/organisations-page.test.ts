@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { PASSWORD } from '../../support/node/web/running-web.ts';
+import { PASSWORD } from '../../support/node/admin/server/running-web.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 describe('the page with two organisations', () => {

@@ -8,8 +8,8 @@ import type { Page } from 'playwright-core';
 import { testBrowser } from '../../support/e2e/browser.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
 import * as look from '../../support/e2e/look.ts';
-import { PASSWORD, type RunningWeb, runningWeb } from '../../support/node/web/running-web.ts';
-import { writeJournals } from '../../support/node/web/trace-fixture.ts';
+import { PASSWORD, type RunningWeb, runningWeb } from '../../support/node/admin/server/running-web.ts';
+import { writeJournals } from '../../support/node/admin/server/trace-fixture.ts';
 
 export const PHONE = { width: 360, height: 740 };
 export const NARROW = { width: 320, height: 700 };

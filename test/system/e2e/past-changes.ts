@@ -4,13 +4,13 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import type { PublicKey } from 'openpgp';
-import type { AdminClient } from '#node/cli/admin-client.ts';
-import { writeToken } from '#node/webmail/protocol/pairing-token.ts';
+import type { AdminClient } from '#node/admin/cli/admin-client.ts';
+import { writeToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import type { TryOut } from '../../support/e2e/try-out-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { type Cli, good } from '../../support/node/cli/cli-run.ts';
-import { webClient } from '../../support/node/web/web-client.ts';
+import { type Cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { webClient } from '../../support/node/admin/server/web-client.ts';
 
 const DAY_MS = 86_400_000;
 export const WAIT_MS = 120_000;

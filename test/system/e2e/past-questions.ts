@@ -1,10 +1,10 @@
 /** For the test of time travel: a question for each procedure that answers for the past, and the answers at one position. */
 import assert from 'node:assert/strict';
-import { NOTICE_KINDS } from '#domain/notices/notice-template.ts';
-import type { AdminClient } from '#node/cli/admin-client.ts';
-import { adminRouter } from '#node/web/admin-router.ts';
-import { AS_IT_WAS } from '#node/web/api/past-answers.ts';
-import type { AuditRow } from '#node/web/audit/audit-port.ts';
+import { NOTICE_KINDS } from '#domain/partners/notices/notice-template.ts';
+import type { AdminClient } from '#node/admin/cli/admin-client.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
+import { adminRouter } from '#node/admin/server/admin-router.ts';
+import { AS_IT_WAS } from '#node/admin/server/api/past-answers.ts';
 import { ALICE, PAUL, type Things } from './past-changes.ts';
 
 export type Answers = Readonly<Record<string, unknown>>;

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { until } from '../../support/gateway/until.ts';
-import type { RunningWeb } from '../../support/node/web/running-web.ts';
+import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';
 
 describe('the page of PDF mail', () => {

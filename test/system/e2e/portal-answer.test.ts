@@ -7,9 +7,9 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import type { BrowserContext, Page } from 'playwright-core';
-import type { PortalDesk, SessionView, Submission } from '#node/protect/desk/desk-port.ts';
+import type { PortalDesk, SessionView, Submission } from '#node/mail/protect/portal-backend/desk-port.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { type DemoPortal, demoPortal, look, valid } from '../../support/node/portal/demo-portal.ts';
+import { type DemoPortal, demoPortal, look, valid } from '../../support/node/partners/portal/demo-portal.ts';
 
 const LETTERS = ['letter-to-alice-', 'letter-to-bertha'] as const;
 type Valid = Extract<SessionView, { kind: 'valid' }>;

@@ -11,10 +11,22 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
-import type { Opening, PortalDesk, Registered, SessionView, SignedIn } from '#node/protect/desk/desk-port.ts';
+import type {
+  Opening,
+  PortalDesk,
+  Registered,
+  SessionView,
+  SignedIn,
+} from '#node/mail/protect/portal-backend/desk-port.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
-import { type DemoPortal, demoPortal, LETTER, look, valid } from '../../support/node/portal/demo-portal.ts';
+import {
+  type DemoPortal,
+  demoPortal,
+  LETTER,
+  look,
+  valid,
+} from '../../support/node/partners/portal/demo-portal.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const NARROW = { width: 320, height: 700 };

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { MAIL_ID } from '../../support/node/web/trace-fixture.ts';
+import { MAIL_ID } from '../../support/node/admin/server/trace-fixture.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('the page of the queue', () => {

@@ -6,10 +6,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { totpCode } from '#node/sign-in/totp.ts';
-import { RECENT_MS } from '#node/web/operators/sign-in.ts';
-import { PASSWORD } from '../../support/node/web/running-web.ts';
-import { CLIENT, type IdentityProvider, identityProvider } from '../node/web/identity-provider.ts';
+import { RECENT_MS } from '#node/admin/features/access/operators/sign-in.ts';
+import { totpCode } from '#node/platform/auth/totp.ts';
+import { PASSWORD } from '../../support/node/admin/server/running-web.ts';
+import { CLIENT, type IdentityProvider, identityProvider } from '../node/admin/server/identity-provider.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('signing in on the page', () => {

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { accessible, OFFERED } from '../../support/e2e/look.ts';
-import { HELD_ID, MAIL_ID } from '../../support/node/web/trace-fixture.ts';
+import { HELD_ID, MAIL_ID } from '../../support/node/admin/server/trace-fixture.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 import { allRoutes, forbiddenCalls, menuRoutes, navigate, settled, watchCalls } from './routes.ts';
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { PROCESS_NAMES } from '#node/owner/process-table.ts';
-import { resultText } from '#node/web/policy/result-text.ts';
+import { resultText } from '#node/admin/features/policy/rules/result-text.ts';
+import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { formsWritten } from '../../support/domain/forms-written.ts';
 
 type Texts = { readonly [key: string]: string | Texts };
@@ -81,10 +81,12 @@ describe('the texts of the page', () => {
     };
     const whyNot = [
       ...writtenIn('domain/mail/author.ts', /byNobody\(/),
-      ...writtenIn('domain/pdf/pdf-facts.ts', /return /),
-      ...writtenIn('domain/webmail/webmail-facts.ts', /(?:return|\?) /),
-      ...writtenIn('node/protect/answers/partner-choice.ts', /why: /),
-      ...writtenIn('domain/certificates/choice.ts', /return /).map((unfit) => `0123456789abcdef ${unfit}`),
+      ...writtenIn('domain/partners/pdf/pdf-facts.ts', /return /),
+      ...writtenIn('domain/partners/webmail/webmail-facts.ts', /(?:return|\?) /),
+      ...writtenIn('node/mail/protect/answers/partner-choice.ts', /why: /),
+      ...writtenIn('domain/pki/certificates/choice.ts', /return /).map(
+        (unfit) => `0123456789abcdef ${unfit}`,
+      ),
     ];
     const reasons = ['plan.ts', 'plan-keys.ts'].flatMap((file) =>
       writtenIn(`domain/policy/${file}`, /reasons\.push\(/),

@@ -8,8 +8,8 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import type { RunningWeb } from '../../support/node/web/running-web.ts';
-import { journals } from '../../support/node/web/trace-fixture.ts';
+import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
+import { journals } from '../../support/node/admin/server/trace-fixture.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const PETRA = 'petra@partner.example';

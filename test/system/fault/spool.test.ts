@@ -10,9 +10,13 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, beforeEach, describe, it } from 'node:test';
-import { type ChildReceive, childReceive, endAllChildren } from '../../support/node/receive/child-receive.ts';
-import { type SpoolFolder, spoolFolder } from '../../support/node/receive/running-receive.ts';
-import { SmtpTalk } from '../../support/node/receive/smtp-talk.ts';
+import {
+  type ChildReceive,
+  childReceive,
+  endAllChildren,
+} from '../../support/node/mail/receive/child-receive.ts';
+import { type SpoolFolder, spoolFolder } from '../../support/node/mail/receive/running-receive.ts';
+import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
 
 const RUNS = Number(process.env.SEALGATE_FAULT_RUNS ?? 6);
 const CONNECTIONS = 8;

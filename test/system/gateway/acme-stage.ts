@@ -4,7 +4,7 @@ import { createTransport } from 'nodemailer';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { type AcmeServer, acmeServer, type ChallengeMail } from '../../support/node/ca/acme-server.ts';
+import { type AcmeServer, acmeServer, type ChallengeMail } from '../../support/node/pki/ca/acme-server.ts';
 
 const TXT = 16;
 

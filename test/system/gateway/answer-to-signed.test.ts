@@ -5,13 +5,13 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Page } from '#node/web/api/admin-request.ts';
+import type { Alarm } from '#node/admin/features/monitoring/status/alarms.ts';
 import type {
   CertificateDetail,
   CertificateRow,
   ImportReport,
-} from '#node/web/certificates/certificates-port.ts';
-import type { Alarm } from '#node/web/status/alarms.ts';
+} from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import {

@@ -6,14 +6,14 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import type { AuditRow } from '#node/web/audit/audit-port.ts';
-import type { MailStory } from '#node/web/mails/all-traces.ts';
-import type { HeldRow, QueueRow } from '#node/web/queue/queue-port.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
+import type { MailStory } from '#node/admin/features/mail/messages/all-traces.ts';
+import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-port.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { cli } from '../../support/node/cli/cli-run.ts';
+import { cli } from '../../support/node/admin/cli/cli-run.ts';
 
 const WAIT_MS = 60_000;
 const ann = 'ann@example.org';

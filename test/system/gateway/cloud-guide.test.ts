@@ -10,7 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import { publishRules } from '../../support/gateway/dkim-stage.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { type CliEnd, cli, good } from '../../support/node/cli/cli-run.ts';
+import { type CliEnd, cli, good } from '../../support/node/admin/cli/cli-run.ts';
 import { type CloudStage, CONTOSO, cloudStage, STRANGER } from './cloud/cloud-stage.ts';
 import type { Tenant } from './cloud/exchange-online.ts';
 

@@ -1,6 +1,6 @@
 /**
  * An operator connects a mail server in the cloud by the command line of a running gateway: what the gateway says to do next, and the
- * script that it writes, run in a tenant of the test's own (test/unit/domain/cloud-setup/).
+ * script that it writes, run in a tenant of the test's own (test/unit/domain/mail/cloud-setup/).
  * @story
  */
 import assert from 'node:assert/strict';
@@ -8,11 +8,11 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { CloudServerRow } from '#node/web/cloud/cloud-port.ts';
-import { exchangeTenant, type Tenant } from '../../support/domain/cloud-setup/exchange-tenant.ts';
-import { runPowerShell } from '../../support/domain/cloud-setup/powershell.ts';
+import type { CloudServerRow } from '#node/admin/features/mail/cloud/cloud-port.ts';
+import { exchangeTenant, type Tenant } from '../../support/domain/mail/cloud-setup/exchange-tenant.ts';
+import { runPowerShell } from '../../support/domain/mail/cloud-setup/powershell.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { cli, good } from '../../support/node/cli/cli-run.ts';
+import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
 
 const TENANT = 'a32d39e2-3702-4ff5-9628-31358774c091';
 const NAME = 'office.gateway.example.org';

@@ -5,12 +5,12 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { BounceAnswer } from '#node/web/cloud/cloud-port.ts';
-import type { QueueRow } from '#node/web/queue/queue-port.ts';
+import type { BounceAnswer } from '#node/admin/features/mail/cloud/cloud-port.ts';
+import type { QueueRow } from '#node/admin/features/mail/queue/queue-port.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { SmtpTalk } from '../../support/node/receive/smtp-talk.ts';
+import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
 import { type CloudStage, CONTOSO, cloudStage, FABRIKAM, STRANGER } from './cloud/cloud-stage.ts';
 import { CLOUD_NAME, deliver, type ReturnedMail, type Tenant } from './cloud/exchange-online.ts';
 

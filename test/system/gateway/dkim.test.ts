@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
-import type { DkimKeysRow } from '#node/web/dkim/dkim-port.ts';
+import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-port.ts';
 import { freePort } from '../../support/free-port.ts';
 import {
   type DkimStage,
@@ -17,7 +17,7 @@ import {
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { SmtpTalk } from '../../support/node/receive/smtp-talk.ts';
+import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { dkimVerdicts } from './mail-verifier.ts';
 

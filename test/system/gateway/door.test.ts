@@ -13,8 +13,8 @@ import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { SmtpTalk } from '../../support/node/receive/smtp-talk.ts';
-import { type Postfix, postfix } from '../../support/node/send/real-servers.ts';
+import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
+import { type Postfix, postfix } from '../../support/node/mail/send/real-servers.ts';
 import { PROGRAM } from '../../support/program.ts';
 
 const WAIT_MS = 20_000;

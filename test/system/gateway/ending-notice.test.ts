@@ -8,8 +8,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
-import { domainKeysAddress } from '#domain/people/domain-keys.ts';
-import type { Alarm } from '#node/web/status/alarms.ts';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import type { Alarm } from '#node/admin/features/monitoring/status/alarms.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 

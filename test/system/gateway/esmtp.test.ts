@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import type { ImportReport } from '#node/web/certificates/certificates-port.ts';
-import type { QueueRow } from '#node/web/queue/queue-port.ts';
+import type { QueueRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { SmtpTalk } from '../../support/node/receive/smtp-talk.ts';
-import { type NextHop, nextHop } from '../../support/node/send/next-hop.ts';
+import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
+import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
 
 const WAIT_MS = 30_000;
 const alice = 'alice@example.org';

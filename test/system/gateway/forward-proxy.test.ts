@@ -13,9 +13,9 @@ import {
   type ClockServer,
   opensslClock,
   serveClock,
-} from '../../support/node/crypto/time-stamp/openssl-clock.ts';
-import { type PrivateCa, privateCa } from '../../support/node/fetch/private-ca.ts';
-import { type Squid, squid } from '../../support/node/fetch/squid.ts';
+} from '../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
+import { type PrivateCa, privateCa } from '../../support/node/platform/fetch/private-ca.ts';
+import { type Squid, squid } from '../../support/node/platform/fetch/squid.ts';
 import { PROGRAM } from '../../support/program.ts';
 
 let gateway: Gateway;

@@ -5,17 +5,17 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { CertificateDetail } from '#node/web/certificates/certificates-port.ts';
-import type { ResidentKeys } from '#node/web/resident-keys/resident-keys-port.ts';
-import type { GatewayStatus } from '#node/web/status/status-port.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { CertificateDetail } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/resident-keys-port.ts';
 import { keepAway } from '../../support/gateway/keep-away.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { ownAuthorities } from '../../support/gateway/own-authorities.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { faultyModule } from '../../support/node/hsm/faulty-module.ts';
-import { type SoftHsm, softHsm } from '../../support/node/hsm/softhsm.ts';
+import { faultyModule } from '../../support/node/pki/hsm/faulty-module.ts';
+import { type SoftHsm, softHsm } from '../../support/node/pki/hsm/softhsm.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';

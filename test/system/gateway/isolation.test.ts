@@ -8,9 +8,9 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { loadSettings } from '#node/config/load-settings.ts';
-import { encodeFrame } from '#node/ipc/frame.ts';
-import { permissionsOf } from '#node/owner/process-table.ts';
+import { permissionsOf } from '#node/host/supervisor/process-table.ts';
+import { loadSettings } from '#node/platform/config/load-settings.ts';
+import { encodeFrame } from '#node/platform/ipc/frame.ts';
 import { comesToRest } from '../../support/gateway/disk-changes.ts';
 import { bob, type ThreatStage, threatStage } from './threat-stage.ts';
 

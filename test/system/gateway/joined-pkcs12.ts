@@ -1,5 +1,5 @@
 /** A key store with several entries, as Java writes them: OpenSSL makes only files with one. */
-import { readBer } from '#node/crypto/asn1/ber-reader.ts';
+import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import {
   encodeDer,
   explicit,
@@ -8,9 +8,9 @@ import {
   oid,
   sequence,
   tlv,
-} from '#node/crypto/asn1/der-writer.ts';
-import { OID } from '#node/crypto/asn1/oid-table.ts';
-import { TAG } from '#node/crypto/asn1/tags.ts';
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 
 /** `files`: PKCS#12 without a MAC, all under one password. RFC 7292 §4: their contents stand one behind the other. */
 export function joinedPkcs12(files: readonly Buffer[]): Buffer {

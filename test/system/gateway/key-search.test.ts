@@ -16,9 +16,9 @@ import {
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parse, stringify } from 'yaml';
-import type { ImportReport } from '#node/web/certificates/certificates-port.ts';
-import type { SourceFindings } from '#node/web/key-search/key-search-port.ts';
-import type { GatewayStatus } from '#node/web/status/status-port.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { SourceFindings } from '#node/admin/features/pki/key-search/key-search-port.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { type OpensslAuthority, opensslAuthority } from '../../support/gateway/openssl-authority.ts';
@@ -28,7 +28,7 @@ import { ldifOfPerson, type Slapd, startSlapd } from '../../support/gateway/slap
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { cli, good } from '../../support/node/cli/cli-run.ts';
+import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';

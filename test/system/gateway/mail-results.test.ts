@@ -7,14 +7,14 @@ import { execFile } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import type { DkimKeysRow } from '#node/web/dkim/dkim-port.ts';
-import type { MailTrace } from '#node/web/mails/trace-model.ts';
-import type { HeldRow } from '#node/web/queue/queue-port.ts';
+import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-port.ts';
+import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-port.ts';
 import { type DkimStage, DOMAIN, dkimStage, publishRules, RULES } from '../../support/gateway/dkim-stage.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../../support/node/send/next-hop.ts';
+import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
 import { arcVerdict, type ForeignSigner, sealedByDkimpy, signedByDkimpy } from './mail-verifier.ts';
 
 const reason = 'test';

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { type NoticeTemplate, noticeTemplateSchema } from '#domain/notices/notice-template.ts';
+import { type NoticeTemplate, noticeTemplateSchema } from '#domain/partners/notices/notice-template.ts';
 import type { Action } from '#domain/policy/actions.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import { freePort } from '../../support/free-port.ts';

@@ -8,15 +8,15 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { lastHolder } from '#node/owner/process-lock.ts';
-import type { GatewayStatus } from '#node/web/status/status-port.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import { lastHolder } from '#node/host/supervisor/process-lock.ts';
 import { childrenOf } from '../../support/fault/process-tree.ts';
 import { freePort } from '../../support/free-port.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { webClient } from '../../support/node/web/web-client.ts';
+import { webClient } from '../../support/node/admin/server/web-client.ts';
 import { PROGRAM } from '../../support/program.ts';
 
 const MEND_MS = 60_000; // Of a busy machine; it takes a second or two.

@@ -5,13 +5,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import type { IssuerOutcome, IssuerRow } from '#node/web/authorities/issuers-port.ts';
+import type { IssuerOutcome, IssuerRow } from '#node/admin/features/pki/authorities/issuers-port.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { EST_USER, type EstServer, estServer } from '../../support/node/ca/est-server.ts';
+import { EST_USER, type EstServer, estServer } from '../../support/node/pki/ca/est-server.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';

@@ -10,8 +10,8 @@ import { ownAuthorities } from '../../support/gateway/own-authorities.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { type NextHop, nextHop } from '../../support/node/send/next-hop.ts';
-import { type Postfix, postfix } from '../../support/node/send/real-servers.ts';
+import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
+import { type Postfix, postfix } from '../../support/node/mail/send/real-servers.ts';
 import { exim, openSmtpd, type Relay } from './other-mail-servers.ts';
 import { untilStartTls } from './starttls-ready.ts';
 

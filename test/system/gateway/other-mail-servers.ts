@@ -10,8 +10,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';
-import { selfSigned } from '../../support/node/receive/self-signed.ts';
-import { SmtpTalk } from '../../support/node/receive/smtp-talk.ts';
+import { selfSigned } from '../../support/node/mail/receive/self-signed.ts';
+import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
 
 const START_MS = 60_000;
 const USERS = ['Debian-exim', 'opensmtpd', 'opensmtpq'];

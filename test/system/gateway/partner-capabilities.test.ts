@@ -8,11 +8,14 @@ import { createPrivateKey, sign as signWith } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { micalgOf, signDetached } from '#node/crypto/cms/sign.ts';
-import { readCertificate } from '#node/crypto/x509/certificate.ts';
-import type { Page } from '#node/web/api/admin-request.ts';
-import type { AuditRow } from '#node/web/audit/audit-port.ts';
-import type { CertificateDetail, ImportReport } from '#node/web/certificates/certificates-port.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
+import type {
+  CertificateDetail,
+  ImportReport,
+} from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { Page } from '#node/admin/server/api/admin-request.ts';
+import { micalgOf, signDetached } from '#node/formats/crypto/cms/sign.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';

@@ -8,8 +8,13 @@ import { createHash } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { appointment, tnefOf, votingButtons, writeTnef } from '../../support/domain/tnef/tnef-file.ts';
-import { outlookMail } from '../../support/domain/tnef/unpacked.ts';
+import {
+  appointment,
+  tnefOf,
+  votingButtons,
+  writeTnef,
+} from '../../support/domain/formats/tnef/tnef-file.ts';
+import { outlookMail } from '../../support/domain/formats/tnef/unpacked.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';

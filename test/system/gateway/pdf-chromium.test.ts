@@ -6,7 +6,7 @@ import { type PdfPartner, passwordIn, pdfOf, pdfPartner } from '../../support/ga
 import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
-import { CHROMIUM } from '../../support/node/render/browser-here.ts';
+import { CHROMIUM } from '../../support/node/formats/render/browser-here.ts';
 
 type Action = RuleBook['rules'][number]['passes'][number]['actions'][number];
 

@@ -1,15 +1,15 @@
 /** A process that dies and stays away is told: by the status, as an alarm, and to machines. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { PROCESS_NAMES } from '#node/owner/process-table.ts';
-import type { Alarm } from '#node/web/status/alarms.ts';
-import type { GatewayStatus } from '#node/web/status/status-port.ts';
+import type { Alarm } from '#node/admin/features/monitoring/status/alarms.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { freePort } from '../../support/free-port.ts';
 import { keepAway } from '../../support/gateway/keep-away.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
-import { SOFTHSM_MODULE } from '../../support/node/hsm/softhsm.ts';
-import { CHROMIUM } from '../../support/node/render/browser-here.ts';
+import { CHROMIUM } from '../../support/node/formats/render/browser-here.ts';
+import { SOFTHSM_MODULE } from '../../support/node/pki/hsm/softhsm.ts';
 
 const SOON_MS = 60_000;
 /** Of a load balancer, on a busy machine. What waits for a ledger waits longer. */

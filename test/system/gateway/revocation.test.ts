@@ -12,16 +12,16 @@ import { type AddressInfo, createServer as createSilentServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { lastHolder } from '#node/owner/process-lock.ts';
-import type { ImportReport } from '#node/web/certificates/certificates-port.ts';
-import type { GatewayStatus } from '#node/web/status/status-port.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import { lastHolder } from '#node/host/supervisor/process-lock.ts';
 import { freePort } from '../../support/free-port.ts';
 import { keepAway } from '../../support/gateway/keep-away.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { manyLines } from '../../support/node/crypto/x509/large-crl.ts';
+import { manyLines } from '../../support/node/formats/crypto/x509/large-crl.ts';
 import {
   authority,
   DAY,
@@ -29,9 +29,13 @@ import {
   pem,
   person,
   root,
-} from '../../support/node/crypto/x509/made-certificate.ts';
-import { type CrlShape, distributionPoints, makeCrl } from '../../support/node/crypto/x509/made-crl.ts';
-import { accessTo, opensslResponder } from '../../support/node/validate/openssl-responder.ts';
+} from '../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  type CrlShape,
+  distributionPoints,
+  makeCrl,
+} from '../../support/node/formats/crypto/x509/made-crl.ts';
+import { accessTo, opensslResponder } from '../../support/node/pki/revocation/openssl-responder.ts';
 import { statusLine } from './threat-stage.ts';
 
 const alice = 'alice@example.org';

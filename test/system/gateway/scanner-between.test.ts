@@ -9,13 +9,13 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parse, stringify } from 'yaml';
 import type { Action } from '#domain/policy/actions.ts';
-import type { QueueRow } from '#node/web/queue/queue-port.ts';
-import type { GatewayStatus } from '#node/web/status/status-port.ts';
+import type { QueueRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { cli } from '../../support/node/cli/cli-run.ts';
+import { cli } from '../../support/node/admin/cli/cli-run.ts';
 import { type ContentScanner, contentScanner, EICAR } from './content-scanner.ts';
 
 const alice = 'alice@example.org';

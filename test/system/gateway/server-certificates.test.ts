@@ -10,13 +10,16 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { connect } from 'node:tls';
 import { promisify } from 'node:util';
-import { answers } from '#node/ipc/answers.ts';
-import type { ServerRow } from '#node/web/server-certificates/server-certificates-port.ts';
-import { keepStandingOrder, standingOrder } from '#node/web/server-certificates/standing-order.ts';
+import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-port.ts';
+import {
+  keepStandingOrder,
+  standingOrder,
+} from '#node/admin/features/system/server-certificates/standing-order.ts';
+import { answers } from '#node/platform/ipc/answers.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
-import { type ServerFiles, serverFiles } from '../../support/node/web/server-files.ts';
+import { type ServerFiles, serverFiles } from '../../support/node/admin/server/server-files.ts';
 import { PROGRAM } from '../../support/program.ts';
 
 const WAIT_MS = 180_000;

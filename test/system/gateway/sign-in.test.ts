@@ -9,11 +9,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setDefaultCACertificates } from 'node:tls';
-import { totpCode } from '#node/sign-in/totp.ts';
-import type { OperatorRow } from '#node/web/operators/operators-port.ts';
-import type { SessionRow } from '#node/web/operators/sessions.ts';
+import type { OperatorRow } from '#node/admin/features/access/operators/operators-port.ts';
+import type { SessionRow } from '#node/admin/features/access/operators/sessions.ts';
+import { totpCode } from '#node/platform/auth/totp.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { type WebClient, webClient } from '../../support/node/web/web-client.ts';
+import { type WebClient, webClient } from '../../support/node/admin/server/web-client.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { type TlsServerFiles, tlsServerFiles } from '../../support/tls-server-files.ts';
 import {
@@ -21,7 +21,7 @@ import {
   type IdentityProvider,
   identityProvider,
   visitProvider,
-} from '../node/web/identity-provider.ts';
+} from '../node/admin/server/identity-provider.ts';
 
 const OWN = 'quince ladder tempest violin';
 const WHY = ['--reason', 'a test'];

@@ -5,13 +5,16 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { ImportReport } from '#node/web/certificates/certificates-port.ts';
+import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { ownAuthorities } from '../../support/gateway/own-authorities.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { describedClient, NOT_OF_EVERY_GATEWAY } from '../../support/node/web/machines/described-client.ts';
+import {
+  describedClient,
+  NOT_OF_EVERY_GATEWAY,
+} from '../../support/node/admin/server/rest/described-client.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';

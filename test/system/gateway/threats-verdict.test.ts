@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { ImportReport } from '#node/web/certificates/certificates-port.ts';
+import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { until } from '../../support/gateway/until.ts';
 import {
@@ -126,7 +126,7 @@ describe('a signed part among unsigned ones', () => {
 
 describe('no external program judges', () => {
   it('the mail line starts no program at all', () => {
-    const files = ['node/protect', 'node/crypto', 'node/keys'].flatMap((folder) =>
+    const files = ['node/mail/protect', 'node/formats/crypto', 'node/pki/keys'].flatMap((folder) =>
       readdirSync(folder, { recursive: true, encoding: 'utf8' })
         .filter((name) => name.endsWith('.ts'))
         .map((name) => join(folder, name)),

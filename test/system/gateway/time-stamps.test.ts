@@ -7,9 +7,9 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import { readSigned } from '#node/crypto/cms/read-signed.ts';
-import type { GatewayStatus } from '#node/web/status/status-port.ts';
-import type { TimeStampTrial } from '#node/web/time-stamps/time-stamps-port.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { TimeStampTrial } from '#node/admin/features/pki/time-stamps/time-stamps-port.ts';
+import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
@@ -20,7 +20,7 @@ import {
   type ClockServer,
   opensslClock,
   serveClock,
-} from '../../support/node/crypto/time-stamp/openssl-clock.ts';
+} from '../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';

@@ -13,10 +13,10 @@ import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { type Cli, cli, good } from '../../support/node/cli/cli-run.ts';
-import { dnsRecord, tlsaFor } from '../../support/node/send/dns-records.ts';
-import { type NextHop, nextHop } from '../../support/node/send/next-hop.ts';
-import { type TestCa, testCa } from '../../support/node/send/test-ca.ts';
+import { type Cli, cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { dnsRecord, tlsaFor } from '../../support/node/mail/send/dns-records.ts';
+import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
+import { type TestCa, testCa } from '../../support/node/mail/send/test-ca.ts';
 
 let ca: TestCa;
 let resolver: Resolver;

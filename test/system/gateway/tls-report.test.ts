@@ -3,17 +3,17 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { delayOf } from '#node/protect/tls-reports/send-reports.ts';
+import { delayOf } from '#node/mail/protect/tls-reports/send-reports.ts';
 import {
   boundsOf,
   type DayResults,
   dayOf,
   tlsResultsFile,
   tlsResultsFolder,
-} from '#node/queue/tls-results.ts';
+} from '#node/storage/queue/tls-results.ts';
 import { type DkimStage, dkimStage } from '../../support/gateway/dkim-stage.ts';
 import { submit } from '../../support/gateway/submit.ts';
-import { cli } from '../../support/node/cli/cli-run.ts';
+import { cli } from '../../support/node/admin/cli/cli-run.ts';
 import { dkimVerdicts } from './mail-verifier.ts';
 
 const DAY_MS = 86_400_000;

@@ -8,13 +8,13 @@ import { readdirSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, it } from 'node:test';
-import { addressesOnHold } from '#node/shadow/waiting-mails.ts';
-import type { HeldRow, QueueRow } from '#node/web/queue/queue-port.ts';
+import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import { addressesOnHold } from '#node/cluster/shadow/waiting-mails.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { cli } from '../../support/node/cli/cli-run.ts';
+import { cli } from '../../support/node/admin/cli/cli-run.ts';
 
 const WAIT_MS = 60_000;
 const alice = 'alice@example.org';

@@ -5,15 +5,15 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { pdfPolicySchema } from '#domain/pdf/pdf-policy.ts';
-import { totpCode } from '#node/sign-in/totp.ts';
-import type { Page } from '#node/web/api/admin-request.ts';
-import type { WebmailServerRow } from '#node/web/webmail/webmail-port.ts';
-import type { WebmailAccountRow } from '#node/webmail-accounts/manage-accounts.ts';
+import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
+import type { WebmailServerRow } from '#node/admin/features/partners/webmail/webmail-port.ts';
+import type { Page } from '#node/admin/server/api/admin-request.ts';
+import type { WebmailAccountRow } from '#node/partners/webmail-accounts/manage-accounts.ts';
+import { totpCode } from '#node/platform/auth/totp.ts';
 import { unquoted } from '../../support/gateway/mail-catcher.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Visitor, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
-import { type Cli, cli, good, json } from '../../support/node/cli/cli-run.ts';
+import { type Cli, cli, good, json } from '../../support/node/admin/cli/cli-run.ts';
 
 const mia = 'mia@client.example';
 const ida = 'ida@client.example';

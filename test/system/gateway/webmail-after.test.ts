@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { ledgerClient } from '#node/ledger/client.ts';
-import { feedModels } from '#node/ledger/models-feed.ts';
-import { recallLetter } from '#node/webmail-accounts/recall-letter.ts';
+import { recallLetter } from '#node/partners/webmail-accounts/recall-letter.ts';
+import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { type CapturedMail, unquoted } from '../../support/gateway/mail-catcher.ts';
 import { submit } from '../../support/gateway/submit.ts';

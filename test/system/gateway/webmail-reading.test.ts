@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import type { MailTrace } from '#node/web/mails/trace-model.ts';
+import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { unquoted } from '../../support/gateway/mail-catcher.ts';
 import { pdfOf, pdfPartner, textOf } from '../../support/gateway/pdf-partner.ts';
 import { submit } from '../../support/gateway/submit.ts';

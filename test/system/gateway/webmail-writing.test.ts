@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { attachmentsOf } from '#domain/mime/attachment.ts';
-import { octetsOf } from '#domain/mime/octets.ts';
-import { decodedBody } from '#domain/mime/transfer.ts';
-import { parseMime } from '#domain/mime/tree.ts';
+import { attachmentsOf } from '#domain/formats/mime/attachment.ts';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
 import { type CapturedMail, unquoted } from '../../support/gateway/mail-catcher.ts';
 import { opensslPartner } from '../../support/gateway/openssl.ts';
 import { until } from '../../support/gateway/until.ts';

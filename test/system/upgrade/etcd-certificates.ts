@@ -9,13 +9,17 @@ import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { vaultKey } from '#consensus/level-keys.ts';
 import { sideValue } from '#consensus/side-entry.ts';
-import { authorityOf } from '#node/cluster/authorities/issue-certificates.ts';
-import { authorityFile, certificateFile, keyFile } from '#node/cluster/authorities/node-certificates.ts';
-import { readClusterFile } from '#node/cluster/cluster-file.ts';
-import { type Layout, layoutOf } from '#node/config/layout.ts';
-import { clusterKeyName } from '#node/keys/process/cluster-key.ts';
-import { openClusterKeys } from '#node/keys/process/cluster-key-box.ts';
-import { loadNodeKey } from '#node/keys/process/node-key.ts';
+import { authorityOf } from '#node/cluster/membership/authorities/issue-certificates.ts';
+import {
+  authorityFile,
+  certificateFile,
+  keyFile,
+} from '#node/cluster/membership/authorities/node-certificates.ts';
+import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
+import { clusterKeyName } from '#node/pki/keys/process/cluster-key.ts';
+import { openClusterKeys } from '#node/pki/keys/process/cluster-key-box.ts';
+import { loadNodeKey } from '#node/pki/keys/process/node-key.ts';
+import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 
 const DAYS = '36500';
 const SAME_EXTENSIONS = ['-copy_extensions', 'copy'];

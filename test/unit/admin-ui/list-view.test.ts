@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parse } from 'csv-parse/sync';
-import { sortedRows } from '#node/web/api/sorted-rows.ts';
+import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
 import { followedRows } from '../../../admin-ui/src/parts/all-pages.ts';
 import { type Column, csvOf, viewed } from '../../../admin-ui/src/parts/list-view.ts';
 

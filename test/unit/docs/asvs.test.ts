@@ -53,6 +53,6 @@ describe('the sources', () => {
   });
 
   it('take no secret of the management from Math.random', () => {
-    assert.deepEqual(having('node/{web,sign-in}/**/*.ts', /Math\.random/), []);
+    assert.deepEqual(having('node/{admin/server,admin/features,platform/auth}/**/*.ts', /Math\.random/), []);
   });
 });

@@ -13,7 +13,7 @@ describe('comments, titles of tests and pages', () => {
 
   /** Made up, each to be found: none of them is a reference of this file. */
   const wrong: Readonly<Record<string, string>> = {
-    'a file': 'see `node/receive/gone.ts`',
+    'a file': 'see `node/mail/receive/gone.ts`',
     'a page': 'as plans.md says',
     'a folder': 'all of `node/nowhere/`',
     'a heading behind a link': '[rules](docs/rules.md#who-sings)',

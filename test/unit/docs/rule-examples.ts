@@ -5,13 +5,13 @@
 import { parseArgs } from 'node:util';
 import { CONDITION_KINDS, type Condition } from '#domain/policy/condition.ts';
 import { readRuleBook } from '#domain/policy/rule-book.ts';
-import type { CommandContext } from '#node/cli/command.ts';
-import { policyExplain } from '#node/cli/explain-command.ts';
-import { readYaml } from '#node/config/read-yaml.ts';
-import type { Ask, FactsQuestion } from '#node/protect/line/facts.ts';
-import type { DryRunDecision, DryRunMail } from '#node/web/policy/policy-port.ts';
-import { tryMail } from '#node/web/policy/try-mail.ts';
-import { factsAbout } from '../../support/node/protect/known-people.ts';
+import type { CommandContext } from '#node/admin/cli/command.ts';
+import { policyExplain } from '#node/admin/cli/explain-command.ts';
+import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-port.ts';
+import { tryMail } from '#node/admin/features/policy/rules/try-mail.ts';
+import type { Ask, FactsQuestion } from '#node/mail/protect/pipeline/facts.ts';
+import { readYaml } from '#node/platform/config/read-yaml.ts';
+import { factsAbout } from '../../support/node/mail/protect/known-people.ts';
 
 interface Example {
   readonly line: number;

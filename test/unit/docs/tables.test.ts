@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { PROCESS_NAMES } from '#node/owner/process-table.ts';
+import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { ciPaths, testFiles } from '../../support/runner/suites.ts';
 
 function rowsOf(file: string, columns: number): string[][] {

@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { COMMANDS } from '#node/cli/commands.ts';
-import { PROCESS_NAMES } from '#node/owner/process-table.ts';
-import { ADMIN_PROCEDURES } from '#node/web/admin-router.ts';
+import { COMMANDS } from '#node/admin/cli/commands.ts';
+import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
+import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 
 /** Why → names. */
 type Exceptions = Readonly<Record<string, string>>;
@@ -46,7 +46,7 @@ const textOf = (pattern: string): string =>
 const found = (text: string, pattern: RegExp): Set<string> =>
   new Set([...text.matchAll(pattern)].map(([, name = '']) => name));
 const procedures = ADMIN_PROCEDURES.map(({ name }) => name);
-const commandText = textOf('node/{cli,apply}/**/*.ts');
+const commandText = textOf('node/admin/{cli,apply}/**/*.ts');
 
 /** What lacks is exactly what the exceptions name: one that is not needed any more has to go, too. */
 function assertOnly(lacking: readonly string[], exceptions: Exceptions): void {

@@ -2,7 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { canonicalJson, fromBase64Url, parseCanonicalJson, toBase64Url } from '#domain/canonical-json.ts';
+import {
+  canonicalJson,
+  fromBase64Url,
+  parseCanonicalJson,
+  toBase64Url,
+} from '#domain/kernel/canonical-json.ts';
 
 const text = (value: unknown): string => Buffer.from(canonicalJson(value)).toString('utf8');
 

@@ -1,8 +1,8 @@
 /** The storage format of events: what a newer program wrote is refused, not misread. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { decodeEvent, EventFormatError, encodeEvent, foldStream } from '#domain/decider.ts';
-import { type MailDomainEvent, mailDomainDecider } from '#domain/people/mail-domain.ts';
+import { decodeEvent, EventFormatError, encodeEvent, foldStream } from '#domain/kernel/decider.ts';
+import { type MailDomainEvent, mailDomainDecider } from '#domain/users/mail-domain.ts';
 
 const removed: MailDomainEvent = { type: 'MailDomainRemoved', at: 7 };
 

@@ -1,7 +1,7 @@
 /** The formats of the log name every form that is written; what the log has reached never goes back. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { formatOf, LOG_FORMAT, logFormatDecider } from '#domain/log-format.ts';
+import { formatOf, LOG_FORMAT, logFormatDecider } from '#domain/kernel/log-format.ts';
 import { formsWritten } from '../../support/domain/forms-written.ts';
 
 const KINDS_MIN = 60; // Fewer found: this test sees nothing.
@@ -13,7 +13,7 @@ describe('the formats of the log', () => {
     const missing = forms
       .filter((form) => formatOf(form) === null)
       .map(({ kind, schema }) => `${kind}:${schema}`);
-    assert.deepEqual(missing, [], 'add them in domain/log-format.ts');
+    assert.deepEqual(missing, [], 'add them in domain/kernel/log-format.ts');
   });
 
   it('never change for what was written under them', () => {

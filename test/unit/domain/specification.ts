@@ -4,7 +4,7 @@
  * `given` are recorded events: they go through the storage format and back before they are folded.
  */
 import assert from 'node:assert/strict';
-import { type Decider, decodeEvent, encodeEvent } from '#domain/decider.ts';
+import { type Decider, decodeEvent, encodeEvent } from '#domain/kernel/decider.ts';
 
 export function specification<C, E extends { readonly type: string }, S, R extends string>(
   decider: Decider<C, E, S, R>,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterEvent } from '#domain/cluster/cluster-messages.ts';
-import { encodeEvent } from '#domain/decider.ts';
+import { encodeEvent } from '#domain/kernel/decider.ts';
 import { GatewaysProjection } from '#projections/gateways.ts';
 
 const ca = { series: 1, certificate: 'Z3c' };

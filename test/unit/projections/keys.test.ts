@@ -1,8 +1,8 @@
 /** Our keys and partners' OpenPGP keys: the rows after a history. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { KeyEvent, KeyOwner } from '#domain/keys/key-record.ts';
-import type { PartnerKeyEvent } from '#domain/keys/partner-key.ts';
+import type { KeyEvent, KeyOwner } from '#domain/pki/keys/key-record.ts';
+import type { PartnerKeyEvent } from '#domain/pki/keys/partner-key.ts';
 import { OwnKeysProjection } from '#projections/own-keys.ts';
 import { PartnerKeysProjection } from '#projections/partner-keys.ts';
 import { textsInMemory } from '#projections/text-store.ts';

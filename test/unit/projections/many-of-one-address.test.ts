@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
-import { type EndingParts, endingsOf } from '#node/ca/endings.ts';
-import { layoutOf } from '#node/config/layout.ts';
+import { type EndingParts, endingsOf } from '#node/pki/ca/endings.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
 import { CertificateTable } from '#projections/certificate-table.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { undecidedKeys } from '#projections/undecided-keys.ts';

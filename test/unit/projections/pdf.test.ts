@@ -1,9 +1,9 @@
 /** PDF mail: the rows after a history. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type PdfPairEvent, passwordInForce } from '#domain/pdf/pdf-pair.ts';
-import { DEFAULT_PDF_POLICY } from '#domain/pdf/pdf-policy.ts';
-import { EMPTY_TEMPLATE } from '#domain/pdf/template-record.ts';
+import { type PdfPairEvent, passwordInForce } from '#domain/partners/pdf/pdf-pair.ts';
+import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
+import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { PdfProjection } from '#projections/pdf.ts';
 import { type Happening, recorded } from '../../support/projections/history.ts';
 

@@ -1,7 +1,7 @@
 /** People, mail domains and operators: the rows after a history. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { MailDomainSettings } from '#domain/people/mail-domain.ts';
+import type { MailDomainSettings } from '#domain/users/mail-domain.ts';
 import { OperatorsProjection } from '#projections/operators.ts';
 import { PeopleProjection } from '#projections/people.ts';
 import { type Happening, recorded } from '../../support/projections/history.ts';

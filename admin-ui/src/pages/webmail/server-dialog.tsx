@@ -12,7 +12,7 @@ import { useSession } from '../../session/use-session.ts';
 import { useWebmailPolicy, WEBMAIL_KEY } from './use-webmail.ts';
 
 const LINK_PORT = 8446;
-/** `webmail` without settings (node/webmail/start.ts). */
+/** `webmail` without settings (node/partners/webmail/start.ts). */
 const TRY_OUT = { command: 'node deploy/sealgate.mjs webmail', url: 'http://127.0.0.1:8445/' } as const;
 const START = 'sealgate webmail --config /etc/sealgate/sealgate.yaml';
 

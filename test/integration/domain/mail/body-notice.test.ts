@@ -1,12 +1,12 @@
 /** The report within the text: where it stands, and what a stranger writes in its likeness. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { gather } from '#domain/formats/mime/text.ts';
 import { bodyNotice, withBodyNotice } from '#domain/mail/body-notice.ts';
 import { noticePhrases, withoutForgedNotice, withoutPhrases } from '#domain/mail/forged-notice.ts';
-import { octetsOf } from '#domain/mime/octets.ts';
-import { gather } from '#domain/mime/text.ts';
 import { cpuMs } from '../../../support/cpu-clock.ts';
-import { parsed } from '../../../support/domain/mime/fixture.ts';
+import { parsed } from '../../../support/domain/formats/mime/fixture.ts';
 import { readByPython } from '../../../support/mail-reader.ts';
 
 const bytes = (text: string): Buffer => Buffer.from(text.replace(/\r?\n/g, '\r\n'));

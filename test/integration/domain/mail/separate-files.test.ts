@@ -1,12 +1,12 @@
 /** Files that leave a mail, and the word in their place, in the forms that mail programs write. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { gather } from '#domain/formats/mime/text.ts';
 import { fileBytes, separateFiles, withWordInstead } from '#domain/mail/separate-files.ts';
-import { fileNameOf } from '#domain/mime/attachment.ts';
-import { octetsOf } from '#domain/mime/octets.ts';
-import { gather } from '#domain/mime/text.ts';
-import { linkedFilesWord } from '#domain/webmail/linked-files.ts';
-import { parsed } from '../../../support/domain/mime/fixture.ts';
+import { linkedFilesWord } from '#domain/partners/webmail/linked-files.ts';
+import { parsed } from '../../../support/domain/formats/mime/fixture.ts';
 import { readByPython } from '../../../support/mail-reader.ts';
 
 const LINK = 'https://mail.example.org/letters/m.1?a=1&b=2';

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { COMMANDS } from '#node/cli/commands.ts';
+import { COMMANDS } from '#node/admin/cli/commands.ts';
 import { bashCompletion } from '../../../../deploy/debian/completion.ts';
 import { putProvenance } from '../../../../deploy/debian/provenance.ts';
 import { shippedDocs } from '../../../../deploy/debian/shipped-docs.ts';

@@ -1,14 +1,14 @@
 /** A running gateway beside two clouds: Exchange Online at 127.0.0.1, Google Workspace at 127.0.0.2. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cloudSettingsSchema } from '#domain/cloud/cloud-settings.ts';
-import type { CloudServerRow } from '#node/web/cloud/cloud-port.ts';
+import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
+import type { CloudServerRow } from '#node/admin/features/mail/cloud/cloud-port.ts';
 import { publishRules } from '../../../support/gateway/dkim-stage.ts';
 import { addOurDomain } from '../../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../../support/gateway/run-gateway.ts';
 import { until } from '../../../support/gateway/until.ts';
-import { SmtpTalk } from '../../../support/node/receive/smtp-talk.ts';
-import { type TlsAuthority, tlsAuthority } from '../../../support/node/receive/tls-authority.ts';
+import { SmtpTalk } from '../../../support/node/mail/receive/smtp-talk.ts';
+import { type TlsAuthority, tlsAuthority } from '../../../support/node/mail/receive/tls-authority.ts';
 import { untilStartTls } from '../starttls-ready.ts';
 import { type ExchangeOnline, exchangeOnline, type Tenant } from './exchange-online.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Replacement, replacementDecider } from '#domain/cluster/replacement.ts';
-import { accept, encodeEvent, foldStream } from '#domain/decider.ts';
+import { accept, encodeEvent, foldStream } from '#domain/kernel/decider.ts';
 import { specification } from '../specification.ts';
 
 const { given } = specification(replacementDecider);

@@ -1,8 +1,8 @@
 /** Which Autocrypt fields are believed (Autocrypt Level 1 §2.1). */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { type Header, parseHeader } from '#domain/formats/mime/header.ts';
 import { autocryptField, autocryptKey } from '#domain/mail/autocrypt.ts';
-import { type Header, parseHeader } from '#domain/mime/header.ts';
 
 const KEY = Buffer.alloc(300, 'key');
 const bob = 'bob@partner.example';

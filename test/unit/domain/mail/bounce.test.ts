@@ -1,9 +1,9 @@
 /** Reports of mail systems, and what else has no envelope sender. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
 import { isBounce } from '#domain/mail/bounce.ts';
-import { octetsOf } from '#domain/mime/octets.ts';
-import { parseMime } from '#domain/mime/tree.ts';
 
 const FROM = 'From: Alice <alice@example.org>';
 

@@ -1,11 +1,16 @@
-/** What counts as an attachment, and as a meeting request. Disguised cases: test/integration/node/protect/never-in-clear.test.ts. */
+/** What counts as an attachment, and as a meeting request. Disguised cases: test/integration/node/mail/protect/never-in-clear.test.ts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { filesInText } from '#domain/mail/files-in-text.ts';
 import { propertiesOf } from '#domain/mail/properties.ts';
-import { octetsOf } from '#domain/mime/octets.ts';
-import { mail, parsed } from '../../../support/domain/mime/fixture.ts';
-import { binaryPart, calendar, multipart, part } from '../../../support/node/protect/disguised-messages.ts';
+import { mail, parsed } from '../../../support/domain/formats/mime/fixture.ts';
+import {
+  binaryPart,
+  calendar,
+  multipart,
+  part,
+} from '../../../support/node/mail/protect/disguised-messages.ts';
 import { PROGRAM_MAILS } from '../../../support/program-mails.ts';
 
 function of(entity: string) {

@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { Parser } from 'htmlparser2';
+import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, PARTS_MAX } from '#domain/formats/mime/tree.ts';
 import { disarmMail } from '#domain/mail/disarm-mail.ts';
 import { disarmHtml } from '#domain/mail/html-disarm.ts';
 import { textOfHtml } from '#domain/mail/html-tokens.ts';
-import { fileNameOf } from '#domain/mime/attachment.ts';
-import { octetsOf } from '#domain/mime/octets.ts';
-import { decodedBody } from '#domain/mime/transfer.ts';
-import { entitiesOf, PARTS_MAX } from '#domain/mime/tree.ts';
 import { cpuMs } from '../../../support/cpu-clock.ts';
-import { bytesOf, fixture, mail, parsed, textOf } from '../../../support/domain/mime/fixture.ts';
+import { bytesOf, fixture, mail, parsed, textOf } from '../../../support/domain/formats/mime/fixture.ts';
 
 const IMAGES = new Map([['cid:shot@x.example', 'shot@x.example']]);
 const body = (html: string): string =>

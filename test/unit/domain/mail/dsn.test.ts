@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { parseAddressList } from '#domain/address/address-list.ts';
+import { parseAddressList } from '#domain/formats/address/address-list.ts';
+import { inspect, isSevenBit } from '#domain/formats/mime/findings.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { buildDsn, type DsnRecipient } from '#domain/mail/dsn.ts';
 import { FAILURE_TEXTS } from '#domain/mail/failure-texts.ts';
 import { buildNotice, mayBeAnswered } from '#domain/mail/notice.ts';
-import { inspect, isSevenBit } from '#domain/mime/findings.ts';
-import { firstValue } from '#domain/mime/header.ts';
-import { octetsOf } from '#domain/mime/octets.ts';
-import { decodedBody } from '#domain/mime/transfer.ts';
-import { bytesOf, fixture, mail, parsed, textOf } from '../../../support/domain/mime/fixture.ts';
+import { bytesOf, fixture, mail, parsed, textOf } from '../../../support/domain/formats/mime/fixture.ts';
 
 const original = parsed(fixture('outlook-mixed.eml')).header;
 const recipient: DsnRecipient = {

@@ -5,7 +5,15 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseAddressList, parseFrom } from '#domain/address/address-list.ts';
+import { parseAddressList, parseFrom } from '#domain/formats/address/address-list.ts';
+import { prepareForSigning } from '#domain/formats/mime/canonical.ts';
+import { inspect, isSevenBit } from '#domain/formats/mime/findings.ts';
+import { mendMail } from '#domain/formats/mime/mend.ts';
+import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { entityPieces } from '#domain/formats/mime/split-header.ts';
+import { sizeOf } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import { disarmMail } from '#domain/mail/disarm-mail.ts';
 import { buildDsn } from '#domain/mail/dsn.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
@@ -13,16 +21,8 @@ import { protectHeader } from '#domain/mail/header-protection.ts';
 import { restoreHeader } from '#domain/mail/header-restoration.ts';
 import { propertiesOf } from '#domain/mail/properties.ts';
 import { applyEdits } from '#domain/mail/rewrite.ts';
-import { prepareForSigning } from '#domain/mime/canonical.ts';
-import { inspect, isSevenBit } from '#domain/mime/findings.ts';
-import { mendMail } from '#domain/mime/mend.ts';
-import { type Octets, octetsOf } from '#domain/mime/octets.ts';
-import { entityPieces } from '#domain/mime/split-header.ts';
-import { sizeOf } from '#domain/mime/text.ts';
-import { decodedBody } from '#domain/mime/transfer.ts';
-import { entitiesOf, type MimeEntity, parseMime } from '#domain/mime/tree.ts';
 import { cpuMs } from '../../../support/cpu-clock.ts';
-import { bytesOf, fixture, fixtureNames, inPieces } from '../../../support/domain/mime/fixture.ts';
+import { bytesOf, fixture, fixtureNames, inPieces } from '../../../support/domain/formats/mime/fixture.ts';
 import { fuzzCases, fuzzSeed } from '../../../support/fault/mutation.ts';
 
 const CASES = 250;

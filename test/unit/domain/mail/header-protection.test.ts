@@ -2,12 +2,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { parseFrom } from '#domain/address/address-list.ts';
+import { parseFrom } from '#domain/formats/address/address-list.ts';
+import { entityPieces } from '#domain/formats/mime/split-header.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { type HeaderPolicy, protectHeader } from '#domain/mail/header-protection.ts';
 import { restoreHeader } from '#domain/mail/header-restoration.ts';
-import { entityPieces } from '#domain/mime/split-header.ts';
-import type { MimeEntity } from '#domain/mime/tree.ts';
-import { bytesOf, fixture, fixtureNames, mail, parsed } from '../../../support/domain/mime/fixture.ts';
+import {
+  bytesOf,
+  fixture,
+  fixtureNames,
+  mail,
+  parsed,
+} from '../../../support/domain/formats/mime/fixture.ts';
 
 const lines = (bytes: Uint8Array): string[] =>
   Buffer.from(bytes)

@@ -1,11 +1,11 @@
 /** What rules ask about a mail. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { subjectOf, withoutCommands, wordsInBraces } from '#domain/formats/mime/subject.ts';
 import { propertiesOf } from '#domain/mail/properties.ts';
 import { protectionOf, protectionsIn } from '#domain/mail/protection-kind.ts';
-import { octetsOf } from '#domain/mime/octets.ts';
-import { subjectOf, withoutCommands, wordsInBraces } from '#domain/mime/subject.ts';
-import { fixture, fixtureNames, mail, parsed } from '../../../support/domain/mime/fixture.ts';
+import { fixture, fixtureNames, mail, parsed } from '../../../support/domain/formats/mime/fixture.ts';
 
 const of = (bytes: Buffer) => propertiesOf(octetsOf(bytes), parsed(bytes));
 const named = (name: string) => of(fixture(name));

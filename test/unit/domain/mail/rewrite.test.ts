@@ -2,10 +2,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { textField } from '#domain/formats/mime/header.ts';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { applyEdits, deleteNamed, type HeaderEdit, replaceNamed } from '#domain/mail/rewrite.ts';
-import { textField } from '#domain/mime/header.ts';
-import { octetsOf } from '#domain/mime/octets.ts';
-import { bytesOf, fixture, fixtureNames, mail, parsed } from '../../../support/domain/mime/fixture.ts';
+import {
+  bytesOf,
+  fixture,
+  fixtureNames,
+  mail,
+  parsed,
+} from '../../../support/domain/formats/mime/fixture.ts';
 
 const apply = (bytes: Buffer, edits: HeaderEdit[]): string =>
   bytesOf(applyEdits(octetsOf(bytes), parsed(bytes).header, edits)).toString();

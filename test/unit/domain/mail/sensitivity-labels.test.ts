@@ -1,8 +1,8 @@
 /** Sensitivity labels of Microsoft 365, in the forms in which mails carry them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { parseHeader } from '#domain/formats/mime/header.ts';
 import { sensitivityLabels } from '#domain/mail/sensitivity-labels.ts';
-import { parseHeader } from '#domain/mime/header.ts';
 import { holds } from '../policy/facts.ts';
 
 const A = '88914ebd-7e6c-4e12-a031-a9906be2db14';

@@ -3,16 +3,16 @@ import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { encodeWords } from '#domain/formats/mime/encoded-word.ts';
+import { firstValue, textField } from '#domain/formats/mime/header.ts';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { subjectOf } from '#domain/formats/mime/subject.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { applyEdits } from '#domain/mail/rewrite.ts';
 import { hasOurStatus, statusEdits } from '#domain/mail/status.ts';
 import { STATUS_TEXTS } from '#domain/mail/status-texts.ts';
 import { SUBJECT_TAGS } from '#domain/mail/subject-tags.ts';
 import { NO_PROTECTION, type SignatureProblem, type Verdict } from '#domain/mail/verdict.ts';
-import { encodeWords } from '#domain/mime/encoded-word.ts';
-import { firstValue, textField } from '#domain/mime/header.ts';
-import { octetsOf } from '#domain/mime/octets.ts';
-import { subjectOf } from '#domain/mime/subject.ts';
 import { cpuMs } from '../../../support/cpu-clock.ts';
 import {
   bytesOf,
@@ -21,7 +21,7 @@ import {
   mail,
   parsed,
   textOf,
-} from '../../../support/domain/mime/fixture.ts';
+} from '../../../support/domain/formats/mime/fixture.ts';
 
 const signer = {
   name: 'CN=Jo',

@@ -1,9 +1,9 @@
-/** What mail clients write around their ciphertext. Disguised cases: test/integration/node/protect/never-in-clear.test.ts. */
+/** What mail clients write around their ciphertext. Disguised cases: test/integration/node/mail/protect/never-in-clear.test.ts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { wholeEncryptionOf } from '#domain/mail/whole-encryption.ts';
-import { octetsOf } from '#domain/mime/octets.ts';
-import { parsed } from '../../../support/domain/mime/fixture.ts';
+import { parsed } from '../../../support/domain/formats/mime/fixture.ts';
 
 /** A session key packet, and a packet of encrypted data. */
 const PACKETS = Buffer.from([0xc1, 2, 3, 0, 0xd2, 3, 1, 7, 7]).toString('base64');

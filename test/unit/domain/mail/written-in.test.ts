@@ -1,8 +1,8 @@
 /** Only who has signed in there counts as a partner who wrote in the portal or in webmail. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import { writtenIn } from '#domain/mail/written-in.ts';
-import type { SessionFacts } from '#domain/smtp/envelope.ts';
 
 const session: SessionFacts = {
   sessionId: 's',

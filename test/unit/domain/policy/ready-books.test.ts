@@ -1,7 +1,7 @@
 /** Subject commands under the ready-made rule sets. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { markedWords, withoutCommands } from '#domain/mime/subject.ts';
+import { markedWords, withoutCommands } from '#domain/formats/mime/subject.ts';
 import { commandsGiven } from '#domain/policy/commands-given.ts';
 import { compileRuleBook } from '#domain/policy/compile.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';

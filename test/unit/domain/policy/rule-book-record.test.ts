@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { encodeEvent } from '#domain/decider.ts';
-import { formatOf } from '#domain/log-format.ts';
+import { encodeEvent } from '#domain/kernel/decider.ts';
+import { formatOf } from '#domain/kernel/log-format.ts';
 import { DEFAULT_RULE_BOOK, defaultRuleBookIn } from '#domain/policy/default-rule-book.ts';
 import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
 import { type RuleBookEvent, ruleBookDecider } from '#domain/policy/rule-book-record.ts';

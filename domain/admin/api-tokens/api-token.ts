@@ -1,0 +1,69 @@
+/**
+ * Life of one token of the API for machines: made, and revoked. It also ends by itself at `until`.
+ *
+ * Stream `api-token/<id>`. The log holds the SHA-256 of the token, never the token: it has 256 random bits, so nobody can try it out.
+ */
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+
+export const apiTokenStream = (tokenId: string): string => `api-token/${tokenId}`;
+
+/** A token that somebody forgot ends within a year. */
+export const TOKEN_DAYS_MAX = 366;
+const DAY_MS = 86_400_000;
+
+export interface ApiTokenFacts {
+  /** The name that its maker gave it, and some random digits. */
+  readonly tokenId: string;
+  /** Hex. */
+  readonly sha256: string;
+  /** `operator/<id>`, or `cli`. */
+  readonly maker: string;
+  /** Words of `token-scope.ts`. */
+  readonly scope: readonly string[];
+  /** The only one that it sees; null: whatever its maker sees. */
+  readonly organisation: string | null;
+  readonly until: Instant;
+}
+
+export type ApiTokenCommand =
+  | ({ readonly type: 'MakeApiToken'; readonly days: number; readonly at: Instant } & Omit<
+      ApiTokenFacts,
+      'until'
+    >)
+  | { readonly type: 'RevokeApiToken'; readonly at: Instant };
+
+export type ApiTokenEvent =
+  | ({ readonly type: 'ApiTokenMade'; readonly at: Instant } & ApiTokenFacts)
+  | { readonly type: 'ApiTokenRevoked'; readonly at: Instant };
+
+type ApiTokenRefusal = 'already-exists' | 'unknown' | 'malformed';
+
+export type ApiToken =
+  | { readonly status: 'absent' }
+  | { readonly status: 'made' | 'revoked'; readonly facts: ApiTokenFacts; readonly madeAt: Instant };
+
+export const apiTokenDecider: Decider<ApiTokenCommand, ApiTokenEvent, ApiToken, ApiTokenRefusal> = {
+  zero: { status: 'absent' },
+  decide,
+  evolve,
+  schemas: { ApiTokenMade: 1, ApiTokenRevoked: 1 },
+};
+
+function decide(command: ApiTokenCommand, token: ApiToken): Decision<ApiTokenEvent, ApiTokenRefusal> {
+  if (command.type === 'RevokeApiToken') {
+    if (token.status === 'absent') return refuse('unknown');
+    return token.status === 'revoked' ? accept() : accept({ type: 'ApiTokenRevoked', at: command.at });
+  }
+  const { tokenId, sha256, maker, scope, organisation, days, at } = command;
+  if (token.status !== 'absent') return refuse('already-exists');
+  if (scope.length === 0 || days < 1 || days > TOKEN_DAYS_MAX) return refuse('malformed');
+  const until = at + days * DAY_MS;
+  return accept({ type: 'ApiTokenMade', tokenId, sha256, maker, scope, organisation, until, at });
+}
+
+function evolve(token: ApiToken, event: ApiTokenEvent): ApiToken {
+  if (event.type === 'ApiTokenRevoked')
+    return token.status === 'absent' ? token : { ...token, status: 'revoked' };
+  const { tokenId, sha256, maker, scope, organisation, until, at } = event;
+  return { status: 'made', facts: { tokenId, sha256, maker, scope, organisation, until }, madeAt: at };
+}

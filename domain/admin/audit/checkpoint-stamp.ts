@@ -1,0 +1,86 @@
+/**
+ * Time stamps of the log (RFC 3161): an authority says that the log had this head at that time, so that nobody, whatever keys he
+ * has, can write another history up to there later.
+ *
+ * Stream `policy/checkpoint-stamps` says how often; stream `checkpoint-stamps` has the stamps, and so has every export.
+ */
+import type { Base64Url } from '#domain/kernel/canonical-json.ts';
+import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+
+export const STAMP_POLICY_STREAM = 'policy/checkpoint-stamps';
+export const STAMPS_STREAM = 'checkpoint-stamps';
+
+/** A head of the log: decimal position, hex hash. */
+export interface StampedHead {
+  readonly position: string;
+  readonly hash: string;
+}
+
+/** What the authority stamps the SHA-256 of (docs/audit-export.md). */
+export const stampedText = (clusterId: string, { position, hash }: StampedHead): string =>
+  `sealgate stamp 1\n${clusterId}\n${position}\n${hash}\n`;
+
+interface StampsChoice {
+  /** Null: no stamps. */
+  readonly everyMinutes: number | null;
+  readonly at: Instant;
+}
+export type CheckpointStampsChosen = { readonly type: 'CheckpointStampsChosen' } & StampsChoice;
+
+export const stampPolicyDecider: Decider<
+  { readonly type: 'ChooseCheckpointStamps' } & StampsChoice,
+  CheckpointStampsChosen,
+  number | null,
+  never
+> = {
+  zero: null,
+  decide: ({ everyMinutes, at }, before) =>
+    everyMinutes === before ? accept() : accept({ type: 'CheckpointStampsChosen', everyMinutes, at }),
+  evolve: (_, { everyMinutes }) => everyMinutes,
+  schemas: { CheckpointStampsChosen: 1 },
+};
+
+interface Stamp extends StampedHead {
+  /** TimeStampToken, DER. */
+  readonly token: Base64Url;
+  readonly authority: string;
+  readonly at: Instant;
+}
+
+export type StampCommand =
+  | ({ readonly type: 'RecordCheckpointStamp' } & Stamp)
+  | { readonly type: 'RecordCheckpointStampFailure'; readonly why: string; readonly at: Instant };
+
+export type StampEvent =
+  | ({ readonly type: 'CheckpointStamped' } & Stamp)
+  | { readonly type: 'CheckpointStampFailed'; readonly why: string; readonly at: Instant };
+
+export interface Stamps {
+  readonly last: Pick<Stamp, 'position' | 'authority' | 'at'> | null;
+  /** The first failure since the last stamp. */
+  readonly failure: { readonly why: string; readonly at: Instant } | null;
+  /** Of the stream. */
+  readonly version: number;
+}
+
+export const stampsDecider: Decider<StampCommand, StampEvent, Stamps, never> = {
+  zero: { last: null, failure: null, version: 0 },
+  decide(command, { last, failure }) {
+    const { at } = command;
+    // Once for a row of failures: a server that is away must not fill the log.
+    if (command.type === 'RecordCheckpointStampFailure')
+      return failure ? accept() : accept({ type: 'CheckpointStampFailed', why: command.why, at });
+    const { position, hash, token, authority } = command;
+    // Verifiers rely on it: they forget the hashes up to each stamped head.
+    if (last && BigInt(position) <= BigInt(last.position)) return accept();
+    return accept({ type: 'CheckpointStamped', position, hash, token, authority, at });
+  },
+  evolve(before, event) {
+    const { at } = event;
+    const version = before.version + 1;
+    if (event.type === 'CheckpointStampFailed')
+      return { ...before, failure: { why: event.why, at }, version };
+    return { last: { position: event.position, authority: event.authority, at }, failure: null, version };
+  },
+  schemas: { CheckpointStamped: 1, CheckpointStampFailed: 1 },
+};

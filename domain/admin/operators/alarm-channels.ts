@@ -1,0 +1,67 @@
+/**
+ * The channels by which operators are told of alarms: the same on every gateway.
+ *
+ * Stream `alarm-channels`.
+ */
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+
+export const ALARM_CHANNELS_STREAM = 'alarm-channels';
+
+const CHANNELS_MAX = 20; // Each is tried at every look.
+
+export interface AlarmChannel {
+  readonly name: string;
+  readonly kind: 'mail' | 'webhook' | 'syslog';
+  /** A mail address, the address of a syslog server, or the origin of a webhook: its path is often a secret. */
+  readonly target: string;
+  /** The mildest alarms that it gets. */
+  readonly least: 'amber' | 'red';
+  /** Of a webhook: its whole address and the secret that signs, as a sealed token. */
+  readonly sealed: string | null;
+}
+
+export type AlarmChannelCommand =
+  | { readonly type: 'SetAlarmChannel'; readonly channel: AlarmChannel; readonly at: Instant }
+  | { readonly type: 'RemoveAlarmChannel'; readonly name: string; readonly at: Instant };
+
+export type AlarmChannelEvent =
+  | { readonly type: 'AlarmChannelSet'; readonly channel: AlarmChannel; readonly at: Instant }
+  | { readonly type: 'AlarmChannelRemoved'; readonly name: string; readonly at: Instant };
+
+export type AlarmChannels = readonly AlarmChannel[];
+
+export const alarmChannelsDecider: Decider<
+  AlarmChannelCommand,
+  AlarmChannelEvent,
+  AlarmChannels,
+  'too-many'
+> = {
+  zero: [],
+  decide,
+  evolve(channels, event) {
+    if (event.type === 'AlarmChannelRemoved') return channels.filter(({ name }) => name !== event.name);
+    const others = channels.filter(({ name }) => name !== event.channel.name);
+    return [...others, event.channel].sort((a, b) => (a.name < b.name ? -1 : 1));
+  },
+  schemas: { AlarmChannelSet: 1, AlarmChannelRemoved: 1 },
+};
+
+function decide(
+  command: AlarmChannelCommand,
+  channels: AlarmChannels,
+): Decision<AlarmChannelEvent, 'too-many'> {
+  const { at } = command;
+  if (command.type === 'RemoveAlarmChannel') {
+    const { name } = command;
+    return channels.some((one) => one.name === name)
+      ? accept({ type: 'AlarmChannelRemoved', name, at })
+      : accept();
+  }
+  const { name, kind, target, least, sealed } = command.channel;
+  const channel = { name, kind, target, least, sealed };
+  const known = channels.find((one) => one.name === name);
+  if (known === undefined && channels.length >= CHANNELS_MAX) return refuse('too-many');
+  if (known?.kind === kind && known.target === target && known.least === least && known.sealed === sealed)
+    return accept();
+  return accept({ type: 'AlarmChannelSet', channel, at });
+}

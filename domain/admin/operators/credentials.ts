@@ -1,0 +1,166 @@
+/**
+ * What an operator has beside the password: an authenticator app, passkeys, recovery codes, and who they are at the company's
+ * identity provider.
+ *
+ * Stream `operator-credentials/<id>`. The use of a code is an event, so the expected version lets only one gateway take it.
+ */
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+
+export const credentialsStream = (operatorId: string): string => `operator-credentials/${operatorId}`;
+
+const PASSKEYS_MAX = 10; // Telephone, laptop and keys on a ring, for each address of the page.
+const CHALLENGES_KEPT = 50; // More than anybody signs in the minutes for which one is good.
+
+interface OperatorPasskey {
+  readonly id: string;
+  /** SubjectPublicKeyInfo, base64url. */
+  readonly publicKey: string;
+  readonly name: string;
+  /** The address of the page at which it was made: it counts nowhere else. */
+  readonly origin: string;
+}
+
+export interface Identity {
+  readonly issuer: string;
+  readonly subject: string;
+}
+
+/** The session that made the change and goes on; all others of the operator end. */
+interface Keeps {
+  readonly keeps: string | null;
+}
+
+export type CredentialsCommand = { readonly at: Instant } & (
+  | ({ readonly type: 'AddApp'; readonly secret: string; readonly step: number } & First)
+  | ({ readonly type: 'AddPasskey'; readonly passkey: OperatorPasskey } & First)
+  | { readonly type: 'MakeRecoveryCodes'; readonly digests: readonly string[] }
+  /** `factor`: `app`, `all`, or the id of a passkey. */
+  | ({ readonly type: 'RemoveFactor'; readonly factor: string } & Keeps)
+  | { readonly type: 'UseAppCode'; readonly secret: string; readonly step: number }
+  | { readonly type: 'UseRecoveryCode'; readonly digest: string }
+  | { readonly type: 'UsePasskey'; readonly id: string; readonly challenge: string }
+  | { readonly type: 'Bind'; readonly identity: Identity | null }
+);
+
+/** `digests`: of recovery codes, which are kept only with the first factor. */
+type First = Keeps & { readonly digests: readonly string[] };
+
+export type CredentialsEvent = { readonly at: Instant } & (
+  | ({ readonly type: 'OperatorAppAdded'; readonly secret: string; readonly step: number } & Keeps)
+  | ({ readonly type: 'OperatorPasskeyAdded'; readonly passkey: OperatorPasskey } & Keeps)
+  | { readonly type: 'OperatorRecoveryCodesMade'; readonly digests: readonly string[] }
+  | ({ readonly type: 'OperatorFactorRemoved'; readonly factor: string } & Keeps)
+  | { readonly type: 'OperatorAppCodeUsed'; readonly step: number }
+  | { readonly type: 'OperatorRecoveryCodeUsed'; readonly digest: string }
+  | { readonly type: 'OperatorPasskeyUsed'; readonly id: string; readonly challenge: string }
+  | { readonly type: 'OperatorBound'; readonly identity: Identity | null }
+);
+
+export interface Credentials extends Keeps {
+  /** `secret` is sealed. */
+  readonly app: { readonly secret: string; readonly usedStep: number; readonly at: Instant } | null;
+  readonly passkeys: readonly (OperatorPasskey & { readonly at: Instant })[];
+  /** SHA-256 of the recovery codes that are not used yet. */
+  readonly recovery: readonly string[];
+  /** Digests of those that passkeys have signed lately. */
+  readonly challenges: readonly string[];
+  readonly identity: Identity | null;
+  /** Counts the changes that end sessions. */
+  readonly generation: number;
+}
+
+type Refusal = 'already-exists' | 'unknown' | 'too-many' | 'used';
+
+export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, Credentials, Refusal> = {
+  zero: { app: null, passkeys: [], recovery: [], challenges: [], identity: null, generation: 0, keeps: null },
+  decide,
+  evolve,
+  schemas: {
+    OperatorAppAdded: 1,
+    OperatorPasskeyAdded: 1,
+    OperatorRecoveryCodesMade: 1,
+    OperatorFactorRemoved: 1,
+    OperatorAppCodeUsed: 1,
+    OperatorRecoveryCodeUsed: 1,
+    OperatorPasskeyUsed: 1,
+    OperatorBound: 1,
+  },
+};
+
+export const hasFactor = ({ app, passkeys }: Pick<Credentials, 'app' | 'passkeys'>): boolean =>
+  app !== null || passkeys.length > 0;
+
+function decide(command: CredentialsCommand, has: Credentials): Decision<CredentialsEvent, Refusal> {
+  const { at } = command;
+  const hasPasskey = (id: string): boolean => has.passkeys.some((one) => one.id === id);
+  const firstCodes = ({ digests }: First): CredentialsEvent[] =>
+    hasFactor(has) ? [] : [{ type: 'OperatorRecoveryCodesMade', digests, at }];
+  switch (command.type) {
+    case 'AddApp': {
+      const { secret, step, keeps } = command;
+      if (has.app !== null) return refuse('already-exists');
+      return accept({ type: 'OperatorAppAdded', secret, step, keeps, at }, ...firstCodes(command));
+    }
+    case 'AddPasskey': {
+      const { id, publicKey, name, origin } = command.passkey;
+      if (hasPasskey(id)) return refuse('already-exists');
+      if (has.passkeys.length >= PASSKEYS_MAX) return refuse('too-many');
+      const passkey = { id, publicKey, name, origin };
+      const { keeps } = command;
+      return accept({ type: 'OperatorPasskeyAdded', passkey, keeps, at }, ...firstCodes(command));
+    }
+    case 'MakeRecoveryCodes':
+      if (!hasFactor(has)) return refuse('unknown');
+      return accept({ type: 'OperatorRecoveryCodesMade', digests: command.digests, at });
+    case 'RemoveFactor': {
+      const { factor, keeps } = command;
+      const isThere = factor === 'all' ? hasFactor(has) : factor === 'app' ? has.app : hasPasskey(factor);
+      return isThere ? accept({ type: 'OperatorFactorRemoved', factor, keeps, at }) : refuse('unknown');
+    }
+    case 'UseAppCode':
+      if (has.app?.secret !== command.secret) return refuse('unknown');
+      if (command.step <= has.app.usedStep) return refuse('used'); // RFC 6238 §5.2
+      return accept({ type: 'OperatorAppCodeUsed', step: command.step, at });
+    case 'UseRecoveryCode':
+      if (!has.recovery.includes(command.digest)) return refuse('used');
+      return accept({ type: 'OperatorRecoveryCodeUsed', digest: command.digest, at });
+    case 'UsePasskey':
+      if (!hasPasskey(command.id)) return refuse('unknown');
+      if (has.challenges.includes(command.challenge)) return refuse('used');
+      return accept({ type: 'OperatorPasskeyUsed', id: command.id, challenge: command.challenge, at });
+    case 'Bind': {
+      const { identity } = command;
+      const isSame = identity?.issuer === has.identity?.issuer && identity?.subject === has.identity?.subject;
+      return isSame ? accept() : accept({ type: 'OperatorBound', identity, at });
+    }
+  }
+}
+
+function evolve(has: Credentials, event: CredentialsEvent): Credentials {
+  const { at } = event;
+  const next = ({ keeps }: Keeps): Credentials => ({ ...has, generation: has.generation + 1, keeps });
+  switch (event.type) {
+    case 'OperatorAppAdded':
+      return { ...next(event), app: { secret: event.secret, usedStep: event.step, at } };
+    case 'OperatorPasskeyAdded':
+      return { ...next(event), passkeys: [...has.passkeys, { ...event.passkey, at }] };
+    case 'OperatorRecoveryCodesMade':
+      return { ...has, recovery: event.digests };
+    case 'OperatorFactorRemoved': {
+      const stays = (factor: string): boolean => event.factor !== 'all' && event.factor !== factor;
+      const left = {
+        app: stays('app') ? has.app : null,
+        passkeys: has.passkeys.filter(({ id }) => stays(id)),
+      };
+      return { ...next(event), ...left, recovery: hasFactor(left) ? has.recovery : [] };
+    }
+    case 'OperatorAppCodeUsed':
+      return { ...has, app: has.app && { ...has.app, usedStep: event.step } };
+    case 'OperatorRecoveryCodeUsed':
+      return { ...has, recovery: has.recovery.filter((one) => one !== event.digest) };
+    case 'OperatorPasskeyUsed':
+      return { ...has, challenges: [...has.challenges, event.challenge].slice(-CHALLENGES_KEPT) };
+    case 'OperatorBound':
+      return { ...next({ keeps: null }), identity: event.identity };
+  }
+}

@@ -1,0 +1,211 @@
+/**
+ * Life of one operator: added, roles and password changed, disabled and enabled again.
+ *
+ * Stream `operator/<id>`, the id being the sign-in name, so that a name is given only once. The log holds an
+ * Argon2id hash (PHC string), never a password.
+ */
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { isRole, type Role } from './role.ts';
+
+export const operatorStream = (operatorId: string): string => `operator/${operatorId}`;
+
+export type OperatorCommand =
+  | {
+      readonly type: 'AddOperator';
+      readonly operatorId: string;
+      readonly name: string;
+      readonly passwordHash: string;
+      /** The first password was made by the machine: it is good for one sign-in that sets another. */
+      readonly mustChange: boolean;
+      readonly roles: readonly Role[];
+      readonly ownRoles?: readonly string[] | undefined;
+      /** The one organisation that he sees; absent: all, and the gateway itself. */
+      readonly organisation?: string | undefined;
+      readonly at: Instant;
+    }
+  | {
+      readonly type: 'ChooseScope';
+      /** Null: all organisations, and the gateway itself. */
+      readonly organisation: string | null;
+      readonly otherAdministrators: number;
+      readonly at: Instant;
+    }
+  | {
+      readonly type: 'ChangeRoles';
+      readonly roles: readonly Role[];
+      /** Absent: they stay. */
+      readonly ownRoles?: readonly string[] | undefined;
+      /** Enabled administrators of the whole gateway besides this one (read model). */
+      readonly otherAdministrators: number;
+      readonly at: Instant;
+    }
+  | {
+      readonly type: 'ChangePassword';
+      readonly passwordHash: string;
+      readonly mustChange: boolean;
+      readonly at: Instant;
+    }
+  | { readonly type: 'DisableOperator'; readonly otherAdministrators: number; readonly at: Instant }
+  | { readonly type: 'EnableOperator'; readonly at: Instant };
+
+export type OperatorEvent =
+  | {
+      readonly type: 'OperatorAdded';
+      readonly operatorId: string;
+      readonly name: string;
+      readonly passwordHash: string;
+      readonly mustChange: boolean;
+      readonly roles: readonly Role[];
+      readonly at: Instant;
+    }
+  | { readonly type: 'OperatorScopeChosen'; readonly organisation: string | null; readonly at: Instant }
+  | { readonly type: 'OperatorRolesChanged'; readonly roles: readonly Role[]; readonly at: Instant }
+  | { readonly type: 'OperatorOwnRolesChosen'; readonly ownRoles: readonly string[]; readonly at: Instant }
+  | {
+      readonly type: 'OperatorPasswordChanged';
+      readonly passwordHash: string;
+      readonly mustChange: boolean;
+      readonly at: Instant;
+    }
+  | { readonly type: 'OperatorDisabled'; readonly at: Instant }
+  | { readonly type: 'OperatorEnabled'; readonly at: Instant };
+
+export type OperatorRefusal =
+  | 'already-exists'
+  | 'unknown'
+  | 'malformed-name'
+  | 'not-a-password-hash'
+  | 'no-role'
+  | 'last-administrator';
+
+export type Operator =
+  | { readonly status: 'absent' }
+  | {
+      readonly status: 'enabled' | 'disabled';
+      readonly operatorId: string;
+      readonly name: string;
+      readonly passwordHash: string;
+      readonly mustChange: boolean;
+      readonly roles: readonly Role[];
+      /** Names of custom roles; absent: none. */
+      readonly ownRoles?: readonly string[];
+      /** Absent or null: he sees everything. */
+      readonly organisation?: string | null;
+    };
+
+export const operatorDecider: Decider<OperatorCommand, OperatorEvent, Operator, OperatorRefusal> = {
+  zero: { status: 'absent' },
+  decide,
+  evolve,
+  schemas: {
+    OperatorAdded: 1,
+    OperatorScopeChosen: 1,
+    OperatorRolesChanged: 1,
+    OperatorOwnRolesChosen: 1,
+    OperatorPasswordChanged: 1,
+    OperatorDisabled: 1,
+    OperatorEnabled: 1,
+  },
+};
+
+const SIGN_IN_NAME = /^[a-z0-9][a-z0-9._-]{0,63}$/; // Safe in URLs, file names and log lines.
+const ARGON2ID_HASH = /^\$argon2id\$v=19\$m=\d+,t=\d+,p=\d+\$[A-Za-z0-9+/]+\$[A-Za-z0-9+/]+$/;
+
+function decide(command: OperatorCommand, operator: Operator): Decision<OperatorEvent, OperatorRefusal> {
+  if (command.type === 'AddOperator') {
+    const { operatorId, name, passwordHash, mustChange, at } = command;
+    if (operator.status !== 'absent') return refuse('already-exists');
+    if (!SIGN_IN_NAME.test(operatorId) || /[\x00-\x1f\x7f]/.test(name)) return refuse('malformed-name');
+    if (!ARGON2ID_HASH.test(passwordHash)) return refuse('not-a-password-hash');
+    const roles = sortedRoles(command.roles);
+    const ownRoles = sortedNames(command.ownRoles ?? []);
+    if (roles.length + ownRoles.length === 0) return refuse('no-role');
+    const events: OperatorEvent[] = [
+      { type: 'OperatorAdded', operatorId, name, passwordHash, mustChange, roles, at },
+    ];
+    if (ownRoles.length > 0) events.push({ type: 'OperatorOwnRolesChosen', ownRoles, at });
+    // In one step: there is no moment at which he sees everything.
+    const { organisation } = command;
+    if (organisation !== undefined) events.push({ type: 'OperatorScopeChosen', organisation, at });
+    return accept(...events);
+  }
+  if (operator.status === 'absent') return refuse('unknown');
+  switch (command.type) {
+    case 'ChooseScope': {
+      const { organisation, at } = command;
+      if (organisation === (operator.organisation ?? null)) return accept();
+      if (organisation !== null && isLastAdministrator(operator, command))
+        return refuse('last-administrator');
+      return accept({ type: 'OperatorScopeChosen', organisation, at });
+    }
+    case 'ChangeRoles':
+      return changeRoles(command, operator);
+    case 'ChangePassword': {
+      const { passwordHash, mustChange, at } = command;
+      if (!ARGON2ID_HASH.test(passwordHash)) return refuse('not-a-password-hash');
+      return accept({ type: 'OperatorPasswordChanged', passwordHash, mustChange, at });
+    }
+    case 'DisableOperator':
+      if (operator.status === 'disabled') return accept();
+      if (isLastAdministrator(operator, command)) return refuse('last-administrator');
+      return accept({ type: 'OperatorDisabled', at: command.at });
+    case 'EnableOperator':
+      if (operator.status === 'enabled') return accept();
+      return accept({ type: 'OperatorEnabled', at: command.at });
+  }
+}
+
+function changeRoles(
+  command: Extract<OperatorCommand, { type: 'ChangeRoles' }>,
+  operator: Exclude<Operator, { status: 'absent' }>,
+): Decision<OperatorEvent, OperatorRefusal> {
+  const { at } = command;
+  const before = operator.ownRoles ?? [];
+  const roles = sortedRoles(command.roles);
+  const ownRoles = sortedNames(command.ownRoles ?? before);
+  if (roles.length + ownRoles.length === 0) return refuse('no-role');
+  if (!roles.includes('administrator') && isLastAdministrator(operator, command))
+    return refuse('last-administrator');
+  const events: OperatorEvent[] = [];
+  if (roles.join() !== operator.roles.join()) events.push({ type: 'OperatorRolesChanged', roles, at });
+  if (ownRoles.join() !== before.join()) events.push({ type: 'OperatorOwnRolesChosen', ownRoles, at });
+  return accept(...events);
+}
+
+/** Nobody can lock everybody out. */
+function isLastAdministrator(
+  operator: Operator & { status: 'enabled' | 'disabled' },
+  facts: { readonly otherAdministrators: number },
+): boolean {
+  return (
+    operator.status === 'enabled' &&
+    operator.roles.includes('administrator') &&
+    (operator.organisation ?? null) === null &&
+    facts.otherAdministrators === 0
+  );
+}
+
+const sortedNames = (names: readonly string[]): string[] => [...new Set(names)].sort();
+const sortedRoles = (roles: readonly Role[]): Role[] => sortedNames(roles).filter(isRole);
+
+function evolve(operator: Operator, event: OperatorEvent): Operator {
+  if (event.type === 'OperatorAdded') {
+    const { operatorId, name, passwordHash, mustChange, roles } = event;
+    return { status: 'enabled', operatorId, name, passwordHash, mustChange, roles };
+  }
+  if (operator.status === 'absent') return operator;
+  switch (event.type) {
+    case 'OperatorScopeChosen':
+      return { ...operator, organisation: event.organisation };
+    case 'OperatorRolesChanged':
+      return { ...operator, roles: event.roles };
+    case 'OperatorOwnRolesChosen':
+      return { ...operator, ownRoles: event.ownRoles };
+    case 'OperatorPasswordChanged':
+      return { ...operator, passwordHash: event.passwordHash, mustChange: event.mustChange };
+    case 'OperatorDisabled':
+      return { ...operator, status: 'disabled' };
+    case 'OperatorEnabled':
+      return { ...operator, status: 'enabled' };
+  }
+}

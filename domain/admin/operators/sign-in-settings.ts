@@ -1,0 +1,119 @@
+/** How operators sign in: what is demanded of them, the company's identity provider, and the account for emergencies. */
+import { canonicalJson } from '#domain/kernel/canonical-json.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+
+export const SIGN_IN_STREAM = 'sign-in';
+
+export interface SignInPolicy {
+  /** Whoever signs in with a password and has no second factor must set one up first. */
+  readonly secondFactor: boolean;
+  /** Operators prove again who they are before what is dangerous. */
+  readonly confirmDangerous: boolean;
+}
+
+/** OpenID Connect. */
+export interface Provider {
+  /** On the button of the sign-in page. */
+  readonly name: string;
+  readonly issuer: string;
+  readonly clientId: string;
+  /** Sealed. */
+  readonly secret: string;
+  /** PEM; whom its certificate must be from. Empty: the built-in authorities. */
+  readonly trust: string;
+  /** The origins at which operators open the page; browsers are sent back to these only. */
+  readonly pages: readonly string[];
+  readonly scopes: string;
+  /** The claim that gives the roles at each sign-in. Empty: roles are given here. */
+  readonly rolesClaim: string;
+  readonly roles: readonly { readonly value: string; readonly role: string }[];
+}
+
+export type SignInCommand = { readonly at: Instant } & (
+  | { readonly type: 'SetPolicy'; readonly policy: SignInPolicy }
+  | { readonly type: 'SetProvider'; readonly provider: Provider | null }
+  | { readonly type: 'ChooseBreakGlass'; readonly operator: string }
+  | { readonly type: 'AcknowledgeBreakGlass'; readonly sessions: readonly string[] }
+);
+
+export type SignInEvent = { readonly at: Instant } & (
+  | { readonly type: 'SignInPolicySet'; readonly policy: SignInPolicy }
+  | { readonly type: 'SignInProviderSet'; readonly provider: Provider }
+  | { readonly type: 'SignInProviderRemoved' }
+  | { readonly type: 'BreakGlassChosen'; readonly operator: string }
+  | { readonly type: 'BreakGlassAcknowledged'; readonly sessions: readonly string[] }
+);
+
+export interface SignInSettings {
+  readonly policy: SignInPolicy;
+  readonly provider: Provider | null;
+  /** The id of that operator. */
+  readonly breakGlass: string | null;
+  /** Sessions of that account which somebody has looked into. */
+  readonly acknowledged: readonly string[];
+}
+
+type Refusal = 'already-exists';
+
+export const signInDecider: Decider<SignInCommand, SignInEvent, SignInSettings, Refusal> = {
+  // As it was before there were settings: scripts that hold a session go on after an upgrade.
+  zero: {
+    policy: { secondFactor: false, confirmDangerous: false },
+    provider: null,
+    breakGlass: null,
+    acknowledged: [],
+  },
+  decide,
+  evolve,
+  schemas: {
+    SignInPolicySet: 1,
+    SignInProviderSet: 1,
+    SignInProviderRemoved: 1,
+    BreakGlassChosen: 1,
+    BreakGlassAcknowledged: 1,
+  },
+};
+
+const isSame = (a: object | null, b: object | null): boolean =>
+  canonicalJson({ it: a }).join() === canonicalJson({ it: b }).join();
+
+function decide(command: SignInCommand, settings: SignInSettings): Decision<SignInEvent, Refusal> {
+  const { at } = command;
+  switch (command.type) {
+    case 'SetPolicy': {
+      const { secondFactor, confirmDangerous } = command.policy;
+      const policy = { secondFactor, confirmDangerous };
+      return isSame(policy, settings.policy) ? accept() : accept({ type: 'SignInPolicySet', policy, at });
+    }
+    case 'SetProvider': {
+      const { provider } = command;
+      if (isSame(provider, settings.provider)) return accept();
+      if (provider === null) return accept({ type: 'SignInProviderRemoved', at });
+      return accept({ type: 'SignInProviderSet', provider, at });
+    }
+    case 'ChooseBreakGlass':
+      if (settings.breakGlass === command.operator) return accept();
+      // The one before would be left as an administrator who raises no alarm.
+      if (settings.breakGlass !== null) return refuse('already-exists');
+      return accept({ type: 'BreakGlassChosen', operator: command.operator, at });
+    case 'AcknowledgeBreakGlass': {
+      const sessions = command.sessions.filter((id) => !settings.acknowledged.includes(id));
+      return sessions.length === 0 ? accept() : accept({ type: 'BreakGlassAcknowledged', sessions, at });
+    }
+  }
+}
+
+function evolve(settings: SignInSettings, event: SignInEvent): SignInSettings {
+  switch (event.type) {
+    case 'SignInPolicySet':
+      return { ...settings, policy: event.policy };
+    case 'SignInProviderSet':
+      return { ...settings, provider: event.provider };
+    case 'SignInProviderRemoved':
+      return { ...settings, provider: null };
+    case 'BreakGlassChosen':
+      return { ...settings, breakGlass: event.operator };
+    case 'BreakGlassAcknowledged':
+      return { ...settings, acknowledged: [...settings.acknowledged, ...event.sessions] };
+  }
+}

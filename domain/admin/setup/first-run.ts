@@ -1,0 +1,102 @@
+/**
+ * The answers to the questions of the first run, kept so that it goes on where it stood. An answer changes nothing by itself.
+ *
+ * Stream `first-run/<node>`. An answer of null is a question that was skipped.
+ */
+import { z } from 'zod';
+import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { READY_BOOKS } from '#domain/policy/ready-books.ts';
+
+export const firstRunStream = (node: string): string => `first-run/${node}`;
+
+const LIST_MAX = 50; // Typed by a person; more is done on the pages.
+const word = z
+  .string()
+  .trim()
+  .min(1)
+  .max(320)
+  .regex(/^[^\s\p{Cc}]*$/u, 'one word, without spaces');
+const host = word.regex(/^[a-z0-9.:-]+$/i, 'a host name or an IP address');
+const port = z.number().int().min(1).max(65_535);
+const server = { host, port, tls: z.enum(['none', 'opportunistic', 'mandatory', 'verified']) };
+
+export const answersSchema = z.strictObject({
+  hostname: host.nullish(),
+  domains: z.array(word).min(1).max(LIST_MAX).nullish(),
+  mailServer: z
+    .discriminatedUnion('kind', [
+      z.strictObject({
+        kind: z.enum(['postfix', 'exchange', 'other']),
+        ...server,
+        /** The addresses that it sends from. */
+        peers: z.array(word).min(1).max(LIST_MAX),
+      }),
+      z.strictObject({ kind: z.enum(['exchange-online', 'google']) }),
+    ])
+    .nullish(),
+  listen: z
+    .strictObject({
+      address: z.union([z.ipv4(), z.ipv6()], 'an IP address'),
+      insidePort: port,
+      outsidePort: port,
+    })
+    .refine((one) => one.insidePort !== one.outsidePort, 'two different ports')
+    .nullish(),
+  nextHop: z
+    .discriminatedUnion('kind', [
+      z.strictObject({ kind: z.literal('mx') }),
+      z.strictObject({ kind: z.literal('relay'), ...server }),
+    ])
+    .nullish(),
+  authority: z
+    .discriminatedUnion('kind', [
+      z.strictObject({
+        kind: z.literal('own'),
+        organization: z
+          .string()
+          .trim()
+          .regex(/^\P{Cc}{1,56}$/u, 'a name of 56 characters at most'), // With " Mail CA" it is a common name.
+        country: z.string().regex(/^[A-Z]{2}$/, 'two capital letters, as NL'),
+        crlUrl: word.regex(
+          /^http:\/\/[a-z0-9.-]+(?::[1-9]\d{0,4})?\/[\w./-]+\.crl$/i,
+          'an address that begins with http:// and ends with .crl',
+        ),
+      }),
+      z.strictObject({ kind: z.literal('import') }),
+    ])
+    .nullish(),
+  rules: z
+    .strictObject({ book: z.enum(READY_BOOKS), always: z.array(word).max(LIST_MAX).default([]) })
+    .nullish(),
+});
+
+export type Answers = z.infer<typeof answersSchema>;
+
+type FirstRunCommand =
+  | { readonly type: 'AnswerFirstRun'; readonly answers: Answers; readonly at: Instant }
+  | { readonly type: 'DeclineFirstRun'; readonly at: Instant };
+
+type FirstRunEvent =
+  | { readonly type: 'FirstRunAnswered'; readonly answers: Answers; readonly at: Instant }
+  | { readonly type: 'FirstRunDeclined'; readonly at: Instant };
+
+interface FirstRun {
+  readonly answers: Answers;
+  /** It is not offered any more. */
+  readonly isDeclined: boolean;
+}
+
+export const firstRunDecider: Decider<FirstRunCommand, FirstRunEvent, FirstRun, never> = {
+  zero: { answers: {}, isDeclined: false },
+  decide(command, { isDeclined }) {
+    const { at } = command;
+    if (command.type === 'AnswerFirstRun')
+      return accept({ type: 'FirstRunAnswered', answers: command.answers, at });
+    return isDeclined ? accept() : accept({ type: 'FirstRunDeclined', at });
+  },
+  evolve: (run, event) =>
+    event.type === 'FirstRunAnswered'
+      ? { ...run, answers: { ...run.answers, ...event.answers } }
+      : { ...run, isDeclined: true },
+  schemas: { FirstRunAnswered: 1, FirstRunDeclined: 1 },
+};

@@ -1,0 +1,139 @@
+/**
+ * A meeting request, its answer or its end as a calendar that all programs read ([MS-OXCICAL], RFC 5545, RFC 5546).
+ *
+ * Only single meetings: the pattern of a series is left to Outlook.
+ */
+import { Buffer } from 'node:buffer';
+import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { named } from './mapi-properties.ts';
+import type { OutlookMessage } from './outlook-message.ts';
+
+/** As the header of the mail names them; addresses. */
+export interface MailPeople {
+  readonly author: string;
+  readonly to: readonly string[];
+  readonly cc: readonly string[];
+}
+
+/** The second name is that of Microsoft Schedule+, which `winmail.dat` keeps ([MS-OXTNEF] §2.1.3.2.5). */
+const KINDS: readonly (readonly [RegExp, string, string])[] = [
+  [/^IPM\.(?:Schedule\.Meeting\.Request|Microsoft Schedule\.MtgReq)/i, 'REQUEST', 'NEEDS-ACTION'],
+  [/^IPM\.(?:Schedule\.Meeting\.Cancell?ed|Microsoft Schedule\.MtgCncl)/i, 'CANCEL', 'NEEDS-ACTION'],
+  [/^IPM\.(?:Schedule\.Meeting\.Resp\.Pos|Microsoft Schedule\.MtgRespP)/i, 'REPLY', 'ACCEPTED'],
+  [/^IPM\.(?:Schedule\.Meeting\.Resp\.Neg|Microsoft Schedule\.MtgRespN)/i, 'REPLY', 'DECLINED'],
+  [/^IPM\.(?:Schedule\.Meeting\.Resp\.Tent|Microsoft Schedule\.MtgRespA)/i, 'REPLY', 'TENTATIVE'],
+];
+
+/** PSETID_Appointment and PSETID_Meeting, as stored. */
+const APPOINTMENT = '0220060000000000c000000000000046';
+const MEETING = '90dad86e0b451b1098da00aa003f1305';
+/** [MS-OXPROPS] */
+const PROPERTY = {
+  submitted: 0x0039,
+  sequence: named(APPOINTMENT, 0x8201),
+  location: named(APPOINTMENT, 0x8208),
+  start: named(APPOINTMENT, 0x820d),
+  end: named(APPOINTMENT, 0x820e),
+  isAllDay: named(APPOINTMENT, 0x8215),
+  isSeries: named(APPOINTMENT, 0x8223),
+  isCounterProposal: named(APPOINTMENT, 0x8257),
+  isException: named(MEETING, 0x000a),
+  id: named(MEETING, 0x0003),
+  cleanId: named(MEETING, 0x0023),
+} as const;
+
+export interface Meeting {
+  readonly method: string;
+  readonly text: string;
+}
+
+export const isMeeting = ({ messageClass }: OutlookMessage): boolean =>
+  KINDS.some(([pattern]) => pattern.test(messageClass));
+
+export const isCounterProposal = ({ properties }: OutlookMessage): boolean =>
+  properties.isTrue(PROPERTY.isCounterProposal);
+
+/** Null when not all is known that a calendar needs. */
+export function meetingOf(
+  { messageClass, subject, text, properties }: OutlookMessage,
+  people: MailPeople,
+): Meeting | null {
+  const kind = KINDS.find(([pattern]) => pattern.test(messageClass));
+  const start = properties.timeMs(PROPERTY.start);
+  const end = properties.timeMs(PROPERTY.end);
+  const id = uidOf(properties.octets(PROPERTY.cleanId) ?? properties.octets(PROPERTY.id));
+  if (!kind || start === null || end === null || id === null || people.author === '') return null;
+  if (properties.isTrue(PROPERTY.isSeries) || properties.isTrue(PROPERTY.isException)) return null;
+  const [, method, answer] = kind;
+  const organizer = method === 'REPLY' ? people.to[0] : people.author;
+  if (organizer === undefined) return null;
+  const attendee = (address: string, role: string) =>
+    `ATTENDEE;ROLE=${role};PARTSTAT=${answer}${method === 'REQUEST' ? ';RSVP=TRUE' : ''}:mailto:${address}`;
+  const attendees =
+    method === 'REPLY'
+      ? [attendee(people.author, 'REQ-PARTICIPANT')]
+      : [
+          ...people.to.map((address) => attendee(address, 'REQ-PARTICIPANT')),
+          ...people.cc.map((address) => attendee(address, 'OPT-PARTICIPANT')),
+        ];
+  const location = properties.text(PROPERTY.location);
+  const lines = [
+    'BEGIN:VCALENDAR',
+    'PRODID:-//Sealgate//winmail.dat//EN',
+    'VERSION:2.0',
+    `METHOD:${method}`,
+    'BEGIN:VEVENT',
+    `UID:${escaped(id)}`,
+    `DTSTAMP:${utc(properties.timeMs(PROPERTY.submitted) ?? start)}`,
+    `DTSTART:${utc(start)}`,
+    `DTEND:${utc(end)}`,
+    `SEQUENCE:${Math.max(0, properties.number(PROPERTY.sequence) ?? 0)}`,
+    `SUMMARY:${escaped(subject)}`,
+    ...(location === '' ? [] : [`LOCATION:${escaped(location)}`]),
+    ...(text.trim() === '' ? [] : [`DESCRIPTION:${escaped(text.slice(0, DESCRIPTION_CHARS_MAX))}`]),
+    `ORGANIZER:mailto:${organizer}`,
+    ...attendees,
+    ...(method === 'CANCEL' ? ['STATUS:CANCELLED'] : []),
+    ...(properties.isTrue(PROPERTY.isAllDay) ? ['X-MICROSOFT-CDO-ALLDAYEVENT:TRUE'] : []),
+    'END:VEVENT',
+    'END:VCALENDAR',
+  ];
+  return { method, text: lines.map((line) => `${folded(cleanLine(line))}\r\n`).join('') };
+}
+
+/** The whole text stands in the mail. */
+const DESCRIPTION_CHARS_MAX = 20_000;
+
+/** `20261102T090000Z` */
+const utc = (ms: number): string => new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '');
+
+/** RFC 5545 §3.3.11 */
+const escaped = (text: string): string => text.replace(/[\\;,]/g, '\\$&').replace(/\r?\n/g, '\\n');
+
+/** RFC 5545 §3.1: lines of at most 75 octets, never cut within a character. */
+function folded(line: string): string {
+  let out = '';
+  let size = 0;
+  for (const character of line) {
+    const bytes = Buffer.byteLength(character, 'utf8');
+    if (size + bytes > 73) {
+      out += '\r\n ';
+      size = 1;
+    }
+    out += character;
+    size += bytes;
+  }
+  return out;
+}
+
+const FOREIGN_ID = 'vCal-Uid\x01\0\0\0';
+const HEAD_BYTES = 40;
+
+/** [MS-OXCICAL] §2.1.3.1.1.20.26: that of another program stands in it as text; the date of one meeting is left out. */
+function uidOf(octets: Buffer | null): string | null {
+  if (octets === null || octets.length < HEAD_BYTES) return null;
+  const data = octets.toString('latin1', HEAD_BYTES);
+  if (data.startsWith(FOREIGN_ID)) return data.slice(FOREIGN_ID.length).replace(/\0.*$/s, '') || null;
+  const bare = Buffer.from(octets).fill(0, 16, 20);
+  return bare.toString('hex').toUpperCase();
+}

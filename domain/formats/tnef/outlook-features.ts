@@ -1,0 +1,78 @@
+/** Features of an Outlook message that ordinary MIME parts cannot express. */
+import type { Buffer } from 'node:buffer';
+import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { ByteCursor } from './byte-cursor.ts';
+import { decodeCodePage, WESTERN } from './code-page.ts';
+import { named } from './mapi-properties.ts';
+import { isCounterProposal, isMeeting, type MailPeople, meetingOf } from './meeting.ts';
+import type { OutlookMessage } from './outlook-message.ts';
+import { TnefError } from './tnef-error.ts';
+
+/** PSETID_Common, as stored. */
+const COMMON = '0820060000000000c000000000000046';
+/** [MS-OXPROPS] */
+const PROPERTY = {
+  reminderSet: named(COMMON, 0x8503),
+  verbStream: named(COMMON, 0x8520),
+  verbResponse: named(COMMON, 0x8524),
+  flagRequest: named(COMMON, 0x8530),
+} as const;
+
+/** Messages, posts, documents and automatic replies. Any other class below `IPM.Note` is a custom form with fields of its own. */
+const ORDINARY =
+  /^(?:IPM(?:\.(?:Note(?:\.(?:Rules|SMIME)\b.*)?|Post|Document(?:\..*)?|Microsoft Mail\.Note))?)?$/i;
+
+/** Phrases for the trace, also for the messages that are attached to this one. */
+export function outlookOnlyFeatures(message: OutlookMessage, people: MailPeople): string[] {
+  const { properties, messageClass, files } = message;
+  const features: string[] = [];
+  if (isMeeting(message)) {
+    if (meetingOf(message, people) === null) features.push('a meeting that is a series, or not complete');
+    else if (isCounterProposal(message)) features.push('a proposed new time');
+  } else if (!ORDINARY.test(messageClass))
+    features.push(`an item of the kind ${cleanLine(messageClass).slice(0, 60)}`);
+  else if (properties.text(PROPERTY.flagRequest) !== '' || properties.isTrue(PROPERTY.reminderSet))
+    features.push('a follow-up flag');
+  if (votingOptions(message)?.length !== 0) features.push('voting buttons');
+  if (voteOf(message) !== '') features.push('a vote');
+  const attached = files.flatMap((file) => (file.kind === 'message' ? [file.message] : []));
+  return [...features, ...attached.flatMap((inner) => outlookOnlyFeatures(inner, people))];
+}
+
+/** The option that the sender chose; empty when the message is not a vote. */
+export const voteOf = ({ properties }: OutlookMessage): string => properties.text(PROPERTY.verbResponse);
+
+/** The labels of the voting buttons; null when they cannot be read. */
+export function votingOptions({ properties }: OutlookMessage): string[] | null {
+  const stream = properties.octets(PROPERTY.verbStream);
+  try {
+    return stream === null || stream.length === 0 ? [] : readVerbs(stream);
+  } catch (error) {
+    if (error instanceof TnefError) return null;
+    throw error;
+  }
+}
+
+/** The other verbs are Reply, Forward and the like. */
+const VOTE_VERB = 4;
+const VERB_FLAGS_BYTES = 29;
+
+/** [MS-OXOMSG] §2.2.1.74: the verbs with ANSI names, then the same names in Unicode. */
+function readVerbs(stream: Buffer): string[] {
+  const from = new ByteCursor(stream);
+  from.u16(); // The version.
+  const verbs: { readonly type: number; name: string }[] = [];
+  for (let left = from.u32(); left > 0; left -= 1) {
+    verbs.push({ type: from.u32(), name: decodeCodePage(WESTERN, from.take(from.u8())) });
+    for (let strings = 0; strings < 3; strings += 1) from.take(from.u8());
+    from.take(VERB_FLAGS_BYTES);
+  }
+  if (from.left > 2) {
+    from.u16(); // The second version.
+    for (const verb of verbs) {
+      verb.name = from.take(from.u8() * 2).toString('utf16le');
+      from.take(from.u8() * 2);
+    }
+  }
+  return verbs.filter(({ type }) => type === VOTE_VERB).map(({ name }) => name);
+}

@@ -1,0 +1,239 @@
+/**
+ * An Outlook message as ordinary parts of a mail: text, HTML with its pictures, a calendar, files, forwarded mails.
+ */
+import { Buffer } from 'node:buffer';
+import { encodeBase64 } from '#domain/formats/mime/base64.ts';
+import { multipart } from '#domain/formats/mime/compose.ts';
+import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
+import { namedAddressField, structuredField, textField } from '#domain/formats/mime/header.ts';
+import { formatParameter, formatParameterised, parseParameterised } from '#domain/formats/mime/parameters.ts';
+import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
+import { entityPieces } from '#domain/formats/mime/split-header.ts';
+import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { utf8Bytes } from '#domain/formats/mime/text.ts';
+import { dateText } from '#domain/mail/date-text.ts';
+import { type MailPeople, meetingOf } from './meeting.ts';
+import type { OutlookFile, OutlookMessage, OutlookPerson } from './outlook-message.ts';
+
+/** A whole entity; gives the same octets each time. */
+export type Part = () => Iterable<Uint8Array>;
+
+export interface PartSettings {
+  readonly newBoundary: () => string;
+  /** By the name of a file; empty when it is not known. */
+  readonly mediaTypeOf: (name: string) => string;
+}
+
+export interface OutlookParts {
+  readonly plain: Part | null;
+  /** HTML, with the pictures that it shows. */
+  readonly rich: Part | null;
+  readonly calendar: Part | null;
+  readonly files: readonly Part[];
+  /** The message is signed or encrypted by Outlook: this is all of it, octet by octet. */
+  readonly sealed: Part | null;
+}
+
+const NO_FIELDS = new Uint8Array(0);
+
+export function partsOf(message: OutlookMessage, people: MailPeople, settings: PartSettings): OutlookParts {
+  const { html, text, files, messageClass } = message;
+  const sealed = /^IPM\.Note\.SMIME/i.test(messageClass) ? sealedPart(files) : null;
+  const meeting = meetingOf(message, people);
+  const shown = new Set(files.filter((file) => isShownIn(file, html?.text ?? '')));
+  const page =
+    html && entity([['Content-Type', `text/html; ${formatParameter('charset', html.charset)}`]], html.octets);
+  const pictures = [...shown].map((file) => filePart(file, people, settings, 'inline'));
+  return {
+    plain: text.trim() === '' ? null : textPart(text),
+    rich:
+      page &&
+      (pictures.length === 0
+        ? page
+        : joined('multipart/related; type="text/html"', [page, ...pictures], settings)),
+    calendar:
+      meeting &&
+      entity(
+        [['Content-Type', `text/calendar; charset=utf-8; method=${meeting.method}`]],
+        utf8Bytes(meeting.text),
+      ),
+    files: files
+      .filter((file) => !shown.has(file))
+      .map((file) => filePart(file, people, settings, 'attachment')),
+    sealed,
+  };
+}
+
+/** One part stays as it is; the last of several forms is the best (RFC 2046 §5.1.4). Null for none. */
+export function alternative(parts: readonly (Part | null)[], settings: PartSettings): Part | null {
+  return oneOf('multipart/alternative', parts, settings);
+}
+
+export function mixed(parts: readonly (Part | null)[], settings: PartSettings): Part | null {
+  return oneOf('multipart/mixed', parts, settings);
+}
+
+function oneOf(type: string, parts: readonly (Part | null)[], settings: PartSettings): Part | null {
+  const there = parts.filter((part) => part !== null);
+  return there.length > 1 ? joined(type, there, settings) : (there[0] ?? null);
+}
+
+function joined(type: string, parts: readonly Part[], { newBoundary }: PartSettings): Part {
+  const boundary = newBoundary();
+  return () =>
+    multipart(
+      NO_FIELDS,
+      type,
+      boundary,
+      parts.map((part) => part()),
+    );
+}
+
+function textPart(text: string): Part {
+  const fields = Buffer.concat([
+    structuredField('Content-Type', 'text/plain; charset=utf-8'),
+    structuredField('Content-Transfer-Encoding', 'quoted-printable'),
+  ]);
+  return () => entityPieces(fields, encodeQuotedPrintable(lineEndsToCrlf([utf8Bytes(text)])));
+}
+
+function entity(fields: readonly (readonly [string, string])[], octets: Uint8Array): Part {
+  const all = [...fields, ['Content-Transfer-Encoding', 'base64'] as const];
+  const header = Buffer.concat(all.map(([name, value]) => structuredField(name, value)));
+  return () => entityPieces(header, encodeBase64([octets]));
+}
+
+/** A picture that the page names is no attachment to its reader. */
+const isShownIn = ({ contentId }: OutlookFile, page: string): boolean =>
+  contentId !== '' && page.toLowerCase().includes(`cid:${contentId.toLowerCase()}`);
+
+function filePart(
+  file: OutlookFile,
+  people: MailPeople,
+  settings: PartSettings,
+  disposition: 'inline' | 'attachment',
+): Part {
+  const { contentId } = file;
+  const id: [string, string][] = /^[\x21-\x7e]{1,200}$/.test(contentId)
+    ? [['Content-ID', `<${contentId}>`]]
+    : [];
+  if (file.kind === 'message') return messagePart(file.message, cleanLine(file.name), people, settings);
+  const name = cleanLine(file.name);
+  const named = name === '' ? [] : ([['name', name]] as const);
+  const type = formatParameterised(mediaTypeOf(file.mediaType, name, settings), named);
+  const filed = name === '' ? [] : ([['filename', name]] as const);
+  return entity(
+    [['Content-Type', type], ...id, ['Content-Disposition', formatParameterised(disposition, filed)]],
+    file.octets,
+  );
+}
+
+/** A file in base64 is never a multipart or a message (RFC 2045 §6.4). */
+function mediaTypeOf(given: string, name: string, settings: PartSettings): string {
+  const { value } = parseParameterised(given);
+  const isUsable = /^[\w.+-]+\/[\w.+-]+$/.test(value) && !/^(?:multipart|message)\//.test(value);
+  if (isUsable && value !== 'application/octet-stream') return value;
+  return settings.mediaTypeOf(name) || 'application/octet-stream';
+}
+
+/** [MS-OXOSMIME] §2.1.3: one file, which is the entity as it was signed, or the bare CMS message. */
+function sealedPart(files: readonly OutlookFile[]): Part | null {
+  const [file, ...others] = files;
+  if (file?.kind !== 'file' || others.length > 0) return null;
+  const { octets } = file;
+  if (/^content-type:/i.test(octets.toString('latin1', 0, 20))) return () => [octets];
+  if (octets[0] !== 0x30) return null;
+  const smimeType = parseParameterised(file.mediaType).parameters.get('smime-type');
+  const type = formatParameterised('application/pkcs7-mime', [
+    ...(smimeType === undefined ? [] : ([['smime-type', smimeType]] as const)),
+    ['name', 'smime.p7m'],
+  ]);
+  return entity(
+    [
+      ['Content-Type', type],
+      ['Content-Disposition', 'attachment; filename=smime.p7m'],
+    ],
+    octets,
+  );
+}
+
+/** [MS-OXPROPS] */
+const PROPERTY = {
+  submitted: 0x0039,
+  received: 0x0e06,
+  messageId: 0x1035,
+  authorName: 0x0042,
+  authorAddress: 0x0065,
+  authorSmtp: 0x5d02,
+  senderName: 0x0c1a,
+  senderAddress: 0x0c1f,
+  senderSmtp: 0x5d01,
+} as const;
+
+/** A forwarded mail, with the header that Outlook knows of it. */
+function messagePart(message: OutlookMessage, name: string, outer: MailPeople, settings: PartSettings): Part {
+  const { properties, people } = message;
+  const author = {
+    name: properties.text(PROPERTY.authorName) || properties.text(PROPERTY.senderName),
+    address: [PROPERTY.authorSmtp, PROPERTY.authorAddress, PROPERTY.senderSmtp, PROPERTY.senderAddress]
+      .map((id) => properties.text(id))
+      .find((address) => address.includes('@')),
+  };
+  const sentMs = properties.timeMs(PROPERTY.submitted) ?? properties.timeMs(PROPERTY.received);
+  const messageId = properties.text(PROPERTY.messageId);
+  const inner = { author: author.address ?? outer.author, to: [], cc: [] };
+  const parts = partsOf(message, inner, settings);
+  const body =
+    parts.sealed ??
+    mixed([alternative([parts.plain, parts.rich, parts.calendar], settings), ...parts.files], settings);
+  const fields = Buffer.concat([
+    ...personField('From', author.name, author.address ?? ''),
+    ...peopleField(
+      'To',
+      people.filter(({ role }) => role === 'to'),
+    ),
+    ...peopleField(
+      'Cc',
+      people.filter(({ role }) => role === 'cc'),
+    ),
+    textField('Subject', cleanLine(message.subject)),
+    ...(sentMs === null ? [] : [structuredField('Date', dateText(sentMs))]),
+    ...(/^<[\x21-\x7e]{1,500}>$/.test(messageId) ? [structuredField('Message-ID', messageId)] : []),
+    structuredField('MIME-Version', '1.0'),
+  ]);
+  const title = cleanLine(name || message.subject).slice(0, 100);
+  const outside = Buffer.concat([
+    structuredField('Content-Type', 'message/rfc822'),
+    structuredField(
+      'Content-Disposition',
+      formatParameterised('attachment', [['filename', `${title || 'message'}.eml`]]),
+    ),
+  ]);
+  return function* () {
+    yield* entityPieces(outside, [fields]);
+    yield* (body ?? textPart(''))();
+  };
+}
+
+function peopleField(name: string, people: readonly OutlookPerson[]): Uint8Array[] {
+  return people.length === 0 ? [] : [addressesField(name, people)];
+}
+
+function personField(name: string, person: string, address: string): Uint8Array[] {
+  return person === '' && address === '' ? [] : [addressesField(name, [{ name: person, address }])];
+}
+
+/** Who has no address that the Internet knows is a group without members (RFC 6854). */
+function addressesField(
+  field: string,
+  people: readonly { readonly name: string; readonly address: string }[],
+): Uint8Array {
+  const written = people.map(({ name, address }) => {
+    const isUsable = /^[\x21-\x7e]{1,64}@[\x21-\x7e]{1,255}$/.test(address) && !/[<>,;"\\]/.test(address);
+    if (name === '' && isUsable) return address;
+    const whole = Buffer.from(namedAddressField('X', cleanLine(name), 'x')).toString('latin1');
+    const phrase = whole.replace(/\r\n/g, '').slice('X:'.length, -' <x>'.length).trim();
+    return isUsable ? `${phrase} <${address}>` : `${phrase}:;`;
+  });
+  return structuredField(field, written.join(', '));
+}

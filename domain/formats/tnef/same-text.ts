@@ -1,0 +1,49 @@
+/**
+ * Whether the text that stands beside a `winmail.dat` says what is in it: Exchange sends the text twice, other servers may have
+ * written something of their own.
+ */
+
+import { dispositionOf } from '#domain/formats/mime/attachment.ts';
+import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { textOfHtml } from '#domain/mail/html-tokens.ts';
+import type { OutlookMessage } from './outlook-message.ts';
+
+/** A letter of some pages; longer ones are taken for others. */
+const TEXT_OCTETS_MAX = 4 * 1024 * 1024;
+
+/** The text that a reader sees first, if it stands before the file. */
+export function textBefore(parent: MimeEntity, file: MimeEntity): MimeEntity | null {
+  const [first] = parent.children;
+  if (first === undefined || first === file || dispositionOf(first) === 'attachment') return null;
+  return /^(?:text\/(?:plain|html)|multipart\/(?:alternative|related))$/.test(first.contentType.value)
+    ? first
+    : null;
+}
+
+/** Exchange writes the addresses of links and the names of pictures into its plain text. */
+const bare = (text: string): string =>
+  text.replace(/<(?:https?:|mailto:|file:)[^>]*>|\[cid:[^\]]*\]/gi, '').replace(/[^\p{L}\p{N}]+/gu, '');
+
+export function saysTheSame(octets: Octets, text: MimeEntity, message: OutlookMessage): boolean {
+  const texts = textsOf(octets, text).map(bare);
+  const own = [bare(message.text), ...(message.html === null ? [] : [bare(withoutTags(message.html.text))])];
+  return own.every((one) => one === '') || own.some((one) => one !== '' && texts.includes(one));
+}
+
+export const saysNothing = (octets: Octets, text: MimeEntity): boolean =>
+  text.contentType.value === 'text/plain' && textsOf(octets, text).every((one) => bare(one) === '');
+
+function textsOf(octets: Octets, entity: MimeEntity): string[] {
+  if (entity.children.length > 0) return entity.children.flatMap((child) => textsOf(octets, child));
+  const type = entity.contentType.value;
+  if (!type.startsWith('text/') || entity.end - entity.bodyStart > TEXT_OCTETS_MAX) return [];
+  const charset = entity.contentType.parameters.get('charset') ?? 'utf-8';
+  const text = decodeCharset(charset, gather(decodedBody(octets, entity))) ?? '';
+  return [type === 'text/html' ? withoutTags(text) : text];
+}
+
+const withoutTags = (html: string): string => textOfHtml(html.slice(0, TEXT_OCTETS_MAX));

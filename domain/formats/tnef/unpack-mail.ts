@@ -1,0 +1,286 @@
+/**
+ * Puts ordinary parts in the place of each `winmail.dat` of a mail ([MS-OXTNEF]). All other octets stay.
+ *
+ * What Outlook sends has its text twice, as a plain part and, with its looks, in `winmail.dat`: both become forms of one text.
+ * Where something cannot be said in ordinary parts, `winmail.dat` stays behind them; where it cannot be read, it stays alone.
+ * Nothing is looked into that is signed or encrypted.
+ */
+import { Buffer } from 'node:buffer';
+import { parseAddressList } from '#domain/formats/address/address-list.ts';
+import { isWinmail } from '#domain/formats/mime/attachment.ts';
+import {
+  fieldsNamed,
+  firstValue,
+  type Header,
+  HeaderFieldRefused,
+  structuredField,
+} from '#domain/formats/mime/header.ts';
+import { joinOctets, type Octets, windowOf } from '#domain/formats/mime/octets.ts';
+import { replayed } from '#domain/formats/mime/replayed.ts';
+import { messageFields } from '#domain/formats/mime/split-header.ts';
+import { asciiBytes } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { OutlookOnly } from '#domain/mail/conversions.ts';
+import type { MailPeople } from './meeting.ts';
+import { outlookOnlyFeatures, voteOf, votingOptions } from './outlook-features.ts';
+import type { OutlookMessage } from './outlook-message.ts';
+import { alternative, mixed, type Part, type PartSettings, partsOf } from './outlook-parts.ts';
+import { isTnef, newTnefBudget, readTnef, type TnefBudget } from './read-tnef.ts';
+import { saysNothing, saysTheSame, textBefore } from './same-text.ts';
+import { TnefError } from './tnef-error.ts';
+
+/** It is decoded in memory; twice the largest mail that most servers take. */
+const TNEF_OCTETS_MAX = 50_000_000;
+/** A mail has one; a thread of forwarded mails some more. */
+const FILES_MAX = 50;
+
+export interface UnpackSettings extends PartSettings {
+  /** For a reader that checks no signature: what is signed is looked into. */
+  readonly insideSignatures?: boolean;
+}
+
+export interface UnpackedMail {
+  /** The whole mail; null when nothing in it has changed. */
+  readonly octets: Octets | null;
+  /** For the trace: what became of each file. */
+  readonly notes: readonly string[];
+  /** Set when a `winmail.dat` stays beside its unpacked parts. */
+  readonly outlookOnly?: OutlookOnly;
+  /** At least one file was not unpacked. */
+  readonly hasUnread: boolean;
+}
+
+/** The Content-Description of a `winmail.dat` that stays beside its unpacked parts. */
+const KEPT = 'Original Outlook message (unpacked)';
+
+export const isKeptWinmail = (entity: MimeEntity): boolean =>
+  isWinmail(entity) && firstValue(entity.header, 'content-description') === KEPT;
+
+/** Unpacking it again would double its text and its files. */
+export function isUnpackedBefore(root: MimeEntity): boolean {
+  const files = [...entitiesOf(root)].filter(isWinmail);
+  return files.length > 0 && files.every(isKeptWinmail);
+}
+
+/** Whether Outlook could load something when it shows this `winmail.dat`. True when it cannot be read. */
+export function holdsRichText(octets: Octets, file: MimeEntity): boolean {
+  const isRich = ({ html, notRead, files }: OutlookMessage): boolean =>
+    html !== null || notRead.length > 0 || files.some((one) => one.kind === 'message' && isRich(one.message));
+  try {
+    return isRich(readFile(octets, file, newTnefBudget()));
+  } catch (error) {
+    if (error instanceof TnefError) return true;
+    throw error;
+  }
+}
+
+/** Null when the mail has no `winmail.dat`. */
+export function unpackMail(octets: Octets, root: MimeEntity, settings: UnpackSettings): UnpackedMail | null {
+  const places = placesIn(root, settings.insideSignatures ?? false);
+  if (places.length === 0) return null;
+  const changes: Change[] = [];
+  const notes: string[] = [];
+  const kept: OutlookMessage[] = [];
+  const budget = newTnefBudget();
+  let hasUnread = false;
+  for (const [i, place] of places.entries()) {
+    const made = i < FILES_MAX ? unpackPlace(octets, place, settings, budget) : TOO_MANY;
+    notes.push(made.note);
+    changes.push(...made.changes);
+    hasUnread ||= made.changes.length === 0;
+    if (made.kept) kept.push(made.kept);
+  }
+  const outlookOnly = {
+    votingOptions: kept.flatMap((message) => votingOptions(message) ?? []),
+    votes: kept.map(voteOf).filter((vote) => vote !== ''),
+  };
+  return {
+    octets: changes.length === 0 ? null : rewritten(octets, changes),
+    notes: [...new Set(notes)],
+    hasUnread,
+    ...(kept.length > 0 && { outlookOnly }),
+  };
+}
+
+const left = (why: string): Unpacked => ({ changes: [], note: `winmail.dat stays as it is: ${why}` });
+
+interface Change {
+  readonly start: number;
+  readonly end: number;
+  readonly pieces: Part;
+}
+
+interface Unpacked {
+  readonly changes: readonly Change[];
+  readonly note: string;
+  /** The message in the file, when the file stays beside its parts. */
+  readonly kept?: OutlookMessage;
+}
+
+const TOO_MANY = left(`the mail has more than ${FILES_MAX} of them`);
+
+function rewritten(octets: Octets, changes: readonly Change[]): Octets {
+  const parts: Octets[] = [];
+  let at = 0;
+  for (const { start, end, pieces } of changes.toSorted((a, b) => a.start - b.start)) {
+    parts.push(windowOf(octets, at, start), replayed(pieces));
+    at = end;
+  }
+  return joinOctets([...parts, windowOf(octets, at, octets.sizeBytes)]);
+}
+
+interface Place {
+  readonly file: MimeEntity;
+  /** A signature that somebody may still check covers it. */
+  readonly isSigned: boolean;
+  /** Null for a mail that is nothing else. */
+  readonly parent: MimeEntity | null;
+  /** The mail around it, which may be an attached one. */
+  readonly mail: MimeEntity;
+}
+
+function placesIn(root: MimeEntity, insideSignatures: boolean): Place[] {
+  const places: Place[] = [];
+  const collect = (entity: MimeEntity, around: Omit<Place, 'file'>): void => {
+    const type = entity.contentType.value;
+    if (type === 'multipart/encrypted') return;
+    if (isWinmail(entity)) places.push({ file: entity, ...around });
+    const isSigned = around.isSigned || (type === 'multipart/signed' && !insideSignatures);
+    const isMessage = type.startsWith('message/');
+    for (const child of entity.children)
+      collect(child, { isSigned, parent: isMessage ? null : entity, mail: isMessage ? child : around.mail });
+  };
+  collect(root, { isSigned: false, parent: null, mail: root });
+  return places;
+}
+
+function unpackPlace(octets: Octets, place: Place, settings: PartSettings, budget: TnefBudget): Unpacked {
+  if (place.isSigned) return left('a signature covers it');
+  try {
+    const message = readFile(octets, place.file, budget);
+    return placed(octets, place, message, settings);
+  } catch (error) {
+    // A name or an address that no header can hold is a fault of the file, too.
+    if (error instanceof TnefError) return left(error.message);
+    if (error instanceof HeaderFieldRefused) return left('it has names that no mail can carry');
+    throw error;
+  }
+}
+
+function readFile(octets: Octets, file: MimeEntity, budget: TnefBudget): OutlookMessage {
+  const pieces: Uint8Array[] = [];
+  let sizeBytes = 0;
+  for (const piece of decodedBody(octets, file)) {
+    sizeBytes += piece.length;
+    if (sizeBytes > TNEF_OCTETS_MAX)
+      throw new TnefError(`it has more than ${TNEF_OCTETS_MAX / 1_000_000} MB`);
+    pieces.push(Uint8Array.from(piece)); // A piece is only lent.
+  }
+  const whole = Buffer.concat(pieces);
+  if (!isTnef(whole)) throw new TnefError('it is of another format than its name says');
+  return readTnef(whole, budget);
+}
+
+function placed(octets: Octets, place: Place, message: OutlookMessage, settings: PartSettings): Unpacked {
+  const { file, parent, mail } = place;
+  const people = peopleOf(mail.header);
+  const parts = partsOf(message, people, settings);
+  const text = parent?.contentType.value === 'multipart/mixed' ? textBefore(parent, file) : null;
+  const isBlank = text !== null && saysNothing(octets, text);
+  if (parts.sealed !== null) {
+    const others = parent?.children.filter((part) => part !== file && !(part === text && isBlank)) ?? [];
+    const isAlone = parent === null || (parent === mail && others.length === 0);
+    const change = isAlone ? wholeMail(mail, parts.sealed) : inPlace(parent, file, [parts.sealed], settings);
+    return { changes: [change], note: 'winmail.dat held a signed or encrypted mail' };
+  }
+  const isSame = text !== null && saysTheSame(octets, text, message);
+  const isPlain = text?.contentType.value === 'text/plain';
+  const notRead = new Set([...message.notRead, ...outlookOnlyFeatures(message, people)]);
+  const isKept = notRead.size > 0;
+  const note = isKept
+    ? `winmail.dat was unpacked, and stays in the mail for ${[...notRead].join(', ')}`
+    : 'winmail.dat was unpacked';
+  const result = { note, ...(isKept && { kept: message }) };
+  const changes: Change[] = [];
+  const body: Part[] = [];
+  if (isSame && isPlain && (parts.rich ?? parts.calendar) !== null) {
+    const own: Part = () => octets.chunks(text.start, text.end);
+    changes.push({
+      start: text.start,
+      end: text.end,
+      pieces: alternative([own, parts.rich, parts.calendar], settings)!,
+    });
+  } else {
+    const own = alternative(isSame ? [parts.calendar] : [parts.plain, parts.rich, parts.calendar], settings);
+    if (own !== null && isBlank) changes.push({ start: text.start, end: text.end, pieces: own });
+    else if (own !== null) body.push(own);
+  }
+  const all = [...body, ...parts.files, ...(isKept ? [keptFile(octets, file)] : [])];
+  if (parent === null) {
+    const content = mixed(all, settings);
+    if (content === null) return left('it is empty');
+    return { changes: [wholeMail(mail, content)], ...result };
+  }
+  return { changes: [...changes, inPlace(parent, file, all, settings)], ...result };
+}
+
+/** Only its content fields, because the file may be the whole message. */
+function keptFile(octets: Octets, file: MimeEntity): Part {
+  const fields = file.header.fields.filter(({ key }) => /^content-(?!disposition$|description$)/.test(key));
+  const header = Buffer.concat([
+    ...fields.map(({ start, end }) => octets.slice(start, end)),
+    structuredField('Content-Disposition', 'attachment; filename="winmail.dat"'),
+    structuredField('Content-Description', KEPT),
+    asciiBytes('\r\n'),
+  ]);
+  return function* () {
+    yield header;
+    yield* octets.chunks(file.bodyStart, file.end);
+  };
+}
+
+/** The content of a mail is replaced, its header stays. */
+function wholeMail(mail: MimeEntity, content: Part): Change {
+  const pieces = function* (): Generator<Uint8Array> {
+    yield messageFields(mail);
+    yield* content();
+  };
+  return { start: mail.start, end: mail.end, pieces };
+}
+
+function inPlace(
+  parent: MimeEntity,
+  file: MimeEntity,
+  parts: readonly Part[],
+  settings: PartSettings,
+): Change {
+  const { start, end } = file;
+  const at = parent.children.indexOf(file);
+  const before = parent.children[at - 1];
+  if (parts.length === 0 && before !== undefined) {
+    // With the delimiter in front of it.
+    return { start: before.end, end, pieces: () => [] };
+  }
+  const boundary = parent.contentType.parameters.get('boundary')?.trimEnd() ?? '';
+  if (parent.contentType.value !== 'multipart/mixed' || parts.length < 2) {
+    const one = mixed(parts, settings);
+    return { start, end, pieces: one ?? (() => [asciiBytes('Content-Type: text/plain\r\n\r\n')]) };
+  }
+  const pieces = function* (): Generator<Uint8Array> {
+    for (const [i, part] of parts.entries()) {
+      if (i > 0) yield Buffer.from(`\r\n--${boundary}\r\n`);
+      yield* part();
+    }
+  };
+  return { start, end, pieces };
+}
+
+function peopleOf(header: Header): MailPeople {
+  const addresses = (name: string): string[] =>
+    fieldsNamed(header, name).flatMap(({ value }) => {
+      const list = parseAddressList(value);
+      return list.ok ? list.mailboxes.map(({ address }) => address.text) : [];
+    });
+  return { author: addresses('from')[0] ?? '', to: addresses('to'), cc: addresses('cc') };
+}

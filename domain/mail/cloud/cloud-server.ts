@@ -1,0 +1,248 @@
+/**
+ * A company's mail server in a cloud: what proves a mail to come from this customer of the cloud, and how mail goes back.
+ *
+ * Stream `cloud-server/<name>`. Mail is given back there only after a report of a mail system, which has no sender, has
+ * gone through: such mail passes by the certificate alone, so that a wrong one would lose every bounce.
+ */
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { type CLOUD_KINDS, type CloudSettings, cloudSettingsSchema, wayTo } from './cloud-settings.ts';
+
+export const cloudServerStream = (name: string): string => `cloud-server/${name}`;
+
+export type CloudKind = (typeof CLOUD_KINDS)[number];
+
+/**
+ * Secret words, which the customer's own rules in the cloud write or compare. `proof`: Google's rule writes it into mail for
+ * the gateway. `outgoing`, `incoming`: the gateway writes it into mail that it gives back, so that the rule that sends mail of
+ * this direction to the gateway lets it pass.
+ */
+export const WORD_USES = ['proof', 'outgoing', 'incoming'] as const;
+export type WordUse = (typeof WORD_USES)[number];
+
+export interface CloudWord {
+  /** SHA-256 of its octets, base64url. */
+  readonly digest: string;
+  /** A token that only `keys` opens. */
+  readonly sealed: string;
+}
+
+/** Both count until an operator drops the old one, so that the rules in the cloud can follow without a gap. */
+export interface CloudWords {
+  readonly now: CloudWord;
+  readonly before: CloudWord | null;
+}
+
+/** Who the gateway is towards this tenant: one certificate each, since it decides to whom the cloud counts a mail. */
+export interface CloudCertificate {
+  /** PEM, the gateway's own first. */
+  readonly certificate: string;
+  /** Private key (PEM), a token that only `keys` opens. */
+  readonly key: string;
+  /** DNS names in it. */
+  readonly names: readonly string[];
+  readonly notAfterMs: number;
+}
+
+/**
+ * What was shown by a real mail. `arrival`: one from the tenant was proven to be from there. `bounce-in`, `bounce-out`: the
+ * cloud took one without a sender, for a mailbox there, and for somebody elsewhere.
+ */
+export const CLOUD_TESTS = ['arrival', 'bounce-in', 'bounce-out'] as const;
+export type CloudTest = (typeof CLOUD_TESTS)[number];
+
+export type CloudServerCommand =
+  | {
+      readonly type: 'AddCloudServer';
+      readonly name: string;
+      readonly settings: CloudSettings;
+      readonly words: Readonly<Record<WordUse, CloudWord>>;
+      readonly at: Instant;
+    }
+  | { readonly type: 'ChangeCloudServer'; readonly settings: CloudSettings; readonly at: Instant }
+  | {
+      readonly type: 'ChangeCloudWord';
+      readonly use: WordUse;
+      readonly word: CloudWord;
+      readonly at: Instant;
+    }
+  | { readonly type: 'DropOldCloudWord'; readonly use: WordUse; readonly at: Instant }
+  | { readonly type: 'SetCloudCertificate'; readonly certificate: CloudCertificate; readonly at: Instant }
+  | { readonly type: 'PassCloudTest'; readonly test: CloudTest; readonly at: Instant }
+  | { readonly type: 'SwitchCloudReturn'; readonly on: boolean; readonly at: Instant }
+  | { readonly type: 'RemoveCloudServer'; readonly at: Instant };
+
+export type CloudServerEvent =
+  | { readonly type: 'CloudServerSet'; readonly settings: CloudSettings; readonly at: Instant }
+  | { readonly type: 'CloudWordSet'; readonly use: WordUse; readonly word: CloudWord; readonly at: Instant }
+  | { readonly type: 'OldCloudWordDropped'; readonly use: WordUse; readonly at: Instant }
+  | { readonly type: 'CloudCertificateSet'; readonly certificate: CloudCertificate; readonly at: Instant }
+  | { readonly type: 'CloudTestPassed'; readonly test: CloudTest; readonly at: Instant }
+  | { readonly type: 'CloudReturnSwitched'; readonly on: boolean; readonly at: Instant }
+  | { readonly type: 'CloudServerRemoved'; readonly at: Instant };
+
+/** `in-use`: mail goes back on this way now; `not-tested`, `no-certificate`: it must not yet. */
+export type CloudServerRefusal =
+  | 'already-there'
+  | 'unknown'
+  | 'malformed'
+  | 'in-use'
+  | 'not-tested'
+  | 'no-certificate'
+  | 'old-word-counts';
+
+export interface KnownCloudServer {
+  readonly status: 'here';
+  readonly settings: CloudSettings;
+  readonly words: Readonly<Partial<Record<WordUse, CloudWords>>>;
+  readonly certificate: CloudCertificate | null;
+  /** When each test was passed last; a change of what it was about forgets it. */
+  readonly passed: Readonly<Partial<Record<CloudTest, Instant>>>;
+  /** Mail is given back to it. */
+  readonly returns: boolean;
+}
+
+export type CloudServer = { readonly status: 'absent' | 'removed' } | KnownCloudServer;
+
+const NAME = /^[a-z0-9][a-z0-9-]{0,39}$/;
+
+export const cloudServerDecider: Decider<
+  CloudServerCommand,
+  CloudServerEvent,
+  CloudServer,
+  CloudServerRefusal
+> = {
+  zero: { status: 'absent' },
+  decide,
+  evolve,
+  schemas: {
+    CloudServerSet: 1,
+    CloudWordSet: 1,
+    OldCloudWordDropped: 1,
+    CloudCertificateSet: 1,
+    CloudTestPassed: 1,
+    CloudReturnSwitched: 1,
+    CloudServerRemoved: 1,
+  },
+};
+
+function decide(
+  command: CloudServerCommand,
+  state: CloudServer,
+): Decision<CloudServerEvent, CloudServerRefusal> {
+  const { at } = command;
+  if (command.type === 'AddCloudServer') {
+    if (state.status === 'here') return refuse('already-there');
+    const settings = cloudSettingsSchema.safeParse(command.settings);
+    if (!settings.success || !NAME.test(command.name)) return refuse('malformed');
+    const words = WORD_USES.map((use): CloudServerEvent => {
+      return { type: 'CloudWordSet', use, word: wordOf(command.words[use]), at };
+    });
+    return accept<CloudServerEvent>({ type: 'CloudServerSet', settings: settings.data, at }, ...words);
+  }
+  if (state.status !== 'here') return refuse('unknown');
+  switch (command.type) {
+    case 'ChangeCloudServer':
+      return changed(command.settings, state, at);
+    case 'ChangeCloudWord': {
+      const { use } = command;
+      // A third one would leave the rules in the cloud with a word that counts no more.
+      if (state.words[use]?.before) return refuse('old-word-counts');
+      return accept({ type: 'CloudWordSet', use, word: wordOf(command.word), at });
+    }
+    case 'DropOldCloudWord':
+      return state.words[command.use]?.before
+        ? accept({ type: 'OldCloudWordDropped', use: command.use, at })
+        : accept();
+    case 'SetCloudCertificate': {
+      const { certificate, key, names, notAfterMs } = command.certificate;
+      if (state.certificate?.certificate === certificate) return accept();
+      // A renewed one bears the same names; with others the cloud would count the mail to nobody.
+      const isRenewed = state.certificate?.names.every((name) => names.includes(name)) ?? false;
+      if (state.returns && !isRenewed) return refuse('in-use');
+      return accept({
+        type: 'CloudCertificateSet',
+        certificate: { certificate, key, names, notAfterMs },
+        at,
+      });
+    }
+    case 'PassCloudTest':
+      return accept({ type: 'CloudTestPassed', test: command.test, at });
+    case 'SwitchCloudReturn': {
+      if (command.on === state.returns) return accept();
+      const problem = command.on ? whyNoReturn(state) : null;
+      return problem ? refuse(problem) : accept({ type: 'CloudReturnSwitched', on: command.on, at });
+    }
+    case 'RemoveCloudServer':
+      return accept({ type: 'CloudServerRemoved', at });
+  }
+}
+
+function changed(
+  wanted: CloudSettings,
+  state: KnownCloudServer,
+  at: Instant,
+): Decision<CloudServerEvent, CloudServerRefusal> {
+  const read = cloudSettingsSchema.safeParse(wanted);
+  if (!read.success || read.data.kind !== state.settings.kind) return refuse('malformed');
+  const settings = read.data;
+  if (JSON.stringify(settings) === JSON.stringify(state.settings)) return accept();
+  if (state.returns && wayTo(settings) !== wayTo(state.settings)) return refuse('in-use');
+  const problem = state.returns ? whyNoReturn({ ...state, settings }) : null;
+  return problem ? refuse(problem) : accept({ type: 'CloudServerSet', settings, at });
+}
+
+/** Null: mail may be given back. */
+export function whyNoReturn({
+  settings: { kind, wayOut },
+  certificate,
+  passed,
+}: Pick<KnownCloudServer, 'settings' | 'certificate' | 'passed'>): 'no-certificate' | 'not-tested' | null {
+  if (kind === 'exchange-online' && certificate === null) return 'no-certificate';
+  const isTested =
+    passed['bounce-in'] !== undefined && (wayOut === 'internet' || passed['bounce-out'] !== undefined);
+  return isTested ? null : 'not-tested';
+}
+
+const wordOf = ({ digest, sealed }: CloudWord): CloudWord => ({ digest, sealed });
+
+const NOTHING: Omit<KnownCloudServer, 'settings'> = {
+  status: 'here',
+  words: {},
+  certificate: null,
+  passed: {},
+  returns: false,
+};
+
+function evolve(before: CloudServer, event: CloudServerEvent): CloudServer {
+  if (event.type === 'CloudServerRemoved') return { status: 'removed' };
+  if (event.type === 'CloudServerSet') {
+    const settings = cloudSettingsSchema.parse(event.settings);
+    if (before.status !== 'here') return { ...NOTHING, settings };
+    const isSameWay = wayTo(settings) === wayTo(before.settings);
+    return { ...before, settings, passed: isSameWay ? before.passed : {} };
+  }
+  if (before.status !== 'here') return before;
+  switch (event.type) {
+    case 'CloudWordSet': {
+      const words = { now: event.word, before: before.words[event.use]?.now ?? null };
+      return { ...before, words: { ...before.words, [event.use]: words } };
+    }
+    case 'OldCloudWordDropped': {
+      const known = before.words[event.use];
+      return known
+        ? { ...before, words: { ...before.words, [event.use]: { ...known, before: null } } }
+        : before;
+    }
+    case 'CloudCertificateSet': {
+      const { names } = event.certificate;
+      const isRenewed = before.certificate?.names.every((name) => names.includes(name)) ?? false;
+      const { arrival } = before.passed;
+      const passed = isRenewed ? before.passed : arrival === undefined ? {} : { arrival };
+      return { ...before, certificate: event.certificate, passed };
+    }
+    case 'CloudTestPassed':
+      return { ...before, passed: { ...before.passed, [event.test]: event.at } };
+    case 'CloudReturnSwitched':
+      return { ...before, returns: event.on };
+  }
+}

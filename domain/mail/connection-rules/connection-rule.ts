@@ -1,0 +1,159 @@
+/**
+ * A connection rule: whom it is about, and what a client may do then. The first rule that fits a connection decides.
+ *
+ * This schema is the form in which rules are written, the storage format of `ConnectionRulesSet`, and what `receive` is told.
+ */
+import { z } from 'zod';
+import { valueProblem } from '#domain/kernel/text/value-problem.ts';
+import { addressPatternProblems } from '#domain/policy/address-pattern.ts';
+import { regExpProblems } from '#domain/policy/regexp-pattern.ts';
+import { dnsChecksSchema } from './dns-checks.ts';
+
+const RULES_MAX = 500;
+const ENTRIES_MAX = 1000;
+const RULES_CHARS_MAX = 900_000; // An event of the log has at most 1 MiB.
+
+/** Commands and extensions that a client can do without. */
+export const DISPENSABLE = [
+  'AUTH',
+  'STARTTLS',
+  'VRFY',
+  'HELP',
+  'ETRN',
+  'BDAT',
+  'CHUNKING',
+  'BINARYMIME',
+  'CHECKPOINT',
+  'PIPELINING',
+  'SIZE',
+  '8BITMIME',
+  'SMTPUTF8',
+  'DSN',
+  'REQUIRETLS',
+  'LIMITS',
+  'ENHANCEDSTATUSCODES',
+] as const;
+export type Dispensable = (typeof DISPENSABLE)[number];
+
+const text = z.string().trim().min(1).max(1000);
+/** One may stand without a list around it. */
+const listOf = <T extends z.ZodType>(entry: T) =>
+  z.preprocess(
+    (value) => (value === undefined || Array.isArray(value) ? value : [value]),
+    z.array(entry).min(1).max(ENTRIES_MAX),
+  );
+const isRange = (written: string): boolean =>
+  [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()].some((form) => form.safeParse(written).success);
+const ranges = listOf(text.refine(isRange, 'an IP address or a range such as 192.0.2.0/24 is expected'));
+const word = (value: unknown): unknown => (typeof value === 'string' ? value.toUpperCase() : value);
+
+const addresses = z.strictObject({
+  /** Only these are taken. */
+  allowed: listOf(text).optional(),
+  /** These are refused; wins over `allowed`. */
+  refused: listOf(text).optional(),
+});
+
+const perMinute = z.number().int().min(1).max(1_000_000);
+
+const ruleSchema = z.strictObject({
+  name: text.max(100),
+
+  /** Addresses of the client, CIDR. Like the three below: absent = any. */
+  peers: ranges.optional(),
+  /** Names of listeners in `sealgate.yaml`. */
+  listeners: listOf(text).optional(),
+  /** Our own address that the client has connected to, CIDR. */
+  localAddresses: ranges.optional(),
+  localPorts: listOf(z.number().int().min(1).max(65_535)).optional(),
+
+  /** `later`: refused for now. Absent: it may connect. */
+  connect: z.enum(['refuse', 'later']).optional(),
+  /** Neither offered nor taken. */
+  without: listOf(z.preprocess(word, z.enum(DISPENSABLE))).optional(),
+  /** The connection must be encrypted before a mail begins. */
+  tls: z.literal('required').optional(),
+  senders: addresses.optional(),
+  recipients: addresses.optional(),
+  received: z
+    .strictObject({
+      /** A mail with more `Received` fields is refused. */
+      most: z.number().int().min(1).max(1000).optional(),
+      /** Texts in a `Received` field for which a mail is refused: a server's name or address. */
+      forbidden: listOf(text).optional(),
+    })
+    .optional(),
+  dns: dnsChecksSchema.optional(),
+  /** Of one client address; what is too much is refused for now. */
+  perMinute: z
+    .strictObject({
+      connections: perMinute.optional(),
+      mails: perMinute.optional(),
+      recipients: perMinute.optional(),
+    })
+    .optional(),
+  /**
+   * The client is a proxy of ours, which says by XCLIENT for whom it speaks. `login`: a login that it names makes that client one of
+   * ours; with `address` it never does.
+   */
+  xclient: z.enum(['address', 'login']).optional(),
+});
+
+export type ConnectionRule = z.infer<typeof ruleSchema>;
+export const RULE_KEYS: readonly string[] = Object.keys(ruleSchema.shape);
+
+export interface RuleProblem {
+  /** `2.senders.allowed` */
+  readonly path: string;
+  readonly message: string;
+}
+
+/** Reads a list of rules; an absent one is empty. */
+export function readConnectionRules(
+  input: unknown,
+): { readonly rules: readonly ConnectionRule[] } | { readonly problems: readonly RuleProblem[] } {
+  const list = input ?? [];
+  const parsed = z.array(ruleSchema).max(RULES_MAX).safeParse(list);
+  if (!parsed.success) {
+    const problems = parsed.error.issues.map((issue) => ({
+      path: issue.path.join('.'),
+      message: valueProblem(issue, valueAt(list, issue.path)),
+    }));
+    return { problems };
+  }
+  const rules = parsed.data;
+  const problems = rules.flatMap((rule, i) => [
+    ...(rules.findIndex(({ name }) => name === rule.name) < i
+      ? [{ path: `${i}.name`, message: `two rules are called '${rule.name}'` }]
+      : []),
+    ...patternProblems(rule).map(({ path, message }) => ({ path: `${i}.${path}`, message })),
+  ]);
+  if (JSON.stringify(rules).length > RULES_CHARS_MAX)
+    problems.push({ path: '', message: 'the rules are too long' });
+  return problems.length > 0 ? { problems } : { rules };
+}
+
+/** `<>` stands for reports, which have no sender. */
+export const REPORTS = '<>';
+
+function patternProblems({ senders = {}, recipients = {}, received = {} }: ConnectionRule): RuleProblem[] {
+  const lists = [
+    ['senders.allowed', senders.allowed],
+    ['senders.refused', senders.refused],
+    ['recipients.allowed', recipients.allowed],
+    ['recipients.refused', recipients.refused],
+  ] as const;
+  const told = (path: string, messages: readonly string[]): RuleProblem[] =>
+    messages.map((message) => ({ path, message }));
+  return [
+    ...lists.flatMap(([path, patterns = []]) => {
+      const written = path.startsWith('senders') ? patterns.filter((one) => one !== REPORTS) : patterns;
+      return written.length === 0 ? [] : told(path, addressPatternProblems(written));
+    }),
+    ...told('received.forbidden', regExpProblems(received.forbidden ?? [])),
+  ];
+}
+
+function valueAt(input: unknown, path: readonly PropertyKey[]): unknown {
+  return path.reduce((value, step) => (value as Record<PropertyKey, unknown> | undefined)?.[step], input);
+}

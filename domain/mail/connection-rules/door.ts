@@ -1,0 +1,67 @@
+/**
+ * Who may connect and what they may say: the connection rules, in their order, and the limits for all.
+ *
+ * Stream `door`. Both are set as a whole, so that no mail is ever judged by half a change.
+ */
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import type { ConnectionRule } from './connection-rule.ts';
+import type { ReceiveLimits } from './receive-limits.ts';
+
+export const DOOR_STREAM = 'door';
+
+export type DoorCommand =
+  | {
+      readonly type: 'SetConnectionRules';
+      readonly rules: readonly ConnectionRule[];
+      /** Of the state that the change was made from. */
+      readonly version: number;
+      readonly at: Instant;
+    }
+  | { readonly type: 'SetReceiveLimits'; readonly limits: ReceiveLimits; readonly at: Instant };
+
+export type DoorEvent =
+  | { readonly type: 'ConnectionRulesSet'; readonly rules: readonly ConnectionRule[]; readonly at: Instant }
+  | { readonly type: 'ReceiveLimitsSet'; readonly limits: ReceiveLimits; readonly at: Instant };
+
+export interface Door {
+  readonly rules: readonly ConnectionRule[];
+  readonly limits: ReceiveLimits;
+  /** Grows with every change of the rules. */
+  readonly version: number;
+}
+
+export const doorDecider: Decider<DoorCommand, DoorEvent, Door, 'list-changed'> = {
+  zero: { rules: [], limits: {}, version: 0 },
+  decide,
+  evolve,
+  schemas: { ConnectionRulesSet: 1, ReceiveLimitsSet: 1 },
+};
+
+function decide(command: DoorCommand, door: Door): Decision<DoorEvent, 'list-changed'> {
+  if (command.type === 'SetReceiveLimits') {
+    const { limits, at } = command;
+    return isSame(limits, door.limits) ? accept() : accept({ type: 'ReceiveLimitsSet', limits, at });
+  }
+  const { rules, version, at } = command;
+  if (isSame(rules, door.rules)) return accept();
+  return version === door.version
+    ? accept({ type: 'ConnectionRulesSet', rules, at })
+    : refuse('list-changed');
+}
+
+function evolve(door: Door, event: DoorEvent): Door {
+  return event.type === 'ReceiveLimitsSet'
+    ? { ...door, limits: event.limits }
+    : { ...door, rules: event.rules, version: door.version + 1 };
+}
+
+/** Order of names does not count: events come back from the log sorted. */
+function isSame(a: unknown, b: unknown): boolean {
+  const sorted = (value: unknown): string =>
+    JSON.stringify(value, (_name, part: unknown) =>
+      typeof part === 'object' && part !== null && !Array.isArray(part)
+        ? Object.fromEntries(Object.entries(part).sort(([x], [y]) => (x < y ? -1 : 1)))
+        : part,
+    );
+  return sorted(a) === sorted(b);
+}

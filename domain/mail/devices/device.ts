@@ -1,0 +1,217 @@
+/**
+ * A device, an application or a mail server that brings mail from inside and proves who it is, wherever it connects.
+ *
+ * Stream `device/<name>`. It proves itself by a password that the gateway made, or by a TLS certificate. Two of each can
+ * count at once, so that they are renewed without a gap. The log holds what a password is checked with, never a password.
+ */
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { type DeviceSettings, deviceSettingsSchema } from './device-settings.ts';
+
+export const deviceStream = (name: string): string => `device/${name}`;
+
+export interface DevicePassword {
+  /** RFC 5803: `SCRAM-SHA-256$<iterations>:<salt>$<stored key>:<server key>`. */
+  readonly verifier: string;
+  readonly setAt: Instant;
+  /** Null: until another one takes its place. */
+  readonly untilMs: number | null;
+}
+
+/** `fingerprint`: SHA-256 (hexadecimal) of the certificate or of its public key. `authority`: `public`, or a PEM certificate. */
+export type DeviceCertificate =
+  | { readonly by: 'fingerprint'; readonly sha256: string }
+  | { readonly by: 'name'; readonly name: string; readonly authority: string };
+
+export type DeviceCommand =
+  | {
+      readonly type: 'AddDevice';
+      readonly name: string;
+      readonly settings: DeviceSettings;
+      readonly at: Instant;
+    }
+  | { readonly type: 'ChangeDevice'; readonly settings: DeviceSettings; readonly at: Instant }
+  | {
+      readonly type: 'SetDevicePassword';
+      readonly verifier: string;
+      /** How long the present one counts beside it; null: it ends now. */
+      readonly oldUntilMs: number | null;
+      readonly at: Instant;
+    }
+  | { readonly type: 'DropDevicePasswords'; readonly at: Instant }
+  | { readonly type: 'TrustDeviceCertificate'; readonly certificate: DeviceCertificate; readonly at: Instant }
+  | {
+      readonly type: 'DistrustDeviceCertificate';
+      readonly certificate: DeviceCertificate;
+      readonly at: Instant;
+    }
+  | { readonly type: 'SwitchDevice'; readonly on: boolean; readonly at: Instant }
+  | { readonly type: 'RemoveDevice'; readonly at: Instant };
+
+export type DeviceEvent =
+  | { readonly type: 'DeviceSet'; readonly settings: DeviceSettings; readonly at: Instant }
+  | {
+      readonly type: 'DevicePasswordSet';
+      readonly verifier: string;
+      readonly oldUntilMs: number | null;
+      readonly at: Instant;
+    }
+  | { readonly type: 'DevicePasswordsDropped'; readonly at: Instant }
+  | {
+      readonly type: 'DeviceCertificateTrusted';
+      readonly certificate: DeviceCertificate;
+      readonly at: Instant;
+    }
+  | {
+      readonly type: 'DeviceCertificateDistrusted';
+      readonly certificate: DeviceCertificate;
+      readonly at: Instant;
+    }
+  | { readonly type: 'DeviceSwitched'; readonly on: boolean; readonly at: Instant }
+  | { readonly type: 'DeviceRemoved'; readonly at: Instant };
+
+export type DeviceRefusal =
+  | 'already-exists'
+  | 'unknown'
+  | 'malformed-name'
+  | 'malformed'
+  | 'shared-name'
+  | 'too-many'
+  | 'no-such-time';
+
+export interface KnownDevice {
+  readonly status: 'here';
+  readonly settings: DeviceSettings;
+  /** The newest first; two at most. */
+  readonly passwords: readonly DevicePassword[];
+  readonly certificates: readonly DeviceCertificate[];
+  readonly isOn: boolean;
+}
+
+export type Device = { readonly status: 'absent' | 'removed' } | KnownDevice;
+
+/** Typed on the panel of a printer, and written into traces. */
+const NAME = /^[a-z0-9][a-z0-9._-]{0,39}$/;
+const VERIFIER = /^SCRAM-SHA-256\$\d{4,7}:[A-Za-z0-9+/]{16,}={0,2}\$[A-Za-z0-9+/]{43}=:[A-Za-z0-9+/]{43}=$/;
+/** Of clouds, which show one certificate for all their customers: every one of these would be inside. */
+const SHARED_NAME =
+  /(?:^|\.)(?:outlook\.com|office365\.us|outlook\.cn|google\.com|gmail\.com|googlemail\.com|amazonses\.com)$/;
+const CERTIFICATES_MAX = 20;
+const OVERLAP_MS_MAX = 90 * 86_400_000;
+
+export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRefusal> = {
+  zero: { status: 'absent' },
+  decide,
+  evolve,
+  schemas: {
+    DeviceSet: 1,
+    DevicePasswordSet: 1,
+    DevicePasswordsDropped: 1,
+    DeviceCertificateTrusted: 1,
+    DeviceCertificateDistrusted: 1,
+    DeviceSwitched: 1,
+    DeviceRemoved: 1,
+  },
+};
+
+function decide(command: DeviceCommand, device: Device): Decision<DeviceEvent, DeviceRefusal> {
+  const { at } = command;
+  if (command.type === 'AddDevice') {
+    if (device.status === 'here') return refuse('already-exists');
+    if (!NAME.test(command.name)) return refuse('malformed-name');
+    return set(command.settings, null, at);
+  }
+  if (device.status !== 'here') return refuse('unknown');
+  switch (command.type) {
+    case 'ChangeDevice':
+      return set(command.settings, device.settings, at);
+    case 'SetDevicePassword': {
+      const { verifier, oldUntilMs } = command;
+      if (!VERIFIER.test(verifier)) return refuse('malformed');
+      if (device.passwords[0]?.verifier === verifier) return accept();
+      if (oldUntilMs !== null && (oldUntilMs <= at || oldUntilMs > at + OVERLAP_MS_MAX))
+        return refuse('no-such-time');
+      return accept({ type: 'DevicePasswordSet', verifier, oldUntilMs, at });
+    }
+    case 'DropDevicePasswords':
+      return device.passwords.length === 0 ? accept() : accept({ type: 'DevicePasswordsDropped', at });
+    case 'TrustDeviceCertificate': {
+      const certificate = certificateOf(command.certificate);
+      if (certificate === null) return refuse('malformed');
+      if (certificate.by === 'name' && SHARED_NAME.test(certificate.name)) return refuse('shared-name');
+      if (has(device, certificate)) return accept();
+      if (device.certificates.length >= CERTIFICATES_MAX) return refuse('too-many');
+      return accept({ type: 'DeviceCertificateTrusted', certificate, at });
+    }
+    case 'DistrustDeviceCertificate': {
+      const certificate = certificateOf(command.certificate);
+      if (certificate === null || !has(device, certificate)) return refuse('unknown');
+      return accept({ type: 'DeviceCertificateDistrusted', certificate, at });
+    }
+    case 'SwitchDevice':
+      return command.on === device.isOn ? accept() : accept({ type: 'DeviceSwitched', on: command.on, at });
+    case 'RemoveDevice':
+      return accept({ type: 'DeviceRemoved', at });
+  }
+}
+
+function set(
+  wanted: DeviceSettings,
+  present: DeviceSettings | null,
+  at: Instant,
+): Decision<DeviceEvent, DeviceRefusal> {
+  const read = deviceSettingsSchema.safeParse(wanted);
+  // An address that proves somebody has to be one.
+  if (!read.success || (read.data.byAddress && read.data.peers.length === 0)) return refuse('malformed');
+  if (JSON.stringify(read.data) === JSON.stringify(present)) return accept();
+  return accept({ type: 'DeviceSet', settings: read.data, at });
+}
+
+/** As it is recorded; null for one that proves nothing. */
+function certificateOf(given: DeviceCertificate): DeviceCertificate | null {
+  if (given.by === 'fingerprint') {
+    const sha256 = given.sha256.replace(/[:\s]/g, '').toLowerCase();
+    return /^[0-9a-f]{64}$/.test(sha256) ? { by: 'fingerprint', sha256 } : null;
+  }
+  const name = given.name.toLowerCase();
+  const isKnown = given.authority === 'public' || given.authority.startsWith('-----BEGIN CERTIFICATE-----');
+  return isKnown && /^[a-z0-9]([a-z0-9._-]{0,251}[a-z0-9])?$/.test(name)
+    ? { by: 'name', name, authority: given.authority }
+    : null;
+}
+
+/** Not as JSON: the fields of recorded ones have another order. */
+const isSame = (a: DeviceCertificate, b: DeviceCertificate): boolean =>
+  a.by === 'fingerprint'
+    ? b.by === 'fingerprint' && a.sha256 === b.sha256
+    : b.by === 'name' && a.name === b.name && a.authority === b.authority;
+const has = ({ certificates }: KnownDevice, certificate: DeviceCertificate): boolean =>
+  certificates.some((one) => isSame(one, certificate));
+
+function evolve(before: Device, event: DeviceEvent): Device {
+  if (event.type === 'DeviceRemoved') return { status: 'removed' };
+  if (event.type === 'DeviceSet') {
+    const settings = deviceSettingsSchema.parse(event.settings);
+    if (before.status === 'here') return { ...before, settings };
+    return { status: 'here', settings, passwords: [], certificates: [], isOn: true };
+  }
+  if (before.status !== 'here') return before;
+  switch (event.type) {
+    case 'DevicePasswordSet': {
+      const { verifier, oldUntilMs, at } = event;
+      const [last] = before.passwords;
+      const old = last && oldUntilMs !== null ? [{ ...last, untilMs: oldUntilMs }] : [];
+      return { ...before, passwords: [{ verifier, setAt: at, untilMs: null }, ...old] };
+    }
+    case 'DevicePasswordsDropped':
+      return { ...before, passwords: [] };
+    case 'DeviceCertificateTrusted':
+      return { ...before, certificates: [...before.certificates, event.certificate] };
+    case 'DeviceCertificateDistrusted':
+      return {
+        ...before,
+        certificates: before.certificates.filter((one) => !isSame(one, event.certificate)),
+      };
+    case 'DeviceSwitched':
+      return { ...before, isOn: event.on };
+  }
+}

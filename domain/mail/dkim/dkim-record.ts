@@ -1,0 +1,57 @@
+/**
+ * What DNS says of a DKIM key (RFC 6376 §3.6.1, RFC 8463 §4): the record to publish, and whether one that was found is it. Pure.
+ */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { DkimKey } from './dkim-keys.ts';
+
+/** In front of the 32 octets of a key in its SubjectPublicKeyInfo (RFC 8410 §4). */
+const ED25519_PREFIX_BYTES = 12;
+const STRING_BYTES_MAX = 255; // RFC 1035 §3.3.14
+
+export const dkimName = (selector: string, domain: string): string => `${selector}._domainkey.${domain}`;
+
+export function dkimRecord(
+  { algorithm, publicKey }: Pick<DkimKey, 'algorithm' | 'publicKey'>,
+  isRevoked = false,
+): string {
+  const type = algorithm === 'rsa-sha256' ? 'rsa' : 'ed25519';
+  const der = fromBase64Url(publicKey);
+  const key = algorithm === 'rsa-sha256' ? der : der.subarray(ED25519_PREFIX_BYTES);
+  // An empty key says that the old one counts no more (RFC 6376 §3.6.1).
+  return `v=DKIM1; k=${type}; p=${isRevoked ? '' : Buffer.from(key).toString('base64')}`;
+}
+
+/** As a zone file has it: strings of 255 octets at most. */
+export const zoneText = (record: string): string =>
+  (record.match(new RegExp(`.{1,${STRING_BYTES_MAX}}`, 'g')) ?? []).map((part) => `"${part}"`).join(' ');
+
+export type PublishedKey = 'ours' | 'revoked' | 'another' | 'missing' | 'several';
+
+/** `texts`: of all TXT records at the name of the key. */
+export function judgeRecord(
+  texts: readonly string[],
+  key: Pick<DkimKey, 'algorithm' | 'publicKey'>,
+): PublishedKey {
+  const found = texts.filter((text) => /(?:^|;)\s*p\s*=/.test(text));
+  const [text] = found;
+  if (text === undefined) return 'missing';
+  if (found.length > 1) return 'several'; // RFC 6376 §3.6.2.2: nobody can tell which one counts.
+  const tags = tagsOf(text);
+  if (tags.get('p') === '') return 'revoked';
+  const wanted = tagsOf(dkimRecord(key));
+  const isSame =
+    tags.get('p') === wanted.get('p') &&
+    (tags.get('k') ?? 'rsa') === wanted.get('k') &&
+    (tags.get('v') ?? 'DKIM1') === 'DKIM1' &&
+    (tags.get('h') ?? 'sha256').split(':').includes('sha256') &&
+    /(?:^|:)(?:\*|email)(?:$|:)/.test(tags.get('s') ?? '*');
+  return isSame ? 'ours' : 'another';
+}
+
+const tagsOf = (text: string): Map<string, string> =>
+  new Map(
+    text.split(';').flatMap((part) => {
+      const at = part.indexOf('=');
+      return at < 0 ? [] : [[part.slice(0, at).trim(), part.slice(at + 1).replace(/\s+/g, '')] as const];
+    }),
+  );

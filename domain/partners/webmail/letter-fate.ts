@@ -1,0 +1,125 @@
+/**
+ * What becomes of one letter in a mailbox where its sender is told: read, gone unread, taken back. Of several gateways one
+ * tells it, once: the one that recorded it, also when it has to try again.
+ *
+ * Stream `webmail-letter/<name of the letter>`. A letter is taken back when no webmail server has shown it: each answers.
+ */
+import { accept, type Decider, type Decision, type Instant } from '#domain/kernel/decider.ts';
+
+export const letterStream = (item: string): string => `webmail-letter/${item}`;
+
+/** `unread`: nobody sees it any more; `gone`: it had ended unread, or its reader has deleted it. */
+export type FoundLetter = 'unread' | 'read' | 'gone';
+
+/** `ended`: its time was over, or its reader closed the mailbox, and it was never read. */
+export type ToldOfLetter = 'read' | 'ended';
+
+interface RecallFacts {
+  readonly recipient: string;
+  /** Who is told what became of it. */
+  readonly sender: string;
+  /** Webmail servers that have to answer. */
+  readonly servers: readonly string[];
+  readonly by: 'operator' | 'sender';
+}
+
+export type LetterCommand =
+  | ({ readonly type: 'TakeLetterBack'; readonly at: Instant } & RecallFacts)
+  | {
+      readonly type: 'AnswerForLetter';
+      readonly server: string;
+      readonly found: FoundLetter;
+      readonly node: string;
+      readonly at: Instant;
+    }
+  | {
+      readonly type: 'TellOfLetter';
+      readonly what: ToldOfLetter;
+      readonly node: string;
+      readonly at: Instant;
+    };
+
+export type LetterEvent =
+  | ({ readonly type: 'WebmailLetterRecalled'; readonly at: Instant } & RecallFacts)
+  | {
+      readonly type: 'WebmailRecallAnswered';
+      readonly server: string;
+      readonly found: FoundLetter;
+      readonly node: string;
+      readonly at: Instant;
+    }
+  | {
+      readonly type: 'WebmailSenderTold';
+      readonly what: ToldOfLetter;
+      readonly node: string;
+      readonly at: Instant;
+    };
+
+export interface Recall extends RecallFacts {
+  readonly found: Readonly<Record<string, FoundLetter>>;
+  /** Null: a server has not answered yet. */
+  readonly end: FoundLetter | null;
+  /** The gateway that tells the sender. */
+  readonly node: string;
+}
+
+export interface LetterFate {
+  readonly recall: Recall | null;
+  /** Which gateway tells it. */
+  readonly told: Readonly<Partial<Record<ToldOfLetter, string>>>;
+}
+
+export const letterDecider: Decider<LetterCommand, LetterEvent, LetterFate, never> = {
+  zero: { recall: null, told: {} },
+  decide,
+  evolve,
+  schemas: { WebmailLetterRecalled: 1, WebmailRecallAnswered: 1, WebmailSenderTold: 1 },
+};
+
+function decide(command: LetterCommand, { recall, told }: LetterFate): Decision<LetterEvent, never> {
+  const { at } = command;
+  switch (command.type) {
+    case 'TakeLetterBack': {
+      if (recall) return accept();
+      const { recipient, sender, servers, by } = command;
+      return accept({ type: 'WebmailLetterRecalled', recipient, sender, servers, by, at });
+    }
+    case 'AnswerForLetter': {
+      const { server, found, node } = command;
+      if (!recall || recall.end !== null || recall.found[server]) return accept();
+      return accept({ type: 'WebmailRecallAnswered', server, found, node, at });
+    }
+    case 'TellOfLetter': {
+      const { what, node } = command;
+      return told[what] === undefined ? accept({ type: 'WebmailSenderTold', what, node, at }) : accept();
+    }
+  }
+}
+
+function evolve(before: LetterFate, event: LetterEvent): LetterFate {
+  switch (event.type) {
+    case 'WebmailLetterRecalled': {
+      const { recipient, sender, servers, by } = event;
+      return { ...before, recall: { recipient, sender, servers, by, found: {}, end: null, node: '' } };
+    }
+    case 'WebmailRecallAnswered': {
+      if (!before.recall) return before;
+      const { server, node } = event;
+      const found = { ...before.recall.found, [server]: event.found };
+      return {
+        ...before,
+        recall: { ...before.recall, found, end: endOf(before.recall.servers, found), node },
+      };
+    }
+    case 'WebmailSenderTold':
+      return { ...before, told: { ...before.told, [event.what]: event.node } };
+  }
+}
+
+/** Read on one server is read. */
+function endOf(servers: readonly string[], found: Readonly<Record<string, FoundLetter>>): FoundLetter | null {
+  const all = servers.map((server) => found[server]);
+  if (all.includes('read')) return 'read';
+  if (all.some((one) => one === undefined)) return null;
+  return all.includes('unread') ? 'unread' : 'gone';
+}

@@ -1,0 +1,34 @@
+/**
+ * What a partner was told by mail about the mailbox, where that is not to be too often: announcements of several letters together,
+ * and that unread ones will go. Of several gateways one tells it, once.
+ *
+ * Stream `webmail-news/<address>`; without an event where the policy has each letter announced at once.
+ */
+import { addressKey } from '#domain/formats/address/address.ts';
+import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+
+export const mailboxNewsStream = (address: string): string => `webmail-news/${addressKey(address)}`;
+
+interface Telling {
+  readonly what: 'letters' | 'ending';
+  /** The letter that it is about, or the first of them. */
+  readonly item: string;
+  /** The gateway that tells it. */
+  readonly node: string;
+  readonly at: Instant;
+}
+
+export type NewsCommand = { readonly type: 'TellPartner'; readonly everyMs: number } & Telling;
+export type NewsEvent = { readonly type: 'WebmailPartnerTold' } & Telling;
+export type MailboxNews = Readonly<Partial<Record<Telling['what'], Omit<Telling, 'what'>>>>;
+
+export const mailboxNewsDecider: Decider<NewsCommand, NewsEvent, MailboxNews, never> = {
+  zero: {},
+  decide({ what, item, node, everyMs, at }, news) {
+    const last = news[what];
+    if (last && (last.item === item || at < last.at + everyMs)) return accept();
+    return accept({ type: 'WebmailPartnerTold', what, item, node, at });
+  },
+  evolve: (news, { what, item, node, at }) => ({ ...news, [what]: { item, node, at } }),
+  schemas: { WebmailPartnerTold: 1 },
+};

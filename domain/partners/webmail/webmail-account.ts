@@ -1,0 +1,298 @@
+/**
+ * The webmail account of a partner: opened at the first mail, with the key that its mails are sealed to and a first password; the
+ * password set anew from inside, the second step of signing in removed; closed, and opened again.
+ *
+ * Stream `webmail-account/<address>`, one for a partner whoever writes. The private key is in the log, sealed, so that a forgotten
+ * password costs no mail. What the partner chooses is never here. Secrets are sealed for their event, so the caller says which
+ * version it sealed for.
+ */
+import { addressKey } from '#domain/formats/address/address.ts';
+import type { Base64Url } from '#domain/kernel/canonical-json.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import type { Language } from '#domain/users/mail-domain.ts';
+import type { PasswordLock } from './password-lock.ts';
+
+export const webmailAccountStream = (address: string): string => `webmail-account/${addressKey(address)}`;
+
+/** Kinds of the events that carry secrets. */
+export const ACCOUNT_OPENED = 'WebmailAccountOpened';
+export const PASSWORD_RESET = 'WebmailPasswordReset';
+
+/** `operator`: also through the command line; `gateway`: an invitation has ended. */
+type ClosedBy = 'operator' | 'partner' | 'gateway';
+
+interface NewPassword {
+  readonly password: RecordedSecret;
+  /** The private key under this password. */
+  readonly lock: PasswordLock;
+  /** The mail that it was made for, and who wrote it: he is told; empty when no mail was. */
+  readonly spoolId: string;
+  readonly sender: string;
+}
+
+interface OpenedAccount extends NewPassword {
+  readonly address: string;
+  /** What the webmail servers know it by. */
+  readonly name: string;
+  /** Raw X25519. */
+  readonly publicKey: Base64Url;
+  readonly key: RecordedSecret;
+  /** The partner gets the first password in a link and chooses one until then; null: the partner is told it. */
+  readonly invitedUntil: Instant | null;
+}
+
+interface ResetPassword extends NewPassword {
+  readonly by: 'operator' | 'sender';
+}
+
+export type WebmailAccountCommand =
+  /** Nothing happens when it is open. */
+  | ({ readonly type: 'OpenWebmailAccount'; readonly at: Instant } & OpenedAccount)
+  | ({ readonly type: 'ResetWebmailPassword'; readonly at: Instant } & ResetPassword)
+  /** The closed one, with its key: what lies in the mailbox can be read again. Sealed for the version behind the next. */
+  | ({ readonly type: 'ReopenWebmailAccount'; readonly at: Instant } & ResetPassword)
+  /** `password`: the one from inside that it replaces. */
+  | { readonly type: 'NoteWebmailPassword'; readonly password: number; readonly at: Instant }
+  | { readonly type: 'RecordWebmailHandOver'; readonly password: number; readonly at: Instant }
+  | { readonly type: 'RemindWebmailPartner'; readonly number: number; readonly at: Instant }
+  | { readonly type: 'SetWebmailLanguage'; readonly language: Language; readonly at: Instant }
+  /** Whatever the partner has set up: the gateways do not know it. */
+  | { readonly type: 'RemoveWebmailSecondStep'; readonly at: Instant }
+  | { readonly type: 'CloseWebmailAccount'; readonly by: 'operator' | 'partner'; readonly at: Instant }
+  | { readonly type: 'ExpireWebmailInvitation'; readonly at: Instant }
+  /** `publicKey`: one that nobody has the private key of. The servers drop what is sealed to another one. */
+  | { readonly type: 'EraseWebmailAccount'; readonly publicKey: Base64Url; readonly at: Instant }
+  | { readonly type: 'RecordWebmailChangeTold'; readonly change: number; readonly at: Instant };
+
+export type WebmailAccountEvent =
+  | ({ readonly type: typeof ACCOUNT_OPENED; readonly at: Instant } & OpenedAccount)
+  | ({ readonly type: typeof PASSWORD_RESET; readonly at: Instant } & ResetPassword)
+  /** A reset follows. */
+  | { readonly type: 'WebmailAccountReopened'; readonly at: Instant }
+  /** The partner has chosen one; nobody here knows it. */
+  | { readonly type: 'WebmailPasswordChosen'; readonly at: Instant }
+  /** The messenger has it. */
+  | { readonly type: 'WebmailPasswordHandedOver'; readonly password: number; readonly at: Instant }
+  | { readonly type: 'WebmailPartnerReminded'; readonly number: number; readonly at: Instant }
+  | { readonly type: 'WebmailLanguageSet'; readonly language: Language; readonly at: Instant }
+  | { readonly type: 'WebmailSecondStepRemoved'; readonly at: Instant }
+  | { readonly type: 'WebmailAccountClosed'; readonly by: ClosedBy; readonly at: Instant }
+  | { readonly type: 'WebmailAccountErased'; readonly publicKey: Base64Url; readonly at: Instant }
+  /** The webmail servers know the change, and so does the partner. */
+  | { readonly type: 'WebmailChangeTold'; readonly change: number; readonly at: Instant };
+
+export type WebmailAccountRefusal = 'unknown' | 'malformed-address' | 'already-open' | 'not-yet';
+
+export interface WebmailAccount {
+  readonly status: 'absent' | 'open' | 'closed';
+  readonly address: string;
+  readonly name: string;
+  readonly publicKey: Base64Url;
+  /** Version of the event that carries the private key; 0: there is none, or it was erased. */
+  readonly opened: number;
+  readonly openedAt: Instant;
+  /** Version of the event that carries the last password from inside; a server takes the highest it has seen. */
+  readonly password: number;
+  readonly passwordAt: Instant;
+  /** The mail that it was made for, and who wrote it. */
+  readonly spoolId: string;
+  readonly sender: string;
+  readonly lock: PasswordLock | null;
+  /** The partner has this password from a messenger or an operator. */
+  readonly handedOver: boolean;
+  /** When the partner chose another one since; null: that password still counts. */
+  readonly chosenAt: Instant | null;
+  /** Until when the partner is asked to choose one before anything is sent; null: not asked, or done. */
+  readonly invitedUntil: Instant | null;
+  readonly reminders: number;
+  readonly closed: { readonly by: ClosedBy; readonly at: Instant } | null;
+  /** Version of the last change that the servers have to be told without a mail; null: they know. */
+  readonly untold: number | null;
+  /** Version of the last change that the partner knows. */
+  readonly told: number;
+  /** Version at which the second step was removed last: one that was set up before does not count. 0: never. */
+  readonly secondRemoved: number;
+  /** The partner's choice; null = that of the sender's mail domain. */
+  readonly language: Language | null;
+  /** Of the stream. */
+  readonly version: number;
+}
+
+export const webmailAccountDecider: Decider<
+  WebmailAccountCommand,
+  WebmailAccountEvent,
+  WebmailAccount,
+  WebmailAccountRefusal
+> = {
+  zero: {
+    status: 'absent',
+    address: '',
+    name: '',
+    publicKey: '',
+    opened: 0,
+    openedAt: 0,
+    password: 0,
+    passwordAt: 0,
+    spoolId: '',
+    sender: '',
+    lock: null,
+    handedOver: false,
+    chosenAt: null,
+    invitedUntil: null,
+    reminders: 0,
+    closed: null,
+    untold: null,
+    told: 0,
+    secondRemoved: 0,
+    language: null,
+    version: 0,
+  },
+  decide,
+  evolve,
+  schemas: {
+    WebmailAccountOpened: 1,
+    WebmailPasswordReset: 1,
+    WebmailAccountReopened: 1,
+    WebmailPasswordChosen: 1,
+    WebmailPasswordHandedOver: 1,
+    WebmailPartnerReminded: 1,
+    WebmailLanguageSet: 1,
+    WebmailSecondStepRemoved: 1,
+    WebmailAccountClosed: 1,
+    WebmailChangeTold: 1,
+    WebmailAccountErased: 1,
+  },
+};
+
+function decide(
+  command: WebmailAccountCommand,
+  account: WebmailAccount,
+): Decision<WebmailAccountEvent, WebmailAccountRefusal> {
+  const { at } = command;
+  switch (command.type) {
+    case 'OpenWebmailAccount': {
+      if (account.status === 'open') return accept();
+      const { address, name, publicKey, key, password, lock, spoolId, sender, invitedUntil } = command;
+      if (!/^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(address)) return refuse('malformed-address');
+      const made = { password, lock, spoolId, sender, invitedUntil };
+      return accept({ type: ACCOUNT_OPENED, address, name, publicKey, key, ...made, at });
+    }
+    case 'ReopenWebmailAccount':
+      if (account.status === 'open') return refuse('already-open');
+      if (account.opened === 0) return refuse('unknown');
+      return accept({ type: 'WebmailAccountReopened', at }, resetOf(command));
+    case 'EraseWebmailAccount':
+      if (account.opened === 0) return accept();
+      return accept({ type: 'WebmailAccountErased', publicKey: command.publicKey, at });
+    // What has been done is written down, whatever became of the account meanwhile.
+    case 'RecordWebmailChangeTold':
+      if (account.untold !== command.change) return accept();
+      return accept({ type: 'WebmailChangeTold', change: command.change, at });
+  }
+  if (account.status !== 'open') return refuse('unknown');
+  return decideOpen(command, account);
+}
+
+type OfOpenAccount = Exclude<
+  WebmailAccountCommand,
+  {
+    readonly type:
+      | 'OpenWebmailAccount'
+      | 'ReopenWebmailAccount'
+      | 'RecordWebmailChangeTold'
+      | 'EraseWebmailAccount';
+  }
+>;
+
+function decideOpen(
+  command: OfOpenAccount,
+  account: WebmailAccount,
+): Decision<WebmailAccountEvent, WebmailAccountRefusal> {
+  const { at } = command;
+  switch (command.type) {
+    case 'ResetWebmailPassword':
+      return accept(resetOf(command));
+    case 'NoteWebmailPassword':
+      if (account.password !== command.password) return accept();
+      return accept({ type: 'WebmailPasswordChosen', at });
+    case 'RecordWebmailHandOver':
+      if (account.handedOver || account.password !== command.password) return accept();
+      return accept({ type: 'WebmailPasswordHandedOver', password: command.password, at });
+    case 'RemindWebmailPartner':
+      // The number makes two gateways that remind at the same time one reminder.
+      if (account.invitedUntil === null || command.number !== account.reminders + 1) return accept();
+      return accept({ type: 'WebmailPartnerReminded', number: command.number, at });
+    case 'SetWebmailLanguage':
+      if (account.language === command.language) return accept();
+      return accept({ type: 'WebmailLanguageSet', language: command.language, at });
+    case 'RemoveWebmailSecondStep':
+      // Whoever has not signed in yet has none.
+      if (account.invitedUntil !== null) return accept();
+      return accept({ type: 'WebmailSecondStepRemoved', at });
+    case 'CloseWebmailAccount':
+      return accept({ type: 'WebmailAccountClosed', by: command.by, at });
+    case 'ExpireWebmailInvitation':
+      if (account.invitedUntil === null) return accept();
+      if (at < account.invitedUntil) return refuse('not-yet');
+      return accept({ type: 'WebmailAccountClosed', by: 'gateway', at });
+  }
+}
+
+function resetOf(command: ResetPassword & { readonly at: Instant }): WebmailAccountEvent {
+  const { password, lock, spoolId, sender, by, at } = command;
+  return { type: PASSWORD_RESET, password, lock, spoolId, sender, by, at };
+}
+
+/** Of a password that nobody has yet. */
+const FRESH = { handedOver: false, chosenAt: null, reminders: 0 };
+
+function evolve(before: WebmailAccount, event: WebmailAccountEvent): WebmailAccount {
+  const account = { ...before, version: before.version + 1 };
+  const { version } = account;
+  switch (event.type) {
+    case 'WebmailAccountOpened': {
+      const { address, name, publicKey, lock, spoolId, sender, invitedUntil, at } = event;
+      return {
+        ...account,
+        ...FRESH,
+        ...{ status: 'open', address, name, publicKey, lock, spoolId, sender, invitedUntil },
+        ...{ opened: version, openedAt: at, password: version, passwordAt: at },
+        closed: null,
+        // An invitation leads to a mailbox that has to be there; else its first mail brings it.
+        untold: invitedUntil === null ? null : version,
+        told: version,
+      };
+    }
+    case 'WebmailAccountReopened':
+      return { ...account, status: 'open', closed: null };
+    case 'WebmailPasswordReset': {
+      const { lock, spoolId, at } = event;
+      const sender = event.sender === '' ? account.sender : event.sender;
+      const password = { lock, spoolId, sender, password: version, passwordAt: at, invitedUntil: null };
+      // An operator has told it.
+      return { ...account, ...FRESH, ...password, handedOver: event.by === 'operator', untold: version };
+    }
+    case 'WebmailPasswordChosen':
+      return { ...account, chosenAt: event.at, invitedUntil: null };
+    case 'WebmailPasswordHandedOver':
+      return event.password === account.password ? { ...account, handedOver: true } : account;
+    case 'WebmailPartnerReminded':
+      return { ...account, reminders: event.number };
+    case 'WebmailLanguageSet':
+      return { ...account, language: event.language };
+    case 'WebmailSecondStepRemoved':
+      return { ...account, secondRemoved: version, untold: version };
+    case 'WebmailAccountClosed': {
+      const { by, at } = event;
+      return { ...account, status: 'closed', closed: { by, at }, invitedUntil: null, untold: version };
+    }
+    case 'WebmailAccountErased': {
+      const { address, name } = account; // Its servers have to be told.
+      const told = { publicKey: event.publicKey, secondRemoved: version, untold: version };
+      return { ...webmailAccountDecider.zero, ...told, status: 'closed', address, name, version };
+    }
+    case 'WebmailChangeTold':
+      return event.change === account.untold ? { ...account, untold: null, told: event.change } : account;
+  }
+}

@@ -1,0 +1,44 @@
+/** Whether a mail to one recipient can go into a mailbox of the webmail, for the rules. Pure. */
+
+import type { Zone } from '#domain/formats/smtp/envelope.ts';
+import type { Instant } from '#domain/kernel/decider.ts';
+import type { WebmailAccount } from './webmail-account.ts';
+import type { WebmailPolicy } from './webmail-policy.ts';
+
+export interface WebmailFacts {
+  readonly hasAccount: boolean;
+  /** Why it cannot; empty when it can. */
+  readonly whyNot: string;
+}
+
+export function webmailFactsOf(question: {
+  readonly sender: string | null;
+  readonly senderIsOurs: boolean;
+  readonly zone: Zone;
+  readonly account: WebmailAccount;
+  readonly policy: WebmailPolicy;
+  readonly servers: number;
+  /** When the mail came. */
+  readonly receivedAt: Instant;
+}): WebmailFacts {
+  return { hasAccount: question.account.status === 'open', whyNot: whyNot(question) };
+}
+
+function whyNot({
+  sender,
+  senderIsOurs,
+  zone,
+  policy,
+  servers,
+  account: { closed },
+  receivedAt,
+}: Parameters<typeof webmailFactsOf>[0]): string {
+  if (servers === 0) return 'there is no webmail server';
+  if (policy.url === null) return 'the address of the webmail is not set';
+  if (sender === null) return 'the mail has no sender who could know the password';
+  // Inside is proven by the connection: only our own people make accounts.
+  if (zone !== 'inside' || !senderIsOurs) return 'the sender is not one of ours';
+  // What waited for the partner goes back, or by another method; a later mail invites anew.
+  const ended = closed?.by === 'gateway' ? closed.at : 0;
+  return receivedAt <= ended ? 'the partner did not register in time' : '';
+}

@@ -1,0 +1,232 @@
+/**
+ * Life of one certification authority of our own, the root or one below it: created, serials revoked, CRLs issued, its
+ * private key taken away and lent for an hour.
+ *
+ * Stream `authority/<id>`. Issued certificates are streams of their own; what a CRL must list is kept here, so that
+ * revocations and CRL numbers stand in one order (RFC 5280 §5.2.3: CRL numbers only grow).
+ */
+import type { Base64Url } from '#domain/kernel/canonical-json.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import type { RevocationReason } from './certificate.ts';
+
+export const authorityStream = (authorityId: string): string => `authority/${authorityId}`;
+
+/** The first authority of every installation: self-signed, above all others that it makes. */
+export const ROOT_AUTHORITY_ID = 'internal';
+
+/** What an authority below a root issues: certificates of people, or of the gateway's own TLS servers. */
+export type AuthorityPurpose = 'people' | 'servers';
+
+export interface AuthorityFacts {
+  readonly authorityId: string;
+  /** Absent: a root, which issues whatever no authority below it does. */
+  readonly purpose?: AuthorityPurpose;
+  readonly keyId: string;
+  /** Its certificate, DER. */
+  readonly der: Base64Url;
+  readonly sha256: string;
+  readonly subject: string;
+  readonly notAfter: Instant;
+  /** Where its CRL is published; stands in every certificate it issues. */
+  readonly crlUrl: string;
+}
+
+/** A line of the CRL. */
+export interface RevokedSerial {
+  /** Hex, lower case. */
+  readonly serial: string;
+  readonly reason: RevocationReason;
+  readonly revokedAt: Instant;
+  /** The certificate's end; a line is dropped from CRLs after it (RFC 5280 §3.3). */
+  readonly notAfter: Instant;
+}
+
+type RevokedList = { readonly line: RevokedSerial; readonly before: RevokedList } | null;
+
+export type AuthorityCommand =
+  | ({ readonly type: 'CreateAuthority'; readonly at: Instant } & AuthorityFacts)
+  | {
+      readonly type: 'RevokeSerial';
+      readonly serial: string;
+      readonly reason: RevocationReason;
+      readonly notAfter: Instant;
+      readonly at: Instant;
+    }
+  | {
+      readonly type: 'RevokeSerials';
+      readonly serials: readonly EndingSerial[];
+      readonly reason: RevocationReason;
+      readonly at: Instant;
+    }
+  | ({ readonly type: 'RecordCrl'; readonly at: Instant } & IssuedCrl)
+  /** Its private key lies in a safe from now on, and on no gateway. */
+  | { readonly type: 'RemoveAuthorityKey'; readonly at: Instant }
+  /** The key is on one gateway until then, and only in its memory. */
+  | { readonly type: 'LendAuthorityKey'; readonly until: Instant; readonly at: Instant };
+
+export type AuthorityEvent =
+  | ({ readonly type: 'AuthorityCreated'; readonly at: Instant } & AuthorityFacts)
+  | {
+      readonly type: 'SerialRevoked';
+      readonly serial: string;
+      readonly reason: RevocationReason;
+      readonly notAfter: Instant;
+      readonly at: Instant;
+    }
+  | {
+      readonly type: 'SerialsRevoked';
+      readonly serials: readonly EndingSerial[];
+      readonly reason: RevocationReason;
+      readonly at: Instant;
+    }
+  | ({ readonly type: 'CrlIssued'; readonly at: Instant } & IssuedCrl)
+  | { readonly type: 'AuthorityKeyRemoved'; readonly at: Instant }
+  | { readonly type: 'AuthorityKeyLent'; readonly until: Instant; readonly at: Instant };
+
+export type AuthorityRefusal = 'already-exists' | 'unknown' | 'crl-number-not-next' | 'key-is-here';
+
+/** A serial, hex, with the end of its certificate. */
+export type EndingSerial = Pick<RevokedSerial, 'serial' | 'notAfter'>;
+
+/**
+ * A list whole; or, where it is long, its signature and how many serials were revoked then: all else follows from the
+ * stream, and a list of thousands does not fit an event (node/pki/ca/own-list.ts).
+ */
+export type IssuedCrl = {
+  readonly number: number;
+  readonly thisUpdate: Instant;
+  readonly nextUpdate: Instant;
+} & (
+  | { readonly der: Base64Url }
+  | { readonly der?: never; readonly signature: Base64Url; readonly revokedCount: number }
+);
+
+export type Authority =
+  | { readonly status: 'absent' }
+  | {
+      readonly status: 'active';
+      readonly facts: AuthorityFacts;
+      /** The latest first; a list that shares its tail, so that a fold over many revocations stays linear. */
+      readonly revoked: RevokedList;
+      readonly crl: IssuedCrl | null;
+      /** Revocations were recorded after the last CRL. */
+      readonly crlIsDue: boolean;
+      /** Its private key is on no gateway. */
+      readonly keyIsAway?: true;
+    };
+
+export const authorityDecider: Decider<AuthorityCommand, AuthorityEvent, Authority, AuthorityRefusal> = {
+  zero: { status: 'absent' },
+  decide,
+  evolve,
+  schemas: {
+    AuthorityCreated: 2,
+    SerialRevoked: 1,
+    SerialsRevoked: 1,
+    CrlIssued: 2,
+    AuthorityKeyRemoved: 1,
+    AuthorityKeyLent: 1,
+  },
+  schemaOf: (event) => {
+    if (event.type === 'AuthorityCreated') return event.purpose ? 2 : 1;
+    return event.type === 'CrlIssued' && event.der === undefined ? 2 : 1;
+  },
+};
+
+function decide(command: AuthorityCommand, authority: Authority): Decision<AuthorityEvent, AuthorityRefusal> {
+  if (command.type === 'CreateAuthority') {
+    if (authority.status !== 'absent') return refuse('already-exists');
+    return accept({ type: 'AuthorityCreated', ...factsOf(command), at: command.at });
+  }
+  if (authority.status === 'absent') return refuse('unknown');
+  switch (command.type) {
+    case 'RevokeSerial': {
+      const { serial, reason, notAfter, at } = command;
+      if (revokedLines(authority.revoked).some((line) => line.serial === serial)) return accept();
+      return accept({ type: 'SerialRevoked', serial, reason, notAfter, at });
+    }
+    case 'RecordCrl': {
+      const { type: _, at, ...crl } = command;
+      if (crl.number !== nextCrlNumber(authority)) return refuse('crl-number-not-next');
+      return accept({ type: 'CrlIssued', ...crl, at });
+    }
+    case 'RevokeSerials': {
+      const { reason, at } = command;
+      const known = new Set(revokedLines(authority.revoked).map(({ serial }) => serial));
+      const serials = command.serials.filter(({ serial }) => !known.has(serial));
+      return serials.length === 0 ? accept() : accept({ type: 'SerialsRevoked', serials, reason, at });
+    }
+    case 'RemoveAuthorityKey':
+      return authority.keyIsAway ? accept() : accept({ type: 'AuthorityKeyRemoved', at: command.at });
+    case 'LendAuthorityKey':
+      if (!authority.keyIsAway) return refuse('key-is-here');
+      return accept({ type: 'AuthorityKeyLent', until: command.until, at: command.at });
+  }
+}
+
+export function nextCrlNumber(authority: Authority): number {
+  return authority.status === 'active' && authority.crl ? authority.crl.number + 1 : 1;
+}
+
+/** What a CRL of `thisUpdate` lists: a line stays until its certificate has ended. */
+export function linesOfCrl(authority: Authority, thisUpdate: Instant): readonly RevokedSerial[] {
+  if (authority.status === 'absent') return [];
+  return revokedLines(authority.revoked).filter((line) => line.notAfter >= thisUpdate);
+}
+
+/** What the list that was issued last holds: later revocations are not on it. */
+export function linesOfIssued(authority: Authority): readonly RevokedSerial[] {
+  if (authority.status === 'absent' || !authority.crl) return [];
+  const { crl } = authority;
+  const lines = revokedLines(authority.revoked).slice(
+    0,
+    crl.der === undefined ? crl.revokedCount : undefined,
+  );
+  return lines.filter((line) => line.notAfter >= crl.thisUpdate);
+}
+
+export const countRevoked = (authority: Authority): number =>
+  authority.status === 'absent' ? 0 : revokedLines(authority.revoked).length;
+
+/** In the order of revocation. */
+function revokedLines(list: RevokedList): RevokedSerial[] {
+  const lines: RevokedSerial[] = [];
+  for (let rest = list; rest; rest = rest.before) lines.push(rest.line);
+  return lines.reverse();
+}
+
+function evolve(authority: Authority, event: AuthorityEvent): Authority {
+  if (event.type === 'AuthorityCreated') {
+    return { status: 'active', facts: factsOf(event), revoked: null, crl: null, crlIsDue: true };
+  }
+  if (authority.status === 'absent') return authority;
+  switch (event.type) {
+    case 'SerialRevoked': {
+      const { serial, reason, notAfter, at } = event;
+      const line = { serial, reason, notAfter, revokedAt: at };
+      return { ...authority, revoked: { line, before: authority.revoked }, crlIsDue: true };
+    }
+    case 'SerialsRevoked': {
+      const { serials, reason, at: revokedAt } = event;
+      const revoked = serials.reduce<RevokedList>(
+        (before, one) => ({ line: { ...one, reason, revokedAt }, before }),
+        authority.revoked,
+      );
+      return { ...authority, revoked, crlIsDue: true };
+    }
+    case 'CrlIssued': {
+      const { type: _, at: __, ...crl } = event;
+      return { ...authority, crl, crlIsDue: false };
+    }
+    case 'AuthorityKeyRemoved':
+      return { ...authority, keyIsAway: true };
+    case 'AuthorityKeyLent':
+      return authority; // For the record: the key is gone again by itself.
+  }
+}
+
+function factsOf(source: AuthorityFacts): AuthorityFacts {
+  const { authorityId, purpose, keyId, der, sha256, subject, notAfter, crlUrl } = source;
+  const facts = { authorityId, keyId, der, sha256, subject, notAfter, crlUrl };
+  return purpose === undefined ? facts : { ...facts, purpose };
+}

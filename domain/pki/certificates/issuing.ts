@@ -1,0 +1,115 @@
+/**
+ * Which of our authorities issue: one certificates of people, one those of the gateway's own servers; and which wait for
+ * their certificate from another company's or the own company's root.
+ *
+ * One stream for all of them. Whoever makes an authority appends with an expectation on it, so two gateways that do so at
+ * the same time do not make two.
+ */
+import type { Base64Url } from '#domain/kernel/canonical-json.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { type AuthorityPurpose, ROOT_AUTHORITY_ID } from './authority.ts';
+
+export const ISSUING_STREAM = 'issuing-authorities';
+
+/** An authority that has a key, and no certificate yet. */
+export interface AuthorityRequest {
+  readonly authorityId: string;
+  readonly keyId: string;
+  /** PKCS#10, DER. */
+  readonly request: Base64Url;
+}
+
+export type IssuingCommand =
+  | {
+      readonly type: 'ChooseIssuingAuthority';
+      readonly purpose: AuthorityPurpose;
+      readonly authorityId: string;
+      readonly at: Instant;
+    }
+  | ({ readonly type: 'RequestAuthority'; readonly at: Instant } & AuthorityRequest)
+  | { readonly type: 'DropAuthorityRequest'; readonly authorityId: string; readonly at: Instant };
+
+export type IssuingEvent =
+  | {
+      readonly type: 'IssuingAuthorityChosen';
+      readonly purpose: AuthorityPurpose;
+      readonly authorityId: string;
+      readonly at: Instant;
+    }
+  | ({ readonly type: 'AuthorityRequested'; readonly at: Instant } & AuthorityRequest)
+  | { readonly type: 'AuthorityRequestDropped'; readonly authorityId: string; readonly at: Instant };
+
+export interface IssuingAuthorities {
+  readonly people: string;
+  readonly servers: string;
+  /** All there have been, the root first: their revocation lists go on. */
+  readonly known: readonly string[];
+  readonly requests: readonly AuthorityRequest[];
+  /** How many ids of each purpose were given away. */
+  readonly numbers: Readonly<Record<AuthorityPurpose, number>>;
+}
+
+export type IssuingRefusal = 'unknown';
+
+export const issuingDecider: Decider<IssuingCommand, IssuingEvent, IssuingAuthorities, IssuingRefusal> = {
+  zero: {
+    people: ROOT_AUTHORITY_ID,
+    servers: ROOT_AUTHORITY_ID,
+    known: [ROOT_AUTHORITY_ID],
+    requests: [],
+    numbers: { people: 0, servers: 0 },
+  },
+  decide,
+  evolve,
+  schemas: { IssuingAuthorityChosen: 1, AuthorityRequested: 1, AuthorityRequestDropped: 1 },
+};
+
+function decide(
+  command: IssuingCommand,
+  issuing: IssuingAuthorities,
+): Decision<IssuingEvent, IssuingRefusal> {
+  const { authorityId, at } = command;
+  switch (command.type) {
+    case 'ChooseIssuingAuthority': {
+      const { purpose } = command;
+      if (issuing[purpose] === authorityId) return accept();
+      return accept({ type: 'IssuingAuthorityChosen', purpose, authorityId, at });
+    }
+    case 'RequestAuthority': {
+      const { keyId, request } = command;
+      return accept({ type: 'AuthorityRequested', authorityId, keyId, request, at });
+    }
+    case 'DropAuthorityRequest':
+      if (!issuing.requests.some((one) => one.authorityId === authorityId)) return refuse('unknown');
+      return accept({ type: 'AuthorityRequestDropped', authorityId, at });
+  }
+}
+
+function evolve(issuing: IssuingAuthorities, event: IssuingEvent): IssuingAuthorities {
+  const { authorityId } = event;
+  const others = issuing.requests.filter((one) => one.authorityId !== authorityId);
+  switch (event.type) {
+    case 'IssuingAuthorityChosen': {
+      const { purpose } = event;
+      const isNew = !issuing.known.includes(authorityId);
+      const known = isNew ? [...issuing.known, authorityId] : issuing.known;
+      const numbers = counted(issuing, purpose, isNew && others.length === issuing.requests.length);
+      return { ...issuing, [purpose]: authorityId, known, requests: others, numbers };
+    }
+    case 'AuthorityRequested': {
+      const { keyId, request } = event;
+      const requests = [...others, { authorityId, keyId, request }];
+      return { ...issuing, requests, numbers: counted(issuing, 'people', true) };
+    }
+    case 'AuthorityRequestDropped':
+      return { ...issuing, requests: others };
+  }
+}
+
+function counted({ numbers }: IssuingAuthorities, purpose: AuthorityPurpose, isNew: boolean) {
+  return isNew ? { ...numbers, [purpose]: numbers[purpose] + 1 } : numbers;
+}
+
+/** `people-1`, `people-2`, …: the name in addresses of lists, the number in the authority's name. */
+export const nextAuthorityNumber = ({ numbers }: IssuingAuthorities, purpose: AuthorityPurpose): number =>
+  numbers[purpose] + 1;

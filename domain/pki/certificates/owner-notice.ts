@@ -1,0 +1,63 @@
+/**
+ * What people were told by mail about their own certificates and keys that end and that the gateway cannot renew: once for each
+ * stage. Whoever records it sends the mails. An operator can switch them off.
+ *
+ * Stream `owner-notice`.
+ */
+import { accept, type Decider, type Decision, type Instant } from '#domain/kernel/decider.ts';
+
+export const OWNER_NOTICE_STREAM = 'owner-notice';
+
+/** Days before the end. The first leaves time to order a certificate, the last is a reminder. */
+export const OWNER_STAGES = [30, 7] as const;
+
+const THINGS_MAX = 500; // In one event; the next look, an hour later, tells of more.
+
+export interface OwnerThing {
+  readonly owner: string;
+  /** Id of the certificate or key. */
+  readonly thing: string;
+  readonly endsAt: Instant;
+  /** The stage. */
+  readonly days: number;
+}
+
+export type OwnerNoticeCommand =
+  | { readonly type: 'ChooseOwnerNotices'; readonly wanted: boolean; readonly at: Instant }
+  | { readonly type: 'TellOwners'; readonly things: readonly OwnerThing[]; readonly at: Instant };
+
+export type OwnerNoticeEvent =
+  | { readonly type: 'OwnerNoticesChosen'; readonly wanted: boolean; readonly at: Instant }
+  | { readonly type: 'OwnersTold'; readonly things: readonly OwnerThing[]; readonly at: Instant };
+
+export interface OwnerNotices {
+  readonly wanted: boolean;
+  readonly told: ReadonlySet<string>;
+}
+
+const nameOf = ({ owner, thing, days }: OwnerThing): string => `${owner} ${thing} ${days}`;
+
+export const ownerNoticeDecider: Decider<OwnerNoticeCommand, OwnerNoticeEvent, OwnerNotices, never> = {
+  zero: { wanted: true, told: new Set() },
+  decide,
+  evolve(state, event) {
+    if (event.type === 'OwnerNoticesChosen') return { ...state, wanted: event.wanted };
+    return { ...state, told: new Set([...state.told, ...event.things.map(nameOf)]) };
+  },
+  schemas: { OwnerNoticesChosen: 1, OwnersTold: 1 },
+};
+
+function decide(
+  command: OwnerNoticeCommand,
+  { wanted, told }: OwnerNotices,
+): Decision<OwnerNoticeEvent, never> {
+  const { at } = command;
+  if (command.type === 'ChooseOwnerNotices') {
+    if (command.wanted === wanted) return accept();
+    return accept({ type: 'OwnerNoticesChosen', wanted: command.wanted, at });
+  }
+  const fresh = wanted ? command.things.filter((one) => !told.has(nameOf(one))) : [];
+  return fresh.length === 0
+    ? accept()
+    : accept({ type: 'OwnersTold', things: fresh.slice(0, THINGS_MAX), at });
+}

@@ -1,0 +1,139 @@
+/**
+ * Certificates of many people issued anew, after an incident with an authority or when a profile has changed.
+ *
+ * Stream `reissue`; one at a time. How far it is follows from the certificates themselves: whoever has none since `begunAt`
+ * is still to be done, whichever gateway goes on with it.
+ */
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import type { RevocationReason } from './certificate.ts';
+
+export const REISSUE_STREAM = 'reissue';
+
+export type ReissueScope =
+  | { readonly kind: 'all' }
+  | { readonly kind: 'domain'; readonly domain: string }
+  /** Whose certificate is by this authority. */
+  | { readonly kind: 'authority'; readonly authorityId: string };
+
+export interface ReissuePlan {
+  readonly scope: ReissueScope;
+  /** Certify the keys that people have: only the certificates were at fault. */
+  readonly keepKeys: boolean;
+  /** When old certificates are revoked: with each new one, when all have a new one, or not at all. */
+  readonly revoke: 'at-once' | 'at-end' | 'never';
+  readonly reason: RevocationReason;
+  /** People a minute; null: as fast as the machine makes keys. */
+  readonly perMinute: number | null;
+  /** It pauses after so many, to look at the result; null: it does not. */
+  readonly first: number | null;
+}
+
+export interface ReissueFailure {
+  readonly address: string;
+  readonly why: string;
+}
+
+export type ReissueCommand =
+  | {
+      readonly type: 'BeginReissue';
+      readonly plan: ReissuePlan;
+      readonly people: number;
+      readonly at: Instant;
+    }
+  | { readonly type: 'PauseReissue'; readonly after: 'operator' | 'first-stage'; readonly at: Instant }
+  | { readonly type: 'ResumeReissue'; readonly perMinute: number | null; readonly at: Instant }
+  | {
+      readonly type: 'EndReissue';
+      readonly done: number;
+      readonly failed: readonly ReissueFailure[];
+      readonly cancelled: boolean;
+      readonly at: Instant;
+    };
+
+export type ReissueEvent =
+  | {
+      readonly type: 'ReissueBegun';
+      readonly plan: ReissuePlan;
+      readonly people: number;
+      readonly at: Instant;
+    }
+  | { readonly type: 'ReissuePaused'; readonly after: 'operator' | 'first-stage'; readonly at: Instant }
+  | { readonly type: 'ReissueResumed'; readonly perMinute: number | null; readonly at: Instant }
+  | {
+      readonly type: 'ReissueEnded';
+      readonly done: number;
+      readonly failed: readonly ReissueFailure[];
+      readonly cancelled: boolean;
+      readonly at: Instant;
+    };
+
+export type ReissueRefusal = 'nobody-to-do' | 'one-is-under-way' | 'none-is-under-way';
+
+interface Begun {
+  readonly plan: ReissuePlan;
+  readonly people: number;
+  readonly begunAt: Instant;
+}
+
+export type Reissue =
+  | { readonly status: 'none' }
+  | (Begun & { readonly status: 'running'; readonly firstIsDone: boolean })
+  | (Begun & { readonly status: 'paused'; readonly after: 'operator' | 'first-stage' })
+  | (Begun & {
+      readonly status: 'ended';
+      readonly endedAt: Instant;
+      readonly done: number;
+      readonly failed: readonly ReissueFailure[];
+      readonly cancelled: boolean;
+    });
+
+export const reissueDecider: Decider<ReissueCommand, ReissueEvent, Reissue, ReissueRefusal> = {
+  zero: { status: 'none' },
+  decide,
+  evolve,
+  schemas: { ReissueBegun: 1, ReissuePaused: 1, ReissueResumed: 1, ReissueEnded: 1 },
+};
+
+function decide(command: ReissueCommand, reissue: Reissue): Decision<ReissueEvent, ReissueRefusal> {
+  const isOpen = reissue.status === 'running' || reissue.status === 'paused';
+  if (command.type === 'BeginReissue') {
+    const { plan, people, at } = command;
+    if (isOpen) return refuse('one-is-under-way');
+    return people === 0 ? refuse('nobody-to-do') : accept({ type: 'ReissueBegun', plan, people, at });
+  }
+  if (!isOpen) return refuse('none-is-under-way');
+  const { at } = command;
+  switch (command.type) {
+    case 'PauseReissue':
+      return reissue.status === 'paused'
+        ? accept()
+        : accept({ type: 'ReissuePaused', after: command.after, at });
+    case 'ResumeReissue':
+      return accept({ type: 'ReissueResumed', perMinute: command.perMinute, at });
+    case 'EndReissue': {
+      const { done, failed, cancelled } = command;
+      return accept({ type: 'ReissueEnded', done, failed, cancelled, at });
+    }
+  }
+}
+
+function evolve(reissue: Reissue, event: ReissueEvent): Reissue {
+  if (event.type === 'ReissueBegun') {
+    const { plan, people, at: begunAt } = event;
+    return { status: 'running', plan, people, begunAt, firstIsDone: plan.first === null };
+  }
+  if (reissue.status === 'none') return reissue;
+  const { plan, people, begunAt } = reissue;
+  switch (event.type) {
+    case 'ReissuePaused':
+      return { status: 'paused', plan, people, begunAt, after: event.after };
+    case 'ReissueResumed': {
+      const changed = { ...plan, perMinute: event.perMinute };
+      return { status: 'running', plan: changed, people, begunAt, firstIsDone: true };
+    }
+    case 'ReissueEnded': {
+      const { at: endedAt, done, failed, cancelled } = event;
+      return { status: 'ended', plan, people, begunAt, endedAt, done, failed, cancelled };
+    }
+  }
+}

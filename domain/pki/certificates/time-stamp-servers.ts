@@ -1,0 +1,81 @@
+/**
+ * The authorities that stamp our signatures with the time (RFC 3161): set and removed by an operator, asked in the order in
+ * which they came to be.
+ *
+ * Stream `policy/time-stamps`. Which signatures get a stamp is said by the rules (`timeStamp` of the action `sign`).
+ */
+import type { Base64Url } from '#domain/kernel/canonical-json.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+
+export const TIME_STAMP_STREAM = 'policy/time-stamps';
+
+export interface TimeStampServer {
+  /** http or https; names the server. */
+  readonly url: string;
+  /** For HTTP Basic authentication; null: none. `password` is a token that only `keys` opens. */
+  readonly user: { readonly name: string; readonly password: string } | null;
+  /** Of the stamps, dotted; null: the server's own choice. */
+  readonly policy: string | null;
+  /** Certificates of authorities, DER: whose stamps of this server count, beside those below a trust anchor. They count for its TLS too. */
+  readonly trusted: readonly Base64Url[];
+}
+
+export type TimeStampCommand =
+  | ({ readonly type: 'SetTimeStampServer'; readonly at: Instant } & TimeStampServer)
+  | { readonly type: 'RemoveTimeStampServer'; readonly url: string; readonly at: Instant };
+
+export type TimeStampEvent =
+  | ({ readonly type: 'TimeStampServerSet'; readonly at: Instant } & TimeStampServer)
+  | { readonly type: 'TimeStampServerRemoved'; readonly url: string; readonly at: Instant };
+
+export type TimeStampRefusal = 'unknown' | 'malformed' | 'too-many';
+
+export interface TimeStampServers {
+  readonly servers: readonly TimeStampServer[];
+  /** Version of the stream. */
+  readonly version: number;
+}
+
+/** One, and some for when it is away. */
+const SERVERS_MAX = 5;
+const TRUSTED_MAX = 10;
+
+export const timeStampDecider: Decider<TimeStampCommand, TimeStampEvent, TimeStampServers, TimeStampRefusal> =
+  {
+    zero: { servers: [], version: 0 },
+    decide,
+    evolve,
+    schemas: { TimeStampServerSet: 1, TimeStampServerRemoved: 1 },
+  };
+
+function decide(
+  command: TimeStampCommand,
+  { servers }: TimeStampServers,
+): Decision<TimeStampEvent, TimeStampRefusal> {
+  const known = servers.find((server) => server.url === command.url);
+  if (command.type === 'RemoveTimeStampServer') {
+    if (!known) return refuse('unknown');
+    return accept({ type: 'TimeStampServerRemoved', url: command.url, at: command.at });
+  }
+  const { url, user, policy, trusted, at } = command;
+  if (!/^https?:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/.test(url) || trusted.length > TRUSTED_MAX) {
+    return refuse('malformed');
+  }
+  if (policy !== null && !/^[0-2](\.\d{1,20}){1,20}$/.test(policy)) return refuse('malformed');
+  if (!known && servers.length >= SERVERS_MAX) return refuse('too-many');
+  const server: TimeStampServer = { url, user, policy, trusted };
+  if (JSON.stringify(known) === JSON.stringify(server)) return accept();
+  return accept({ type: 'TimeStampServerSet', ...server, at });
+}
+
+function evolve(before: TimeStampServers, event: TimeStampEvent): TimeStampServers {
+  const version = before.version + 1;
+  const { servers } = before;
+  if (event.type === 'TimeStampServerRemoved') {
+    return { version, servers: servers.filter(({ url }) => url !== event.url) };
+  }
+  const { url, user, policy, trusted } = event;
+  const server: TimeStampServer = { url, user, policy, trusted };
+  const at = servers.findIndex((one) => one.url === url);
+  return { version, servers: at < 0 ? [...servers, server] : servers.with(at, server) };
+}

@@ -1,0 +1,185 @@
+/**
+ * Life of one private key of ours: made or imported, retired when a newer one signs, revoked when it leaked.
+ *
+ * Stream `key/<keyId>`. The first event carries the sealed secret, or says where the key lives in a hardware security module;
+ * a retired or revoked key stays for reading old mail.
+ */
+import type { Base64Url } from '#domain/kernel/canonical-json.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import type { RecordedSecret } from './sealed-secret.ts';
+
+export const keyStream = (keyId: string): string => `key/${keyId}`;
+
+export type KeyUsage = 'sign' | 'encrypt' | 'both' | 'authority';
+
+export type KeyOwner =
+  | { readonly kind: 'person'; readonly address: string }
+  | { readonly kind: 'authority'; readonly id: string };
+
+/**
+ * Where hardware security modules hold the key: its PKCS#11 URI (RFC 7512) on each gateway that reaches one of them. Empty
+ * while none does: the key waits for its token.
+ */
+export type Residence = Readonly<Record<string, string>>;
+
+export interface KeyFacts {
+  readonly keyId: string;
+  readonly technology: 'smime' | 'openpgp';
+  readonly usage: KeyUsage;
+  readonly owner: KeyOwner;
+  /** SubjectPublicKeyInfo (DER) or the binary OpenPGP public key. */
+  readonly publicKey: Base64Url;
+  /** OpenPGP: hex, lower case, primary key. */
+  readonly fingerprint?: string;
+  /** Absent: the key was made in a hardware security module, and is nowhere else. */
+  readonly secret?: RecordedSecret;
+  /** Only these do what the key does, also when a secret was recorded before: that one is erased. */
+  readonly resident?: Residence;
+}
+
+/** Whose data key seals the secret; erased with the owner. */
+export const subjectOf = (owner: KeyOwner): string =>
+  owner.kind === 'person' ? `person/${owner.address}` : `authority/${owner.id}`;
+
+/** Whose key an imported file holds is not known when its secret is sealed: it has a subject of its own. */
+export const importSubject = (keyId: string): string => `import/${keyId}`;
+export const isImported = ({ secret }: KeyFacts): boolean => secret?.subject.startsWith('import/') ?? false;
+
+export type KeyCommand =
+  | ({ readonly type: 'RecordGeneratedKey'; readonly at: Instant } & KeyFacts)
+  | ({
+      readonly type: 'RecordImportedKey';
+      readonly at: Instant;
+      readonly origin: KeyImportOrigin;
+    } & KeyFacts)
+  /** A gateway reaches the key in a hardware security module, by this URI. */
+  | { readonly type: 'AddKeyHandle'; readonly gateway: string; readonly uri: string; readonly at: Instant }
+  /** The module of this gateway no longer has the key. */
+  | { readonly type: 'WithdrawKeyHandle'; readonly gateway: string; readonly at: Instant }
+  | { readonly type: 'RetireKey'; readonly at: Instant }
+  /** With its owner: it reads no old mail either. */
+  | { readonly type: 'EraseKey'; readonly at: Instant }
+  | {
+      readonly type: 'RevokeKey';
+      readonly reason: KeyRevocationReason;
+      /** OpenPGP: with the revocation in it, so that others learn of it. */
+      readonly publicKey?: Base64Url;
+      readonly at: Instant;
+    };
+
+type KeyImportOrigin = 'pkcs12' | 'pkcs8' | 'openpgp';
+export type KeyRevocationReason = 'compromised' | 'superseded' | 'owner-left' | 'unspecified';
+
+export type KeyEvent =
+  | ({ readonly type: 'KeyGenerated'; readonly at: Instant } & KeyFacts)
+  | ({ readonly type: 'KeyImported'; readonly at: Instant; readonly origin: KeyImportOrigin } & KeyFacts)
+  /** OpenPGP: the key stays the same while it is prolonged, certified or revoked. */
+  | { readonly type: 'KeyUpdated'; readonly publicKey: Base64Url; readonly at: Instant }
+  | { readonly type: 'KeyHandleAdded'; readonly gateway: string; readonly uri: string; readonly at: Instant }
+  | { readonly type: 'KeyHandleWithdrawn'; readonly gateway: string; readonly at: Instant }
+  | { readonly type: 'KeyRetired'; readonly at: Instant }
+  | { readonly type: 'KeyErased'; readonly at: Instant }
+  | { readonly type: 'KeyRevoked'; readonly reason: KeyRevocationReason; readonly at: Instant };
+
+export type KeyRefusal = 'already-known' | 'unknown' | 'revoked';
+
+export type KeyRecord =
+  | { readonly status: 'absent' }
+  | { readonly status: 'active' | 'retired' | 'revoked'; readonly facts: KeyFacts; readonly since: Instant };
+
+export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefusal> = {
+  zero: { status: 'absent' },
+  decide,
+  evolve,
+  schemas: {
+    KeyGenerated: 2,
+    KeyHandleAdded: 1,
+    KeyHandleWithdrawn: 1,
+    KeyImported: 1,
+    KeyUpdated: 1,
+    KeyRetired: 1,
+    KeyErased: 1,
+    KeyRevoked: 1,
+  },
+  schemaOf: (event) => (event.type === 'KeyGenerated' && event.resident ? 2 : 1),
+};
+
+function decide(command: KeyCommand, key: KeyRecord): Decision<KeyEvent, KeyRefusal> {
+  if (command.type === 'RecordGeneratedKey') {
+    if (key.status !== 'absent') return refuse('already-known');
+    return accept({ type: 'KeyGenerated', ...factsOf(command), at: command.at });
+  }
+  if (command.type === 'RecordImportedKey') {
+    if (key.status !== 'absent') return refuse('already-known');
+    return accept({ type: 'KeyImported', ...factsOf(command), origin: command.origin, at: command.at });
+  }
+  if (key.status === 'absent') return command.type === 'EraseKey' ? accept() : refuse('unknown');
+  const { at } = command;
+  switch (command.type) {
+    case 'AddKeyHandle': {
+      const { gateway, uri } = command;
+      if (key.facts.resident?.[gateway] === uri) return accept();
+      return accept({ type: 'KeyHandleAdded', gateway, uri, at });
+    }
+    case 'WithdrawKeyHandle': {
+      const { gateway } = command;
+      if (!Object.hasOwn(key.facts.resident ?? {}, gateway)) return accept();
+      return accept({ type: 'KeyHandleWithdrawn', gateway, at });
+    }
+    case 'EraseKey':
+      return accept({ type: 'KeyErased', at });
+    case 'RetireKey':
+      if (key.status === 'revoked') return refuse('revoked'); // Revocation is final.
+      if (key.status === 'retired') return accept();
+      return accept({ type: 'KeyRetired', at });
+    case 'RevokeKey': {
+      const { publicKey, reason } = command;
+      if (key.status === 'revoked') return accept();
+      const revoked = { type: 'KeyRevoked', reason, at } as const;
+      return publicKey === undefined
+        ? accept(revoked)
+        : accept<KeyEvent>({ type: 'KeyUpdated', publicKey, at }, revoked);
+    }
+  }
+}
+
+function evolve(key: KeyRecord, event: KeyEvent): KeyRecord {
+  switch (event.type) {
+    case 'KeyGenerated':
+    case 'KeyImported':
+      return { status: 'active', facts: factsOf(event), since: event.at };
+  }
+  if (key.status === 'absent') return key;
+  switch (event.type) {
+    case 'KeyHandleAdded': {
+      const resident = { ...key.facts.resident, [event.gateway]: event.uri };
+      return { ...key, facts: { ...key.facts, resident } };
+    }
+    case 'KeyHandleWithdrawn': {
+      const { [event.gateway]: _, ...resident } = key.facts.resident ?? {};
+      return { ...key, facts: { ...key.facts, resident } };
+    }
+    case 'KeyUpdated':
+      return { ...key, facts: { ...key.facts, publicKey: event.publicKey } };
+    case 'KeyErased':
+      return { status: 'absent' };
+    case 'KeyRetired':
+      return { ...key, status: 'retired' };
+    case 'KeyRevoked':
+      return { ...key, status: 'revoked' };
+  }
+}
+
+function factsOf(source: KeyFacts): KeyFacts {
+  const { keyId, technology, usage, owner, publicKey, fingerprint, secret, resident } = source;
+  return {
+    keyId,
+    technology,
+    usage,
+    owner,
+    publicKey,
+    ...(fingerprint !== undefined && { fingerprint }),
+    ...(secret !== undefined && { secret }),
+    ...(resident !== undefined && { resident }),
+  };
+}

@@ -1,0 +1,85 @@
+/**
+ * How an address is reached that no certificate or key names: an operator assigns one to it, or to its whole domain (a
+ * company whose gateway has a single certificate), and says whether a tag in an address (`name+tag@`, RFC 5233 §1) leads
+ * to the same person.
+ *
+ * Stream `reach/<address or domain>`, canonical and in lower case.
+ */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+
+export const reachStream = (target: string): string => `reach/${addressKey(target)}`;
+
+/** The character between name and tag; `none`: the domain has no tags, each address is somebody's own. */
+export const TAG_MARKS = ['+', '-', 'none'] as const;
+export type TagMark = (typeof TAG_MARKS)[number];
+
+export type ReachCommand =
+  /** `key`: `smime/<sha256>` or `openpgp/<fingerprint>`. */
+  | { readonly type: 'AssignKey'; readonly target: string; readonly key: string; readonly at: Instant }
+  | { readonly type: 'UnassignKey'; readonly target: string; readonly key: string; readonly at: Instant }
+  | {
+      readonly type: 'ChooseTagMark';
+      readonly target: string;
+      readonly mark: TagMark;
+      readonly at: Instant;
+    };
+
+export type ReachEvent =
+  | { readonly type: 'KeyAssigned'; readonly target: string; readonly key: string; readonly at: Instant }
+  | { readonly type: 'KeyUnassigned'; readonly target: string; readonly key: string; readonly at: Instant }
+  | {
+      readonly type: 'TagMarkChosen';
+      readonly target: string;
+      readonly mark: TagMark;
+      readonly at: Instant;
+    };
+
+export type ReachRefusal = 'unknown';
+
+export interface Reach {
+  readonly target: string;
+  readonly keys: readonly { readonly key: string; readonly since: Instant }[];
+  readonly mark: TagMark;
+}
+
+export const reachDecider: Decider<ReachCommand, ReachEvent, Reach, ReachRefusal> = {
+  zero: { target: '', keys: [], mark: '+' },
+  decide,
+  evolve,
+  schemas: { KeyAssigned: 1, KeyUnassigned: 1, TagMarkChosen: 1 },
+};
+
+function decide(command: ReachCommand, reach: Reach): Decision<ReachEvent, ReachRefusal> {
+  const { target, at } = command;
+  if (command.type === 'ChooseTagMark') {
+    const { mark } = command;
+    return mark === reach.mark ? accept() : accept({ type: 'TagMarkChosen', target, mark, at });
+  }
+  const { key } = command;
+  const isAssigned = reach.keys.some((one) => one.key === key);
+  if (command.type === 'AssignKey')
+    return isAssigned ? accept() : accept({ type: 'KeyAssigned', target, key, at });
+  return isAssigned ? accept({ type: 'KeyUnassigned', target, key, at }) : refuse('unknown');
+}
+
+function evolve(reach: Reach, event: ReachEvent): Reach {
+  const { target } = event;
+  switch (event.type) {
+    case 'KeyAssigned':
+      return { ...reach, target, keys: [...reach.keys, { key: event.key, since: event.at }] };
+    case 'KeyUnassigned':
+      return { ...reach, target, keys: reach.keys.filter(({ key }) => key !== event.key) };
+    case 'TagMarkChosen':
+      return { ...reach, target, mark: event.mark };
+  }
+}
+
+/** The canonical address without its tag; null when it has none. */
+export function withoutTag(address: string, mark: TagMark): string | null {
+  if (mark === 'none' || address.startsWith('"')) return null;
+  const at = address.lastIndexOf('@');
+  const tag = address.slice(0, at).indexOf(mark);
+  return tag > 0 ? address.slice(0, tag) + address.slice(at) : null;
+}

@@ -1,0 +1,158 @@
+/**
+ * A mail domain of ours: added, its settings changed, removed. Only people of these domains are ever enrolled.
+ *
+ * Stream `mail-domain/<domain>`; the domain is in its canonical form, lower-case A-labels.
+ */
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { FIRST_ORGANISATION } from './organisation.ts';
+
+export const mailDomainStream = (domain: string): string => `mail-domain/${domain}`;
+
+export type Language = 'en' | 'de' | 'nl' | 'fr';
+
+export interface MailDomainSettings {
+  /** People of the domain are enrolled at their first need, without an operator. */
+  readonly enrolAtFirstNeed: boolean;
+  /** Two: one for signatures, one for encryption. */
+  readonly certificatesPerPerson: 'one' | 'two';
+  /** Of notices, until a person has another. */
+  readonly language: Language;
+}
+
+/**
+ * How a stranger's recipient in the domain is judged before his mail is taken: the domain's mail server is asked, or only
+ * people who are known here get mail, or everybody does.
+ */
+export const RECIPIENT_CHECKS = ['mail-server', 'people', 'none'] as const;
+export type RecipientCheck = (typeof RECIPIENT_CHECKS)[number];
+export const DEFAULT_RECIPIENT_CHECK: RecipientCheck = 'mail-server';
+
+export type MailDomainCommand =
+  | {
+      readonly type: 'AddMailDomain';
+      readonly domain: string;
+      readonly settings: MailDomainSettings;
+      /** Whose it is; absent: the first organisation's. */
+      readonly organisation?: string;
+      readonly at: Instant;
+    }
+  | { readonly type: 'ChooseOrganisation'; readonly organisation: string; readonly at: Instant }
+  | { readonly type: 'ChangeMailDomain'; readonly settings: MailDomainSettings; readonly at: Instant }
+  | { readonly type: 'ChooseRecipientCheck'; readonly check: RecipientCheck; readonly at: Instant }
+  | { readonly type: 'ChoosePublication'; readonly published: boolean; readonly at: Instant }
+  | { readonly type: 'RemoveMailDomain'; readonly at: Instant };
+
+export type MailDomainEvent =
+  | {
+      readonly type: 'MailDomainAdded';
+      readonly domain: string;
+      readonly settings: MailDomainSettings;
+      readonly at: Instant;
+    }
+  | { readonly type: 'OrganisationChosen'; readonly organisation: string; readonly at: Instant }
+  | { readonly type: 'MailDomainChanged'; readonly settings: MailDomainSettings; readonly at: Instant }
+  | { readonly type: 'RecipientCheckChosen'; readonly check: RecipientCheck; readonly at: Instant }
+  | { readonly type: 'PublicationChosen'; readonly published: boolean; readonly at: Instant }
+  | { readonly type: 'MailDomainRemoved'; readonly at: Instant };
+
+export type MailDomainRefusal = 'already-ours' | 'not-ours' | 'not-a-domain';
+
+export type MailDomain =
+  | { readonly status: 'absent' | 'removed' }
+  | {
+      readonly status: 'ours';
+      readonly domain: string;
+      readonly settings: MailDomainSettings;
+      /** Absent: the first one. */
+      readonly organisation?: string;
+      /** Absent: never chosen. */
+      readonly recipientCheck?: RecipientCheck;
+      /** A key server may give the public keys of its people to strangers. Absent: never chosen, so it may. */
+      readonly published?: boolean;
+    };
+
+export const mailDomainDecider: Decider<MailDomainCommand, MailDomainEvent, MailDomain, MailDomainRefusal> = {
+  zero: { status: 'absent' },
+  decide,
+  evolve,
+  schemas: {
+    MailDomainAdded: 1,
+    OrganisationChosen: 1,
+    MailDomainChanged: 1,
+    RecipientCheckChosen: 1,
+    PublicationChosen: 1,
+    MailDomainRemoved: 1,
+  },
+};
+
+/** RFC 5321 §2.3.5, RFC 1035 §2.3.4: labels of 1–63 letters, digits, hyphens; 253 octets in all; lower case. */
+const CANONICAL_DOMAIN =
+  /^(?=.{1,253}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)+$/;
+
+function decide(command: MailDomainCommand, state: MailDomain): Decision<MailDomainEvent, MailDomainRefusal> {
+  if (command.type === 'AddMailDomain') {
+    if (state.status === 'ours') return refuse('already-ours');
+    if (!CANONICAL_DOMAIN.test(command.domain)) return refuse('not-a-domain');
+    const settings = settingsOf(command.settings);
+    const { domain, organisation = FIRST_ORGANISATION, at } = command;
+    const events: MailDomainEvent[] = [{ type: 'MailDomainAdded', domain, settings, at }];
+    // In one step: no mail for it is decided by the rules of another organisation meanwhile.
+    if (organisation !== FIRST_ORGANISATION) events.push({ type: 'OrganisationChosen', organisation, at });
+    return accept(...events);
+  }
+  if (state.status !== 'ours') return refuse('not-ours');
+  switch (command.type) {
+    case 'ChangeMailDomain': {
+      const settings = settingsOf(command.settings);
+      if (sameSettings(settings, state.settings)) return accept();
+      return accept({ type: 'MailDomainChanged', settings, at: command.at });
+    }
+    case 'ChooseOrganisation': {
+      const { organisation, at } = command;
+      if (organisation === (state.organisation ?? FIRST_ORGANISATION)) return accept();
+      return accept({ type: 'OrganisationChosen', organisation, at });
+    }
+    case 'ChooseRecipientCheck': {
+      const { check, at } = command;
+      if (check === (state.recipientCheck ?? DEFAULT_RECIPIENT_CHECK)) return accept();
+      return accept({ type: 'RecipientCheckChosen', check, at });
+    }
+    case 'ChoosePublication': {
+      const { published, at } = command;
+      if (published === (state.published ?? true)) return accept();
+      return accept({ type: 'PublicationChosen', published, at });
+    }
+    case 'RemoveMailDomain':
+      return accept({ type: 'MailDomainRemoved', at: command.at });
+  }
+}
+
+function evolve(state: MailDomain, event: MailDomainEvent): MailDomain {
+  switch (event.type) {
+    case 'MailDomainAdded':
+      return { status: 'ours', domain: event.domain, settings: event.settings };
+    case 'MailDomainChanged':
+      return state.status === 'ours' ? { ...state, settings: event.settings } : state;
+    case 'OrganisationChosen':
+      return state.status === 'ours' ? { ...state, organisation: event.organisation } : state;
+    case 'RecipientCheckChosen':
+      return state.status === 'ours' ? { ...state, recipientCheck: event.check } : state;
+    case 'PublicationChosen':
+      return state.status === 'ours' ? { ...state, published: event.published } : state;
+    case 'MailDomainRemoved':
+      return { status: 'removed' };
+  }
+}
+
+function settingsOf(source: MailDomainSettings): MailDomainSettings {
+  const { enrolAtFirstNeed, certificatesPerPerson, language } = source;
+  return { enrolAtFirstNeed, certificatesPerPerson, language };
+}
+
+function sameSettings(a: MailDomainSettings, b: MailDomainSettings): boolean {
+  return (
+    a.enrolAtFirstNeed === b.enrolAtFirstNeed &&
+    a.certificatesPerPerson === b.certificatesPerPerson &&
+    a.language === b.language
+  );
+}

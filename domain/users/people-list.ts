@@ -1,0 +1,109 @@
+/**
+ * Lists of people and groups that operators import: attributes and groups that rules ask about. Each import replaces the whole
+ * list; recorded is only what changed, as one batch.
+ *
+ * Stream `people-list/<name>`, the name in lower case. A list does not give anybody a seat, and takes none.
+ */
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import type { ListEntry } from './list-entry.ts';
+import { type PackedEntries, packed } from './packed-entries.ts';
+
+export const peopleListStream = (list: string): string => `people-list/${list.toLowerCase()}`;
+
+/** `groups`: each entry is a member, a person or a group, with the groups that it is in. */
+export const LIST_KINDS = ['people', 'groups'] as const;
+export type ListKind = (typeof LIST_KINDS)[number];
+
+/** An import that takes more away, from more than one in ten of the list, needs a second word. */
+const TAKES_SHARE_MAX = 0.1;
+
+/** Of all events of an import; the log takes them together or not at all (BATCH_BYTES_MAX of consensus/event-log.ts). */
+const IMPORT_BYTES_MAX = 7.5 * 1024 * 1024;
+const PART_BYTES_MAX = 500 * 1024; // Half of what an event may have.
+
+export type PeopleListCommand =
+  | {
+      readonly type: 'ImportPeopleList';
+      readonly list: string;
+      readonly kind: ListKind;
+      /** Events of the list that the change was made for. */
+      readonly version: number;
+      /** New and changed entries. */
+      readonly set: readonly ListEntry[];
+      readonly gone: readonly string[];
+      /** How many entries the whole list has afterwards. */
+      readonly size: number;
+      /** How many lose something by it: those that are gone, and who loses a group or an attribute. */
+      readonly losing: number;
+      /** An operator has seen how many lose something. */
+      readonly confirmed: boolean;
+      /** As in the event. */
+      readonly directory?: string;
+      readonly at: Instant;
+    }
+  | { readonly type: 'RemovePeopleList'; readonly at: Instant };
+
+export type PeopleListEvent =
+  | ({
+      readonly type: 'PeopleListImported';
+      readonly list: string;
+      readonly kind: ListKind;
+      readonly gone: readonly string[];
+      readonly size: number;
+      /** Key of the connected directory that it was read from; absent: a file. */
+      readonly directory?: string;
+      readonly at: Instant;
+    } & PackedEntries)
+  | { readonly type: 'PeopleListRemoved'; readonly at: Instant };
+
+export type PeopleListRefusal = 'list-changed' | 'list-of-other-kind' | 'takes-many' | 'list-too-large';
+
+export interface PeopleList {
+  /** Null: there is no such list. */
+  readonly kind: ListKind | null;
+  readonly size: number;
+  readonly version: number;
+}
+
+export const peopleListDecider: Decider<PeopleListCommand, PeopleListEvent, PeopleList, PeopleListRefusal> = {
+  zero: { kind: null, size: 0, version: 0 },
+  decide,
+  evolve(list, event) {
+    const version = list.version + 1;
+    return event.type === 'PeopleListRemoved'
+      ? { kind: null, size: 0, version }
+      : { kind: event.kind, size: event.size, version };
+  },
+  schemas: { PeopleListImported: 1, PeopleListRemoved: 1 },
+};
+
+export const takesMany = (losing: number, size: number): boolean => losing > size * TAKES_SHARE_MAX;
+
+function decide(
+  command: PeopleListCommand,
+  before: PeopleList,
+): Decision<PeopleListEvent, PeopleListRefusal> {
+  const { at } = command;
+  if (command.type === 'RemovePeopleList')
+    return before.kind === null ? accept() : accept({ type: 'PeopleListRemoved', at });
+  const { list, kind, version, set, gone, size, losing, confirmed, directory } = command;
+  if (before.kind !== null && before.kind !== kind) return refuse('list-of-other-kind');
+  if (version !== before.version) return refuse('list-changed');
+  if (set.length === 0 && gone.length === 0) return accept();
+  if (!confirmed && takesMany(losing, before.size)) return refuse('takes-many');
+  const parts = packed(set, PART_BYTES_MAX);
+  if (parts.length * PART_BYTES_MAX > IMPORT_BYTES_MAX) return refuse('list-too-large');
+  const events = (parts.length > 0 ? parts : [{ texts: [], entries: [] }]).map(
+    (part, index): PeopleListEvent => ({
+      type: 'PeopleListImported',
+      list,
+      kind,
+      gone: index === 0 ? gone : [],
+      size,
+      ...(directory !== undefined && { directory }),
+      at,
+      ...part,
+    }),
+  );
+  return accept(...events);
+}

@@ -1,0 +1,234 @@
+/**
+ * Life of one person of ours: enrolled (holds a seat), equipped with keys and certificates, changed, removed. A directory of the
+ * company may answer for the seat: then the person is retired when the directory says so, and comes back with the same keys.
+ *
+ * Stream `person/<address>`, the canonical address in lower case. All that gives a person keys is appended with an expectation on
+ * this stream, so two gateways never equip the same person at the same time.
+ */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import type { Language } from './mail-domain.ts';
+
+/** One stream for all spellings that reach the same person. */
+export const personStream = (address: string): string => `person/${addressKey(address)}`;
+
+/** A key of ours with the certificate for it. */
+export interface CertifiedKey {
+  readonly keyId: string;
+  /** Hex SHA-256 of the certificate. */
+  readonly certificate: string;
+}
+
+export interface SmimeEquipment {
+  readonly signature: CertifiedKey;
+  /** The same as `signature` where one certificate serves both. */
+  readonly encryption: CertifiedKey;
+  /** Beside these, for partners who read them (ML-KEM, ML-DSA); absent: none. */
+  readonly postQuantum?: readonly CertifiedKey[];
+  /** End of the first of them. */
+  readonly notAfter: Instant;
+}
+
+export const keysOf = ({ signature, encryption, postQuantum = [] }: SmimeEquipment): CertifiedKey[] => [
+  signature,
+  encryption,
+  ...postQuantum,
+];
+
+export interface OpenPgpEquipment {
+  readonly keyId: string;
+  /** Hex, lower case. */
+  readonly fingerprint: string;
+  /** Null = never. */
+  readonly notAfter: Instant | null;
+}
+
+/** Where the company keeps the person; the id stays when name and address change. */
+export interface DirectoryLink {
+  readonly directory: string;
+  readonly id: string;
+}
+
+export type PersonCommand =
+  | {
+      readonly type: 'EnrolPerson';
+      readonly address: string;
+      readonly name: string;
+      readonly language: Language;
+      /** By a mail, not by an operator: whoever was removed is not enrolled again that way. */
+      readonly atFirstNeed?: boolean;
+      /** By a directory: whoever an operator removed is not enrolled again that way either. */
+      readonly link?: DirectoryLink;
+      readonly at: Instant;
+    }
+  | {
+      readonly type: 'ChangePerson';
+      readonly name: string;
+      readonly language: Language;
+      readonly at: Instant;
+    }
+  | { readonly type: 'EquipWithSmime'; readonly smime: SmimeEquipment; readonly at: Instant }
+  | { readonly type: 'EquipWithOpenPgp'; readonly openPgp: OpenPgpEquipment; readonly at: Instant }
+  /** Null: an operator answers for the seat, whatever directories say. */
+  | { readonly type: 'LinkPerson'; readonly link: DirectoryLink | null; readonly at: Instant }
+  | {
+      readonly type: 'RetirePerson';
+      readonly directory: string;
+      /** The same person's address from now on; null: the person has left. */
+      readonly now: string | null;
+      readonly at: Instant;
+    }
+  | { readonly type: 'RemovePerson'; readonly at: Instant };
+
+export type PersonEvent =
+  | {
+      readonly type: 'PersonEnrolled';
+      readonly address: string;
+      readonly name: string;
+      readonly language: Language;
+      readonly link?: DirectoryLink;
+      readonly at: Instant;
+    }
+  | {
+      readonly type: 'PersonChanged';
+      readonly name: string;
+      readonly language: Language;
+      readonly at: Instant;
+    }
+  | { readonly type: 'PersonEquippedWithSmime'; readonly smime: SmimeEquipment; readonly at: Instant }
+  | { readonly type: 'PersonEquippedWithOpenPgp'; readonly openPgp: OpenPgpEquipment; readonly at: Instant }
+  | { readonly type: 'PersonLinked'; readonly link: DirectoryLink | null; readonly at: Instant }
+  | { readonly type: 'PersonRetired'; readonly now: string | null; readonly at: Instant }
+  | { readonly type: 'PersonRemoved'; readonly at: Instant };
+
+export type PersonRefusal =
+  | 'not-enrolled'
+  | 'withdrawn'
+  | 'of-another-directory'
+  | 'malformed-address'
+  | 'malformed-name';
+
+interface Equipment {
+  readonly smime: SmimeEquipment | null;
+  readonly openPgp: OpenPgpEquipment | null;
+}
+
+interface RetiredPerson extends Equipment {
+  readonly address: string;
+  readonly link: DirectoryLink;
+  /** The same person's address from then on; null: the person has left. */
+  readonly now: string | null;
+}
+
+export type Person =
+  | { readonly status: 'absent' }
+  /** `retired`: by a directory, which may bring the same person back, with the keys. */
+  | { readonly status: 'removed'; readonly retired?: RetiredPerson }
+  | ({
+      readonly status: 'enrolled';
+      readonly address: string;
+      readonly name: string;
+      readonly language: Language;
+      /** Null: an operator has said to answer for the seat; absent: nobody has said anything yet. */
+      readonly link?: DirectoryLink | null;
+    } & Equipment);
+
+export const personDecider: Decider<PersonCommand, PersonEvent, Person, PersonRefusal> = {
+  zero: { status: 'absent' },
+  decide,
+  evolve,
+  schemas: {
+    PersonEnrolled: 2,
+    PersonChanged: 1,
+    PersonEquippedWithSmime: 2,
+    PersonEquippedWithOpenPgp: 1,
+    PersonLinked: 1,
+    PersonRetired: 1,
+    PersonRemoved: 1,
+  },
+  schemaOf(event) {
+    if (event.type === 'PersonEnrolled') return event.link ? 2 : 1;
+    return event.type === 'PersonEquippedWithSmime' && event.smime.postQuantum ? 2 : 1;
+  },
+};
+
+const NAME_CHARACTERS_MAX = 64; // ub-common-name of RFC 5280 appendix A.1: the name goes into certificates.
+
+function decide(command: PersonCommand, person: Person): Decision<PersonEvent, PersonRefusal> {
+  if (command.type === 'EnrolPerson') {
+    const { address, name, language, link, at } = command;
+    if (person.status === 'enrolled') return accept();
+    if (person.status === 'removed' && (command.atFirstNeed || (link && !person.retired)))
+      return refuse('withdrawn');
+    // The strict address parser has been at work before; this only keeps what was never parsed out of the log.
+    if (!/^[^\s@]+@[^\s@]+$/.test(address)) return refuse('malformed-address');
+    if (!isDisplayName(name)) return refuse('malformed-name');
+    return accept({ type: 'PersonEnrolled', address, name, language, ...(link && { link }), at });
+  }
+  if (person.status !== 'enrolled') {
+    const { type } = command;
+    const isOver = person.status === 'removed' && (type === 'RetirePerson' || type === 'RemovePerson');
+    // An operator's word goes further: the directory does not bring the person back then.
+    if (type === 'RemovePerson' && isOver && person.retired)
+      return accept({ type: 'PersonRemoved', at: command.at });
+    return isOver ? accept() : refuse('not-enrolled');
+  }
+  switch (command.type) {
+    case 'ChangePerson': {
+      const { name, language, at } = command;
+      if (!isDisplayName(name)) return refuse('malformed-name');
+      if (name === person.name && language === person.language) return accept();
+      return accept({ type: 'PersonChanged', name, language, at });
+    }
+    case 'EquipWithSmime':
+      return accept({ type: 'PersonEquippedWithSmime', smime: command.smime, at: command.at });
+    case 'EquipWithOpenPgp':
+      return accept({ type: 'PersonEquippedWithOpenPgp', openPgp: command.openPgp, at: command.at });
+    case 'LinkPerson': {
+      const { link, at } = command;
+      const isSame = JSON.stringify(link) === JSON.stringify(person.link);
+      return isSame ? accept() : accept({ type: 'PersonLinked', link, at });
+    }
+    case 'RetirePerson':
+      if (person.link?.directory !== command.directory) return refuse('of-another-directory');
+      return accept({ type: 'PersonRetired', now: command.now, at: command.at });
+    case 'RemovePerson':
+      return accept({ type: 'PersonRemoved', at: command.at });
+  }
+}
+
+/** No control characters and not too long; empty = no name. */
+function isDisplayName(name: string): boolean {
+  return !/[\x00-\x1f\x7f-\x9f\u2028\u2029]/.test(name) && [...name].length <= NAME_CHARACTERS_MAX;
+}
+
+const NOTHING: Equipment = { smime: null, openPgp: null };
+
+function evolve(person: Person, event: PersonEvent): Person {
+  if (event.type === 'PersonEnrolled') {
+    const { address, name, language, link } = event;
+    const retired = person.status === 'removed' ? person.retired : undefined;
+    // An address may be given to somebody else later.
+    const isSame = link !== undefined && retired?.link.id === link.id;
+    const { smime, openPgp } = isSame ? retired : NOTHING;
+    return { status: 'enrolled', address, name, language, smime, openPgp, ...(link && { link }) };
+  }
+  if (event.type === 'PersonRemoved') return { status: 'removed' };
+  if (person.status !== 'enrolled') return person;
+  switch (event.type) {
+    case 'PersonChanged':
+      return { ...person, name: event.name, language: event.language };
+    case 'PersonEquippedWithSmime':
+      return { ...person, smime: event.smime };
+    case 'PersonEquippedWithOpenPgp':
+      return { ...person, openPgp: event.openPgp };
+    case 'PersonLinked':
+      return { ...person, link: event.link };
+    case 'PersonRetired': {
+      const { address, smime, openPgp, link } = person;
+      if (!link) return { status: 'removed' };
+      return { status: 'removed', retired: { address, smime, openPgp, link, now: event.now } };
+    }
+  }
+}

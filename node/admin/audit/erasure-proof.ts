@@ -1,0 +1,76 @@
+/**
+ * The proof of an erasure: a text for people, and below it the signed event that it is made of, as two lines of an export.
+ *
+ * The text is made anew from the event when it is checked, so not a word of it can be changed. Its frame is therefore a storage
+ * format. That the event stands in the real log shows only a comparison with that log or an export of it.
+ */
+import { createHash } from 'node:crypto';
+import { encodeCanonical, hashOf } from '#consensus/event-codec.ts';
+import type { Position, StoredEvent } from '#consensus/event-log.ts';
+import { ed25519PublicKey, signatureHolds } from '#consensus/signing.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { type ErasureEvent, erasureDecider } from '#domain/users/erasure/erasure.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { eventLine, headerLine, parseHeader, parseLine } from './export-format.ts';
+
+export interface ProvenErasure {
+  readonly address: string;
+  readonly clusterId: string;
+  readonly event: StoredEvent;
+}
+
+/** `position`: of an AddressErased. */
+export async function erasureProof(
+  ledger: Pick<LedgerPort, 'identity' | 'signers' | 'read'>,
+  position: Position,
+): Promise<string> {
+  const [{ clusterId }, signers, [event]] = await Promise.all([
+    ledger.identity(),
+    ledger.signers(),
+    ledger.read(position, 1),
+  ]);
+  const key = event && signers[event.node];
+  if (!key) throw new Error(`event ${position} or its signer is not known`);
+  return proofOf(clusterId, key, event).text;
+}
+
+function proofOf(clusterId: string, key: Uint8Array, event: StoredEvent): { address: string; text: string } {
+  const erased = decodeEvent<ErasureEvent>(erasureDecider, event);
+  if (erased.type !== 'AddressErased') throw new Error('is not about an erasure that has ended');
+  const lines = [
+    'Sealgate: statement of an erasure',
+    '',
+    `Address: ${erased.address}`,
+    `Ended:   ${new Date(event.atMs).toISOString()}`,
+    `By:      ${event.actor}`,
+    `Reason:  ${event.reason}`,
+    '',
+    ...erased.statement,
+    '',
+    `Event ${event.position} of the log ${clusterId}`,
+    `Signed by ${event.node}, key ${createHash('sha256').update(key).digest('hex')}`,
+    '',
+    headerLine(clusterId, { [event.node]: Buffer.from(key).toString('base64url') }) + eventLine(event),
+  ];
+  return { address: erased.address, text: lines.join('\n') };
+}
+
+/** What the file proves by itself, or in words what is wrong with it. */
+export async function readErasureProof(text: string): Promise<ProvenErasure | { readonly problem: string }> {
+  const [header = '', last = ''] = text.split(/(?<=\n)/).slice(-2);
+  try {
+    const { clusterId, keys } = parseHeader(Buffer.from(header));
+    const line = parseLine(Buffer.from(last));
+    if (line.kind !== 'event') throw new Error('no event');
+    const { event } = line;
+    const key = Buffer.from(keys[event.node] ?? '', 'base64url');
+    const isWhole = hashOf(encodeCanonical(event)).equals(event.hash);
+    if (!isWhole || !(await signatureHolds(event, () => ed25519PublicKey(key))))
+      return { problem: 'its signature does not hold' };
+    const made = proofOf(clusterId, key, event);
+    if (made.text !== text) return { problem: 'its text is not the one that was signed' };
+    return { address: made.address, clusterId, event };
+  } catch {
+    return { problem: 'it is not the statement of an erasure' };
+  }
+}

@@ -1,0 +1,102 @@
+/**
+ * Which events made a row of the gateway's state differ: who, when and why.
+ *
+ * Sections that grow with the company have a stream for each row, and get the events of that stream. All others are small: they
+ * are looked at again after each event, and a row gets exactly the events that changed it.
+ */
+import { addressKey } from '#domain/formats/address/address.ts';
+import { STATE_SECTIONS, type StateSection, sectionRows } from '#projections/gateway-state.ts';
+import { type RowDifference, sectionDifference } from '#projections/state-difference.ts';
+import type { LogFold } from './log-fold.ts';
+
+/** An event without its payload. */
+export interface ChangeRow {
+  readonly position: string;
+  readonly atMs: number;
+  readonly kind: string;
+  readonly actor: string;
+  readonly reason: string;
+}
+
+const head = (id: string): string => id.slice(0, id.indexOf('/'));
+const tail = (id: string): string => id.slice(id.indexOf('/') + 1);
+
+/** The kind of stream of each large section, and the name below it for a row's id. */
+const LARGE: Partial<Record<StateSection, readonly [kind: string, nameOf?: (id: string) => string]>> = {
+  mailDomains: ['mail-domain'],
+  people: ['person'],
+  directory: ['people-list', head],
+  clientCertificates: ['client-certificates', head],
+  deputies: ['deputy'],
+  certificates: ['certificate', tail],
+  partnerKeys: ['openpgp', tail],
+  partners: ['partner'],
+  reach: ['reach'],
+  keys: ['key'],
+  authorities: ['authority'],
+  anchors: ['anchor'],
+  externalRequests: ['external-request'],
+  devices: ['device'],
+  tokens: ['api-token'],
+  approvals: ['approval'],
+  erasures: ['erasure'],
+  pdfPairs: ['pdf-pair'],
+  pdfInvitations: ['pdf-invitation'],
+  pdfSignIns: ['pdf-access'],
+  webmailAccounts: ['webmail-account'],
+};
+/** Streams that come by the thousand and are in no section: looking again after each would only cost time. */
+const BUSY_KINDS = [
+  'mail',
+  'operator-session',
+  'api-request',
+  'disclosure',
+  'webmail-letter',
+  'webmail-news',
+  'pdf-address',
+  'pdf-replies',
+  'pdf-session',
+  'key-export',
+];
+const LARGE_KINDS = new Set([...Object.values(LARGE).map(([kind]) => kind), ...BUSY_KINDS]);
+const SMALL = STATE_SECTIONS.filter((section) => !LARGE[section]);
+
+/** Made at the earlier moment, and told each event after it. */
+export class RowCauses {
+  /** Every event, by stream, in the order in which the streams were first touched. */
+  readonly streams = new Map<string, ChangeRow[]>();
+  readonly #exact = new Map<string, ChangeRow[]>();
+  readonly #fold: LogFold;
+  readonly #rows;
+
+  constructor(fold: LogFold) {
+    this.#fold = fold;
+    this.#rows = new Map(SMALL.map((section) => [section, sectionRows(section, fold)]));
+  }
+
+  note(stream: string, event: ChangeRow): void {
+    add(this.streams, stream, event);
+    if (LARGE_KINDS.has(head(stream))) return;
+    for (const [section, before] of this.#rows) {
+      const after = sectionRows(section, this.#fold);
+      for (const { id } of sectionDifference(section, before, after))
+        add(this.#exact, `${section} ${id}`, event);
+      this.#rows.set(section, after);
+    }
+  }
+
+  /** Oldest first. */
+  of({ section, id }: RowDifference): readonly ChangeRow[] {
+    const large = LARGE[section];
+    if (!large) return this.#exact.get(`${section} ${id}`) ?? [];
+    const [kind, nameOf = String] = large;
+    const stream = `${kind}/${nameOf(id)}`;
+    return this.streams.get(stream) ?? this.streams.get(addressKey(stream)) ?? [];
+  }
+}
+
+function add(index: Map<string, ChangeRow[]>, key: string, event: ChangeRow): void {
+  const events = index.get(key);
+  if (events) events.push(event);
+  else index.set(key, [event]);
+}

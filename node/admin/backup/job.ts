@@ -1,0 +1,87 @@
+/**
+ * The process of one backup. `web` starts it, and sees only encrypted octets: this one reads the gateway's keys, and opens no
+ * connection but to `ledger`.
+ *
+ *   order ─▶ backup to standard output ─▶ (`web` stores it, and fetches it back) ─▶ restore test from standard input ─▶ end
+ *
+ * The backup is encrypted to one more key, which is made here and ends with this process. So the stored file can be
+ * tested although the gateway never has an operator's private key.
+ */
+import { once } from 'node:events';
+import { rmSync, statfsSync } from 'node:fs';
+import type { Socket } from 'node:net';
+import type { Readable, Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { newAgeKey, sealed } from '#node/admin/backup/format/age-file.ts';
+import { BackupError } from '#node/admin/backup/format/backup-error.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { loadSettings } from '#node/platform/config/load-settings.ts';
+import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
+import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
+import { isStartedBySocket, unitCallers } from '#node/platform/runtime/unit.ts';
+import type { JobNews, JobOrder } from './job-messages.ts';
+import { proveBackup } from './prove-backup.ts';
+import { unpackBackup, unpackedLayout } from './unpack-backup.ts';
+import { writeBackup } from './write-backup.ts';
+
+const MEGABYTE = 1024 * 1024;
+
+interface Ends {
+  readonly order: JobOrder;
+  readonly input: Readable;
+  readonly output: Writable;
+  tell(news: JobNews): Promise<unknown>;
+}
+
+async function run({ order, input, output, tell }: Ends): Promise<void> {
+  const { data, settingsFile, name, madeAtMs, publicKeys } = order;
+  // As the file is now: it may have been changed since the gateway started.
+  const settings =
+    settingsFile === null ? { ...settingsSchema.parse({}), data } : loadSettings(settingsFile, data);
+  const own = await newAgeKey();
+  let plainBytes = 0;
+  const backup = sealed([...publicKeys, own.publicKey], async (write) => {
+    plainBytes = await writeBackup({ settings, name, madeAtMs }, write);
+  });
+  await pipeline(backup, output);
+  await tell({ kind: 'written' });
+  await once(input, 'readable');
+  refuseFullDisk(settings, plainBytes);
+  const { unpacked } = layoutOf(data);
+  const manifest = await unpackBackup({ source: input, privateKeys: [own.privateKey] }, unpacked, false);
+  await tell({ kind: 'proved', proof: await proveBackup(unpackedLayout(unpacked), manifest) });
+}
+
+/** A test must not take the room that mail needs. */
+function refuseFullDisk({ data, receive }: Settings, plainBytes: number): void {
+  const { bavail, bsize } = statfsSync(data);
+  const neededBytes = plainBytes + 2 * receive.freeBytesMin;
+  if (bavail * bsize >= neededBytes) return;
+  const megabytes = Math.ceil(neededBytes / MEGABYTE);
+  throw new BackupError(`The test needs ${megabytes} MB of free space in ${data}. Make room.`);
+}
+
+/** What is unpacked holds keys that may be erased later: it goes also when `web` has died. */
+async function asChild(): Promise<Ends> {
+  const [order] = (await once(process, 'message')) as [JobOrder];
+  process.once('disconnect', () => {
+    rmSync(layoutOf(order.data).unpacked, { recursive: true, force: true, maxRetries: 3 });
+    process.exit(1);
+  });
+  const tell: Ends['tell'] = (news) => new Promise((told) => process.send?.(news, told));
+  return { order, input: process.stdin, output: process.stdout, tell };
+}
+
+/** systemd removes what is unpacked. */
+async function asUnit(): Promise<Ends> {
+  const [messages, octets] = (await unitCallers(2)) as [Socket, Socket];
+  messages.once('end', () => process.exit(0)).once('close', () => process.exit(0));
+  const order = await new Promise<unknown>((resolve) => messages.on('data', frameReader(resolve)));
+  const tell: Ends['tell'] = (news) => new Promise((told) => messages.write(encodeFrame(news), told));
+  await tell({ kind: 'begun' });
+  return { order: order as JobOrder, input: octets, output: octets, tell };
+}
+
+const ends = await (isStartedBySocket() ? asUnit() : asChild());
+await run(ends).catch((error: Error) => ends.tell({ kind: 'problem', problem: error.message }));
+process.exit(0);

@@ -1,0 +1,82 @@
+/** Shows that a gateway could start from an unpacked backup: its whole log is verified, and one of its private keys signs. */
+import { createPublicKey, randomBytes, sign, verify } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { LevelEventLog } from '#consensus/level-event-log.ts';
+import type { BackupProof } from '#domain/admin/backup/backup-run.ts';
+import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
+import { keyStream } from '#domain/pki/keys/key-record.ts';
+import { BackupError } from '#node/admin/backup/format/backup-error.ts';
+import type { Manifest } from '#node/admin/backup/format/manifest.ts';
+import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import { ClusterKey } from '#node/pki/keys/process/cluster-key.ts';
+import { loadNodeKey, nodeKeyFile } from '#node/pki/keys/process/node-key.ts';
+import { OpenedKeys } from '#node/pki/keys/process/opened-keys.ts';
+import { TokenKeys } from '#node/pki/keys/process/token-keys.ts';
+import { VaultKeys } from '#node/pki/keys/process/vault-keys.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
+import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
+import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
+import { refuseNewerLog } from '#node/storage/ledger/log/own-format.ts';
+import { filesBelow, MAIL_FILE } from './data-files.ts';
+
+/** Only `keys` speaks to the security module; here a key that lives there is known by its id, and never used. */
+const NO_MODULE = new TokenKeys({} as never);
+
+export async function proveBackup(layout: Layout, manifest: Manifest): Promise<BackupProof> {
+  try {
+    const { position } = manifest;
+    const folders = [layout.spoolHold, layout.spoolReady, layout.queueReports, layout.queueReady];
+    const files = folders.flatMap((folder) => [...filesBelow(folder)]);
+    const mails = files.filter((path) => path.endsWith(MAIL_FILE)).length;
+    return { position, mails, key: await proveLog(layout, manifest) };
+  } catch (error) {
+    throw new BackupError(`No gateway could start from this backup: ${(error as Error).message}.`);
+  }
+}
+
+async function proveLog(layout: Layout, manifest: Manifest): Promise<BackupProof['key']> {
+  const { clusterId, node, signer, publicKey } = loadIdentity(layout.ledger, 'absent');
+  if (publicKey.toString('base64url') !== manifest.publicKey) throw new Error('its signing key is missing');
+  const ring = new ClusterKeyRing(
+    readClusterFile(layout)?.founder ?? { node, publicKey: manifest.publicKey },
+  );
+  const log = await LevelEventLog.open({ folder: layout.ledger, clusterId, signer, keys: ring.ring });
+  try {
+    await refuseNewerLog(log);
+    for await (const event of log.readStream(CLUSTER_STREAM)) ring.note([event]);
+    const { checkedTo, damage } = await log.scrub({ unhurried: false });
+    const fault = damage ?? log.files.damage;
+    if (fault) throw new Error(fault.reason);
+    if (String(checkedTo) !== manifest.position) throw new Error(`its log ends at ${checkedTo}`);
+    return await useKey(layout, log, node);
+  } finally {
+    await log.close();
+  }
+}
+
+/** The whole way that `keys` goes: node key, cluster key, data key, private key. */
+async function useKey(layout: Layout, log: LevelEventLog, node: string): Promise<BackupProof['key']> {
+  if (!existsSync(nodeKeyFile(layout.keys))) throw new Error('its node key is missing');
+  const holder = { vault: log.vault, node, nodeKey: loadNodeKey(layout.keys), tokens: NO_MODULE };
+  const clusterKey = await ClusterKey.load(holder, false);
+  if (clusterKey.home === 'token') return 'in-hsm';
+  const keys = new OpenedKeys(logAsLedger(log), new VaultKeys(log.vault, clusterKey));
+  let found: BackupProof['key'] = 'none';
+  for await (const { stream, version } of log.read(1n)) {
+    if (version !== 1 || !stream.startsWith(keyStream(''))) continue;
+    const keyId = stream.slice(keyStream('').length);
+    const opened = await keys.get(keyId).catch((error: Error) => {
+      if (error instanceof KeysError && error.code === 'no-such-key') return null; // Erased.
+      throw error;
+    });
+    if (opened?.form === 'resident') found = 'in-hsm';
+    if (opened?.form !== 'pkcs8' || !['rsa', 'ec'].includes(opened.key.asymmetricKeyType ?? '')) continue;
+    const recorded = createPublicKey({ key: await keys.publicKeyOf(keyId), format: 'der', type: 'spki' });
+    const message = randomBytes(32);
+    if (verify('sha256', message, recorded, sign('sha256', message, opened.key))) return 'used';
+    throw new Error(`the private key ${keyId} does not fit its public key`);
+  }
+  return found;
+}

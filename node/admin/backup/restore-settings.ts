@@ -1,0 +1,71 @@
+/**
+ * Puts `sealgate.yaml` of an unpacked backup in place, with the files that it names.
+ *
+ * A backup never says where something is written. A named file that this machine has already, with the same content, stays
+ * where it is. Any other goes into a new folder beside the settings, and its entry is changed.
+ */
+import { existsSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { parseDocument } from 'yaml';
+import { ENTRY, type Manifest } from '#node/admin/backup/format/manifest.ts';
+import { readSettingsText } from '#node/platform/config/load-settings.ts';
+import { yamlSource } from '#node/platform/config/read-yaml.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+
+export interface RestoredSettings {
+  readonly file: string;
+  /** Where the file is kept that was there before. */
+  readonly before: string | null;
+  /** Entries that name another path than in the backup. */
+  readonly changed: readonly { readonly entry: string; readonly path: string }[];
+}
+
+/** Null: the backup is of a try-out, which has no file. */
+export function restoreSettings(
+  unpacked: string,
+  { named }: Manifest,
+  { settingsFile, data }: { settingsFile: string; data: string },
+): RestoredSettings | null {
+  const saved = join(unpacked, ENTRY.settings);
+  if (!existsSync(saved)) return null;
+  const folder = dirname(settingsFile);
+  mkdirSync(folder, { recursive: true });
+  const { text } = readSettingsText(saved, ENTRY.settings);
+  // A copy without anchors takes a change of one entry, wherever its value came from.
+  const written = parseDocument(yamlSource(text));
+  const hasAnchors = /(^|\s)\*[\w-]+\s*($|[,\]}#])/m.test(text);
+  const document = hasAnchors ? parseDocument(JSON.stringify(written.toJS(), null, 2)) : written;
+  const changed: { entry: string; path: string }[] = [];
+  const change = (entry: readonly (string | number)[], path: string): void => {
+    document.setIn(entry, path);
+    changed.push({ entry: entry.join('.'), path });
+  };
+  if (resolve(folder, String(document.get('data') ?? 'data')) !== data) change(['data'], data);
+  let filesFolder: string | null = null;
+  for (const [at, { entry, path, inData }] of named.entries()) {
+    const now = resolve(folder, String(document.getIn(entry)));
+    // It comes back with the data folder, and is renewed only there: an uploaded certificate, or one by ACME.
+    if (inData !== undefined && existsSync(join(unpacked, ENTRY.data, inData))) {
+      if (now !== join(data, inData)) change(entry, join(data, inData));
+      continue;
+    }
+    const octets = readFileSync(join(unpacked, ENTRY.named + at));
+    if (holds(now, octets)) continue;
+    filesFolder ??= mkdtempSync(join(folder, 'restored-files-'));
+    const place = join(filesFolder, `${at + 1}-${basename(path)}`);
+    writeDurable(place, octets);
+    change(entry, relative(folder, place));
+  }
+  const before = existsSync(settingsFile) ? `${settingsFile}.before-restore-${Date.now()}` : null;
+  if (before) writeDurable(before, readFileSync(settingsFile));
+  writeDurable(settingsFile, changed.length > 0 ? document.toString() : readFileSync(saved));
+  return { file: settingsFile, before, changed };
+}
+
+function holds(path: string, octets: Buffer): boolean {
+  try {
+    return readFileSync(path).equals(octets);
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,57 @@
+/** Backups in a folder. The folder is never made: where a mount is missing, they would end on the gateway's own disk. */
+import { createReadStream, createWriteStream } from 'node:fs';
+import { readdir, rename, rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { BackupError } from '#node/admin/backup/format/backup-error.ts';
+import { readBackupName } from '#node/admin/backup/format/backup-name.ts';
+import { syncFolder } from '#node/platform/files/sync-folder.ts';
+import { isPackaged } from '#node/platform/runtime/unit.ts';
+import { type BackupStore, backupsAmong } from './backup-store.ts';
+
+const REMEDIES: Readonly<Record<string, string>> = {
+  ENOENT: 'It is not there. Make the folder, or mount it.',
+  ENOTDIR: 'It is not a folder.',
+  EACCES: `Give it to the user ${isPackaged() ? 'sealgate-web' : 'of the gateway'}.`,
+  EROFS: `It is read-only. Under systemd, add it to ReadWritePaths of the unit${isPackaged() ? ' sealgate-web' : ''}.`,
+  ENOSPC: 'Its disk is full. Make room, or keep backups for fewer days.',
+};
+
+export function folderStore(folder: string): BackupStore {
+  const refuse = (error: NodeJS.ErrnoException): never => {
+    if (error.syscall === undefined) throw error;
+    const remedy = REMEDIES[error.code ?? ''] ?? 'Check its disk.';
+    throw new BackupError(`The folder ${folder} cannot be used (${error.code}). ${remedy}`);
+  };
+  return {
+    async put(name, content) {
+      // One name for each gateway: what a crash has left is written over by the next backup.
+      const draft = join(folder, `.${readBackupName(name)?.node}.part`);
+      try {
+        await rm(draft, { force: true });
+        await pipeline(content, createWriteStream(draft, { flags: 'wx', mode: 0o600, flush: true }));
+        await rename(draft, join(folder, name));
+        syncFolder(folder);
+      } catch (error) {
+        await rm(draft, { force: true }).catch(() => {});
+        refuse(error as Error);
+      }
+    },
+    async *get(name) {
+      try {
+        yield* createReadStream(join(folder, name));
+      } catch (error) {
+        refuse(error as Error);
+      }
+    },
+    async list() {
+      const names = (await readdir(folder).catch(refuse)).filter(readBackupName);
+      const sized = names.map(async (name) => {
+        const found = await stat(join(folder, name)).catch(() => null); // Another gateway may have removed it.
+        return found ? [{ name, sizeBytes: found.size }] : [];
+      });
+      return backupsAmong((await Promise.all(sized)).flat());
+    },
+    remove: (name) => rm(join(folder, name), { force: true }).catch(refuse),
+  };
+}

@@ -1,0 +1,222 @@
+/**
+ * Backups in a store that speaks the API of Amazon S3, with the bucket in the path. Each request is signed (Signature
+ * Version 4) with the digest of its body. A backup of more than one part goes as a multipart upload, one part in memory.
+ *
+ * Of the store's answers only the status and the code of an error are told. A redirect is not followed.
+ */
+import { createHash } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import { setTimeout as wait } from 'node:timers/promises';
+import { BackupError } from '#node/admin/backup/format/backup-error.ts';
+import { ProxyError } from '#node/platform/fetch/forward-proxy.ts';
+import { Refused } from '#node/platform/fetch/guarded-lookup.ts';
+import { parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
+import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
+import { type BackupStore, backupsAmong } from './backup-store.ts';
+import { type S3Way, sendToStore } from './s3-connection.ts';
+
+const PART_BYTES = 16 * 1024 * 1024; // S3 takes 10,000 parts: 160 GB.
+const REQUEST_MS = 10 * 60_000; // A part at 30 kB/s.
+const ABORT_MS = 10_000; // It may hold up the end of the process.
+const ANSWER_BYTES_MAX = 4 * 1024 * 1024; // A list of 1,000 objects has a tenth of it.
+const PAGES_MAX = 1000;
+const RETRIES = 3; // Of an answer 5xx or 429.
+const RETRY_MS = 100; // Before the first; it doubles.
+const RETRY_AFTER_MS_MAX = 2 * 60_000; // A store that asks for more fails this backup.
+/** A bucket and a prefix of characters that need no escape in a path, in a query or in XML. */
+const PATH = /^\/([a-z0-9][a-z0-9._-]{1,62})((?:\/[\w.-]+)*)\/?$/;
+
+const REMEDIES: Readonly<Record<string, string>> = {
+  SignatureDoesNotMatch: 'Check the secret key and the region.',
+  InvalidAccessKeyId: 'Check the access key ID.',
+  AccessDenied: 'The key must be allowed to list, read, write and delete there.',
+  NoSuchBucket: 'Make the bucket, or correct its name.',
+  RequestTimeTooSkewed: 'Set the clock of this machine.',
+};
+
+export interface S3Access extends S3Way {
+  /** `https://host/bucket/prefix` */
+  readonly url: string;
+  readonly region: string;
+  readonly accessKeyId: string;
+  readonly secretKey: string;
+}
+
+export function s3Address(text: string): { bucketUrl: string; prefix: string } {
+  const url = URL.parse(text);
+  const [, bucket, prefix = ''] = PATH.exec(url?.pathname ?? '') ?? [];
+  if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search || !bucket) {
+    throw new BackupError(
+      'Write the address as https://host/bucket or https://host/bucket/folder, with letters, digits, dots and hyphens.',
+    );
+  }
+  return { bucketUrl: `${url.origin}/${bucket}`, prefix: prefix === '' ? '' : `${prefix.slice(1)}/` };
+}
+
+interface S3Request {
+  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
+  readonly name?: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly body?: Buffer<ArrayBuffer>;
+  readonly signal?: AbortSignal;
+}
+
+type Ask = (request: S3Request) => Promise<IncomingMessage>;
+
+export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
+  const { prefix } = s3Address(access.url);
+  const ask = asking(access, stop);
+  return {
+    put: (name, content) => upload(ask, name, partsOf(content)),
+    async *get(name) {
+      // No time limit for the whole; a connection ends after five minutes of silence.
+      const answer = await ask({ method: 'GET', name, signal: stop });
+      try {
+        yield* answer;
+      } catch (error) {
+        throw unreachable(error);
+      }
+    },
+    async list() {
+      const files: { name: string; sizeBytes: number }[] = [];
+      let next = {};
+      for (let page = 0; page < PAGES_MAX; page++) {
+        const query = { 'list-type': '2', prefix: `${prefix}sealgate-`, ...next };
+        const xml = await textOf(await ask({ method: 'GET', query }));
+        if (!xml.includes('<ListBucketResult')) throw notS3();
+        for (const one of xml.split('<Contents>').slice(1))
+          files.push({ name: tagIn(one, 'Key').slice(prefix.length), sizeBytes: Number(tagIn(one, 'Size')) });
+        if (tagIn(xml, 'IsTruncated') !== 'true') return backupsAmong(files);
+        next = { 'continuation-token': tagIn(xml, 'NextContinuationToken') };
+      }
+      throw notS3();
+    },
+    remove: async (name) => void (await textOf(await ask({ method: 'DELETE', name }))),
+  };
+}
+
+function asking(access: S3Access, stop: AbortSignal): Ask {
+  const { region, accessKeyId, secretKey: secretAccessKey } = access;
+  const { bucketUrl, prefix } = s3Address(access.url);
+  return async ({ method, name, query = {}, body, signal: given }) => {
+    const { AwsV4Signer } = await import('aws4fetch');
+    const search = Object.entries(query).map(([key, value]) => `${key}=${encodeURIComponent(value)}`);
+    const address = new URL(name === undefined ? bucketUrl : `${bucketUrl}/${prefix}${name}`);
+    address.search = search.join('&');
+    const digest = createHash('sha256')
+      .update(body ?? '')
+      .digest('hex');
+    const signal = given ?? AbortSignal.any([stop, AbortSignal.timeout(REQUEST_MS)]);
+    for (let retry = 0; ; retry++) {
+      const { url, headers } = await new AwsV4Signer({
+        ...{ accessKeyId, secretAccessKey, region, service: 's3' },
+        ...{ method, url: address.href, headers: { 'x-amz-content-sha256': digest } },
+      }).sign();
+      const request = { url, method, headers: Object.fromEntries(headers), body, signal };
+      const answer = await sendToStore(access, request).catch((error) => Promise.reject(unreachable(error)));
+      const { statusCode: status = 0 } = answer;
+      if (status >= 200 && status < 300) return answer;
+      const xml = await textOf(answer);
+      const askedMs = (parseRetryAfter(answer.headers['retry-after'], Date.now()) ?? 0) - Date.now();
+      if (retry === RETRIES || (status < 500 && status !== 429) || askedMs > RETRY_AFTER_MS_MAX)
+        throw refusal(status, xml);
+      await wait(Math.max(askedMs, RETRY_MS * 2 ** retry), null, { signal }).catch(() =>
+        Promise.reject(refusal(status, xml)),
+      );
+    }
+  };
+}
+
+async function upload(
+  ask: Ask,
+  name: string,
+  parts: AsyncGenerator<Buffer<ArrayBuffer>, undefined>,
+): Promise<void> {
+  let { value: body = Buffer.alloc(0) } = await parts.next();
+  if (body.length < PART_BYTES) return void (await textOf(await ask({ method: 'PUT', name, body })));
+  const uploadId = tagIn(
+    await textOf(await ask({ method: 'POST', name, query: { uploads: '' } })),
+    'UploadId',
+  );
+  if (uploadId === '') throw notS3();
+  try {
+    const listed: string[] = [];
+    while (body.length > 0) {
+      const partNumber = String(listed.length + 1);
+      const answer = await ask({ method: 'PUT', name, query: { partNumber, uploadId }, body });
+      await textOf(answer);
+      listed.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${answer.headers.etag}</ETag></Part>`);
+      body = (await parts.next()).value ?? Buffer.alloc(0);
+    }
+    const all = Buffer.from(`<CompleteMultipartUpload>${listed.join('')}</CompleteMultipartUpload>`);
+    // This answer begins with 200 before the store knows whether it succeeds.
+    const xml = await textOf(await ask({ method: 'POST', name, query: { uploadId }, body: all }));
+    if (!xml.includes('<CompleteMultipartUploadResult')) throw refusal(200, xml);
+  } catch (error) {
+    const signal = AbortSignal.timeout(ABORT_MS);
+    await ask({ method: 'DELETE', name, query: { uploadId }, signal }).catch(() => {}); // The first error counts.
+    throw error;
+  }
+}
+
+/** All but the last are full, and that one comes only when `content` has ended well. Each is valid until the next. */
+async function* partsOf(content: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer<ArrayBuffer>, undefined> {
+  const part = Buffer.alloc(PART_BYTES);
+  let filled = 0;
+  for await (const piece of content) {
+    for (let at = 0; at < piece.length; ) {
+      const taken = piece.subarray(at, at + PART_BYTES - filled);
+      part.set(taken, filled);
+      filled += taken.length;
+      at += taken.length;
+      if (filled < PART_BYTES) continue;
+      yield part;
+      filled = 0;
+    }
+  }
+  yield part.subarray(0, filled);
+}
+
+async function textOf(answer: IncomingMessage): Promise<string> {
+  const pieces: Uint8Array[] = [];
+  let bytes = 0;
+  try {
+    for await (const piece of answer as AsyncIterable<Buffer>) {
+      bytes += piece.length;
+      if (bytes > ANSWER_BYTES_MAX) break;
+      pieces.push(piece);
+    }
+  } catch (error) {
+    throw unreachable(error);
+  }
+  if (bytes > ANSWER_BYTES_MAX) throw notS3();
+  return Buffer.concat(pieces).toString('utf8');
+}
+
+const tagIn = (xml: string, tag: string): string =>
+  (new RegExp(`<${tag}>([^<]*)<`).exec(xml)?.[1] ?? '').replaceAll('&amp;', '&');
+
+const notS3 = (): BackupError => new BackupError('The answer is not that of an S3 store. Check the address.');
+
+function refusal(status: number, xml: string): BackupError {
+  const code = /^\w{1,60}$/.exec(tagIn(xml, 'Code'))?.[0] ?? '';
+  const remedy = Object.hasOwn(REMEDIES, code)
+    ? REMEDIES[code]
+    : 'Check the address, the region and the keys.';
+  return new BackupError(`The S3 store refused (${`${status} ${code}`.trim()}). ${remedy}`);
+}
+
+function unreachable(error: unknown): BackupError {
+  if (error instanceof Refused) {
+    return new BackupError(
+      `The S3 store is not asked (${error.message}). A store in your own network has to stand in fetch.allowPrivate. Link-local and metadata addresses are never allowed.`,
+    );
+  }
+  if (error instanceof ProxyError)
+    return new BackupError(`The S3 store cannot be reached: ${error.message}.`);
+  const { name, code = name } = error as NodeJS.ErrnoException;
+  const remedy = isUnknownCa(code)
+    ? 'If its certificate is from your own authority, name that authority (--trust).'
+    : 'Check its address, its certificate and the network.';
+  return new BackupError(`The S3 store cannot be reached (${code}). ${remedy}`);
+}

@@ -1,0 +1,85 @@
+/**
+ * Unpacks a backup into a folder of its own: `data/` as a data folder, `settings/` beside it.
+ *
+ * Until the manifest at its end is checked, the content is a stranger's: it is only written, and only below that folder.
+ */
+
+import { createWriteStream, mkdirSync, rmSync, utimesSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { LogError } from '#consensus/event-log.ts';
+import { type LogFromCopy, logFromCopy } from '#consensus/log-copy.ts';
+import { opened } from '#node/admin/backup/format/age-file.ts';
+import { damagedBackup } from '#node/admin/backup/format/backup-error.ts';
+import { checkedManifest, ENTRY, type Manifest } from '#node/admin/backup/format/manifest.ts';
+import { type TarEntry, TarReader } from '#node/admin/backup/format/tar.ts';
+import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+
+const WHOLE_BYTES_MAX = 64 * 1024 * 1024; // Of what is read into memory. A piece of the log has little more than a megabyte.
+const FILE_ENTRY = /^(data\/(?!ledger\/log\/)|settings\/)/;
+
+export const unpackedLayout = (folder: string): Layout => layoutOf(join(folder, ENTRY.data));
+
+export interface SealedBackup {
+  readonly source: AsyncIterable<Uint8Array>;
+  readonly privateKeys: readonly string[];
+}
+
+/** `durable`: each file is synced. The caller removes the folder when this rejects. */
+export async function unpackBackup(
+  backup: SealedBackup,
+  folder: string,
+  durable: boolean,
+): Promise<Manifest> {
+  const content = opened(backup.source, backup.privateKeys);
+  const log = await logFromCopy(unpackedLayout(folder).ledger);
+  try {
+    const manifest = await unpackEntries(new TarReader(content), log, { folder, durable });
+    await log.finish();
+    for (const path of manifest.withdrawn) rmSync(pathOf(folder, ENTRY.data + path), { force: true });
+    return manifest;
+  } catch (error) {
+    throw error instanceof LogError ? damagedBackup(error.message) : error;
+  } finally {
+    await log.close();
+    await content.return(undefined);
+  }
+}
+
+async function unpackEntries(
+  tar: TarReader,
+  log: LogFromCopy,
+  { folder, durable }: { folder: string; durable: boolean },
+): Promise<Manifest> {
+  const whole = ({ sizeBytes }: TarEntry): Promise<Buffer> => {
+    if (sizeBytes > WHOLE_BYTES_MAX) throw damagedBackup('an entry is too large');
+    return tar.whole(sizeBytes);
+  };
+  for (;;) {
+    const digest = tar.digest();
+    const entry = await tar.next();
+    if (!entry) throw damagedBackup('it has no manifest');
+    if (entry.name === ENTRY.manifest) {
+      const manifest = checkedManifest(await whole(entry), digest);
+      if (await tar.next()) throw damagedBackup('something stands behind its manifest');
+      return manifest;
+    }
+    if (entry.name.startsWith(ENTRY.log)) await log.add(await whole(entry));
+    else {
+      const path = pathOf(folder, entry.name);
+      mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
+      await pipeline(
+        tar.content(entry.sizeBytes),
+        createWriteStream(path, { mode: FILE_MODE, flush: durable }),
+      );
+      utimesSync(path, new Date(entry.changedAtMs), new Date(entry.changedAtMs));
+    }
+  }
+}
+
+function pathOf(folder: string, name: string): string {
+  const isPlain = name.split('/').every((step) => !['', '.', '..'].includes(step) && !step.includes('\0'));
+  if (!isPlain || !FILE_ENTRY.test(name)) throw damagedBackup('an entry has a name that no gateway gives');
+  return join(folder, name);
+}

@@ -1,0 +1,147 @@
+/**
+ * Writes the backup of a running gateway as a tar stream: files of the data folder, settings, the log, the manifest.
+ *
+ * The log comes last, so it has every key and password that the mails before it need.
+ */
+import { createHash } from 'node:crypto';
+import { type Stats, statSync } from 'node:fs';
+import { type FileHandle, open, readFile } from 'node:fs/promises';
+import { relative } from 'node:path';
+import type { LogPiece } from '#consensus/log-copy.ts';
+import { BackupError } from '#node/admin/backup/format/backup-error.ts';
+import { BACKUP_FORMAT, ENTRY, type Manifest, signedManifest } from '#node/admin/backup/format/manifest.ts';
+import { headOf, paddingOf, TAR_END } from '#node/admin/backup/format/tar.ts';
+import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
+import { pathsIn } from '#node/platform/config/settings-files.ts';
+import { ipcClient } from '#node/platform/ipc/client.ts';
+import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { VERSION } from '#node/platform/runtime/version.ts';
+import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
+import { dataFiles, MAIL_FILE, mailFolders } from './data-files.ts';
+
+const READ_BYTES = 256 * 1024;
+
+/** A program of the vendor; the PIN, which must not lie beside what it guards; a folder that others fill. */
+const NOT_TAKEN = ['hsm.module', 'hsm.pin.file', 'validate.listsFolder'];
+
+type Write = (octets: Uint8Array) => Promise<void>;
+
+export interface BackupOrder {
+  readonly settings: Settings;
+  readonly name: string;
+  readonly madeAtMs: number;
+}
+
+/** Answers how many octets it has written. */
+export async function writeBackup({ settings, name, madeAtMs }: BackupOrder, out: Write): Promise<number> {
+  const layout = layoutOf(settings.data);
+  const hash = createHash('sha256');
+  let writtenBytes = 0;
+  const write: Write = (octets) => {
+    hash.update(octets);
+    writtenBytes += octets.length;
+    return out(octets);
+  };
+  const add = (entry: string, octets: Uint8Array): Promise<void> => {
+    const head = headOf({ name: entry, sizeBytes: octets.length, changedAtMs: madeAtMs });
+    return write(Buffer.concat([head, octets, paddingOf(octets.length)]));
+  };
+  const withdrawn = await writeData(layout, write);
+  const files = await writeSettings(settings, add);
+  const position = await writeLog(layout, add);
+  const { signer, publicKey } = loadIdentity(layout.ledger, settings.node);
+  const manifest: Manifest = {
+    ...{ format: BACKUP_FORMAT, name, madeAtMs, position, withdrawn, ...files },
+    ...{ gateway: settings.node, hostname: settings.hostname, version: VERSION },
+    publicKey: publicKey.toString('base64url'),
+    digest: hash.copy().digest('hex'),
+  };
+  await add(ENTRY.manifest, signedManifest(manifest, signer));
+  await write(TAR_END);
+  return writtenBytes;
+}
+
+/** Answers the paths whose entries do not count. */
+async function writeData(layout: Layout, write: Write): Promise<string[]> {
+  const folders = mailFolders(layout);
+  const taken = new Set<string>();
+  const withdrawn = new Set<string>();
+  for (const path of dataFiles(layout)) {
+    if (taken.has(path)) continue;
+    const file = await open(path).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error;
+    });
+    if (!file) continue;
+    const inside = relative(layout.root, path);
+    const isGood = await writeFile(file, path, ENTRY.data + inside, write).finally(() => file.close());
+    if (!isGood) withdrawn.add(inside);
+    else {
+      withdrawn.delete(inside);
+      if (folders.some((folder) => path.startsWith(`${folder}/`))) taken.add(path);
+    }
+  }
+  return [...withdrawn];
+}
+
+/** As long as it was when it was opened. False: what was written is not its content. */
+async function writeFile(file: FileHandle, path: string, name: string, write: Write): Promise<boolean> {
+  const before = await file.stat();
+  await write(headOf({ name, sizeBytes: before.size, changedAtMs: before.mtimeMs }));
+  let isWhole = true;
+  for (let at = 0; at < before.size; at += READ_BYTES) {
+    const piece = Buffer.alloc(Math.min(READ_BYTES, before.size - at));
+    const { bytesRead } = await file.read(piece, 0, piece.length, at);
+    isWhole &&= bytesRead === piece.length;
+    await write(piece);
+  }
+  const padding = paddingOf(before.size);
+  if (padding.length > 0) await write(padding);
+  // The file of a mail that has moved on is written over by the next mail (node/storage/spool/spare-files.ts).
+  return isWhole && (!path.endsWith(MAIL_FILE) || isStillThere(path, before));
+}
+
+function isStillThere(path: string, before: Stats): boolean {
+  const now = statSync(path, { throwIfNoEntry: false });
+  return now?.ino === before.ino && now.mtimeMs === before.mtimeMs;
+}
+
+type Add = (entry: string, octets: Uint8Array) => Promise<void>;
+
+async function writeSettings(settings: Settings, add: Add): Promise<Pick<Manifest, 'named' | 'leftOut'>> {
+  const named: Manifest['named'] = [];
+  const leftOut: Manifest['leftOut'] = [];
+  if (settings.file === undefined) return { named, leftOut };
+  await add(ENTRY.settings, await readFile(settings.file));
+  for (const { entry, path } of pathsIn(settingsSchema, settings)) {
+    if (entry.join('.') === 'data') continue;
+    // Under systemd a file may be for the user of one process alone.
+    const octets = NOT_TAKEN.includes(entry.join('.')) ? null : await readFile(path).catch(() => null);
+    if (!octets) {
+      leftOut.push({ entry: [...entry], path });
+      continue;
+    }
+    await add(ENTRY.named + named.length, octets);
+    const inData = relative(settings.data, path);
+    named.push({ entry: [...entry], path, ...(!inData.startsWith('../') && { inData }) });
+  }
+  return { named, leftOut };
+}
+
+/** Answers its position. */
+async function writeLog({ ledgerSocket }: Layout, add: Add): Promise<string> {
+  const ledger = ipcClient(ledgerSocket, tokenFileOf(ledgerSocket));
+  let pieces = 0;
+  let position = 0n;
+  try {
+    await ledger.stream<LogPiece>('copy', null, (piece) => {
+      position = piece.position;
+      return add(ENTRY.log + String(pieces++).padStart(6, '0'), piece.octets);
+    }).done;
+  } catch (error) {
+    throw new BackupError(`The log could not be read: ${(error as Error).message}. See sealgate status.`);
+  } finally {
+    ledger.close();
+  }
+  return String(position);
+}

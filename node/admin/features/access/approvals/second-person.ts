@@ -1,0 +1,48 @@
+/**
+ * Consent where nothing can be recorded first: the second operator gives name and password in the same request.
+ *
+ * The command line on the machine needs none: whoever has it has the data folder, and may be the only one left.
+ */
+
+import { personBehind } from '#domain/admin/api-tokens/token-actor.ts';
+import type { ChosenAct } from '#domain/admin/approvals/guarded-acts.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { AdminContext } from '#node/admin/server/api/context.ts';
+import { actsOf } from '#node/admin/server/api/guarded-procedures.ts';
+
+interface SecondPerson {
+  readonly name: string;
+  readonly password: string;
+  /** Of the authenticator app, for an operator with a second factor. */
+  readonly code?: string | undefined;
+}
+
+/** The reason as it is recorded: with who agreed. */
+export async function agreedReason(
+  ctx: AdminContext,
+  act: ChosenAct,
+  { second, reason }: { readonly second?: SecondPerson | undefined; readonly reason: string },
+): Promise<string> {
+  const { demandedFor } = await ctx.ports.approvals.policy();
+  if (!demandedFor.includes(act) || ctx.caller?.actor === 'cli') return reason;
+  const first = personBehind(ctx.caller?.actor ?? '');
+  if (!first.startsWith('operator/')) {
+    throw new AdminRefusal(
+      'not-allowed',
+      'Two persons have to agree to this. Use a token that an operator made.',
+    );
+  }
+  if (!second)
+    throw new AdminRefusal('needs-consent', 'A second operator has to give name and password here.');
+  const other = await ctx.signIn.secondPerson(second, ctx.address);
+  if (!other || other.mustChange || other.mustSetUpFactor) {
+    throw new AdminRefusal(
+      'not-allowed',
+      'The name, the password or the code of the second operator is wrong. Who has only passkeys, or signs in at the provider, cannot agree here: then use sealgate cluster recover on the machine.',
+    );
+  }
+  if (other.actor === first || !actsOf(other.procedures).includes(act)) {
+    throw new AdminRefusal('not-allowed', 'The second one has to be another operator who may do this, too.');
+  }
+  return `${reason} (agreed by ${other.actor})`;
+}

@@ -1,0 +1,81 @@
+/** Which operator a person of the identity provider is: by issuer and subject, never by a name or a mail address. */
+import { randomBytes } from 'node:crypto';
+import { credentialsDecider, credentialsStream, type Identity } from '#domain/admin/operators/credentials.ts';
+import { isRole } from '#domain/admin/operators/role.ts';
+import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { OperatorsPort } from './operators-port.ts';
+import { hashPassword } from './password.ts';
+import { type Person, valuesOf } from './provider-client.ts';
+import type { Account } from './sessions.ts';
+import { ownActor, record, type SignInParts } from './sign-in-parts.ts';
+
+const ID_CHARS_MAX = 64; // domain/admin/operators/operator.ts
+const NAME_CHARS_MAX = 200;
+
+export type Found =
+  | { readonly kind: 'found'; readonly account: Account }
+  /** The subject is told, so that they can ask an administrator for it. */
+  | { readonly kind: 'not-bound'; readonly subject: string }
+  | { readonly kind: 'no-role' };
+
+const boundTo = ({ models }: SignInParts, { issuer, subject }: Identity): string | null =>
+  models.signIn.whoHas(({ identity }) => identity?.issuer === issuer && identity.subject === subject);
+
+export async function bind(
+  parts: SignInParts,
+  id: string,
+  identity: Identity | null,
+  by: Actor,
+): Promise<void> {
+  const other = identity && boundTo(parts, identity);
+  if (other !== null && other !== id) {
+    throw new AdminRefusal('already-known', `The operator ${other} is this person already.`);
+  }
+  await record(parts, credentialsDecider, credentialsStream(id), { type: 'Bind', identity, at: by.atMs }, by);
+}
+
+/** Where roles come from a claim, they are brought up to date, and who has one becomes an operator. Rejects with AdminRefusal. */
+export async function operatorFor(
+  parts: SignInParts,
+  operators: OperatorsPort,
+  provider: Provider,
+  { subject, claims }: Person,
+): Promise<Found> {
+  const identity = { issuer: provider.issuer, subject };
+  const by = (): Actor => ({
+    ...ownActor('', parts.nowMs(), `claim ${provider.rolesClaim} of ${provider.name}`),
+    actor: 'system',
+  });
+  let id = boundTo(parts, identity);
+  if (provider.rolesClaim !== '') {
+    const values = valuesOf(claims, provider.rolesClaim);
+    const given = provider.roles.filter(({ value }) => values.includes(value)).map(({ role }) => role);
+    const chosen = { roles: given.filter(isRole), ownRoles: given.filter((role) => !isRole(role)) };
+    if (given.length === 0) return { kind: 'no-role' };
+    if (id === null) {
+      id = idOf(claims);
+      if (id === '' || (await operators.credential(id)) !== null) return { kind: 'not-bound', subject };
+      const name = (valuesOf(claims, 'name')[0] ?? '').replace(/\p{Cc}/gu, ' ').slice(0, NAME_CHARS_MAX);
+      const passwordHash = await hashPassword(randomBytes(32).toString('hex')); // Nobody knows it.
+      await operators.create({ id, name, ...chosen, passwordHash, mustChange: false }, by());
+      await bind(parts, id, identity, by());
+    }
+    const known = await operators.credential(id);
+    const had = new Set([...(known?.roles ?? []), ...(known?.ownRoles ?? [])]);
+    const isSame = given.every((role) => had.has(role)) && had.size === new Set(given).size;
+    if (known?.enabled && !isSame) await operators.setRoles({ id, ...chosen }, by());
+  }
+  const account = id === null ? null : await operators.credential(id);
+  if (account === null) return { kind: 'not-bound', subject };
+  return account.enabled ? { kind: 'found', account } : { kind: 'no-role' };
+}
+
+/** For a new operator. */
+function idOf(claims: Person['claims']): string {
+  const [name = ''] = ['preferred_username', 'email', 'sub'].flatMap((claim) => valuesOf(claims, claim));
+  return (name.toLowerCase().split('@')[0] ?? '')
+    .replace(/[^a-z0-9._-]+/g, '-')
+    .replace(/^[._-]+/, '')
+    .slice(0, ID_CHARS_MAX);
+}

@@ -1,0 +1,52 @@
+/**
+ * Certificates and keys of the people of one organisation. Those of partners are everybody's who writes to them, and tell who
+ * writes to whom: they are left to the operators of the gateway.
+ */
+
+import type {
+  CertificateRow,
+  CertificatesPort,
+} from '#node/admin/features/pki/certificates/certificates-port.ts';
+import { page } from '#node/admin/server/api/port-parts.ts';
+import { notFound, type Scope } from './scope.ts';
+import { whole } from './scoped-people.ts';
+
+type ScopedCertificates = Pick<
+  CertificatesPort,
+  'list' | 'get' | 'export' | 'revoke' | 'renewKey' | 'createKeys'
+>;
+
+export function scopedCertificates(certificates: CertificatesPort, scope: Scope): ScopedCertificates {
+  const isTheirs = ({ kind, addresses }: CertificateRow): boolean =>
+    kind === 'own' && addresses.length > 0 && addresses.every(scope.has);
+  const get: CertificatesPort['get'] = async (id) => {
+    const found = await certificates.get(id);
+    return found && isTheirs(found) ? found : null;
+  };
+  const theirs = async (id: string): Promise<void> => {
+    if ((await get(id)) === null) throw notFound('There is no such certificate or key.');
+  };
+  return {
+    get,
+    async list(request) {
+      const { rows } = await certificates.list(whole(request));
+      return page(rows.filter(isTheirs), { ...request, order: undefined }); // Sorted already.
+    },
+    async export(request) {
+      await theirs(request.id);
+      return certificates.export(request);
+    },
+    async revoke(request, by) {
+      await theirs(request.id);
+      await certificates.revoke(request, by);
+    },
+    async renewKey(request, by) {
+      await theirs(request.id);
+      await certificates.renewKey(request, by);
+    },
+    async createKeys(request, by) {
+      if (!scope.hasTyped(request.address)) throw notFound('There is no person with this address.');
+      return certificates.createKeys(request, by);
+    },
+  };
+}

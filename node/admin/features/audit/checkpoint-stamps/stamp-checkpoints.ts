@@ -1,0 +1,82 @@
+/**
+ * Has the head of the log stamped, by one gateway of the cluster: when something has happened, and the last stamp is old enough.
+ * A stamp or its failure does not count as something that has happened, so an idle gateway writes nothing.
+ */
+import { randomUUID } from 'node:crypto';
+import {
+  STAMPS_STREAM,
+  type StampCommand,
+  stampedText,
+  stampsDecider,
+} from '#domain/admin/audit/checkpoint-stamp.ts';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { type PortParts, seen } from '#node/admin/server/api/port-parts.ts';
+import { askTimeStamp, type TimeStampPorts } from '#node/mail/protect/answers/ask-time-stamp.ts';
+import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
+import { appendSurely, draftOf, errorCode } from '#node/storage/ledger/execute.ts';
+
+const LOOK_MS = 2000;
+const MINUTE_MS = 60_000;
+const AGAIN_MS = MINUTE_MS; // After a failure.
+
+type StampingParts = PortParts & Omit<TimeStampPorts, 'keys'>;
+
+/** Gives the function that stops it. */
+export const keepStamping = (parts: StampingParts, leads: () => Promise<boolean>): (() => Promise<void>) =>
+  keepLooking(LOOK_MS, stampLook(parts, leads), (error) =>
+    parts.log.warn({ error: error.message }, 'the log was not stamped'),
+  );
+
+export function stampLook(parts: StampingParts, leads: () => Promise<boolean>): () => Promise<void> {
+  const { ledger, models, nowMs } = parts;
+  let tried = { atMs: Number.NEGATIVE_INFINITY, servers: models.timeStamps.servers };
+  return async () => {
+    const { everyMinutes, stamps, hasUnstamped } = models.checkpointStamps;
+    const { servers } = models.timeStamps;
+    if (everyMinutes === null || !hasUnstamped) return;
+    // A clock that was set back must not keep it waiting.
+    const isRecent = (atMs: number, withinMs: number): boolean => Math.abs(nowMs() - atMs) < withinMs;
+    if (stamps.last && isRecent(stamps.last.at, everyMinutes * MINUTE_MS)) return;
+    if (servers === tried.servers && isRecent(tried.atMs, AGAIN_MS)) return;
+    if (!(await ledger.status()).writable || !(await leads())) return;
+    tried = { atMs: nowMs(), servers };
+    const command = await stampHead(parts);
+    // By the read model: the stream is long, and each event of it large.
+    const decision = stampsDecider.decide(command, stamps);
+    const [event] = decision.kind === 'accepted' ? decision.events : [];
+    if (!event) return;
+    const meta = {
+      requestId: randomUUID(),
+      actor: `node/${parts.settings.node}`,
+      reason: '',
+      atMs: event.at,
+    };
+    const draft = draftOf(stampsDecider, STAMPS_STREAM, event, meta, 0);
+    await appendSurely(ledger, [draft], { stream: STAMPS_STREAM, version: stamps.version }).catch((error) => {
+      if (errorCode(error) !== 'version-conflict') throw error; // Else another gateway was first.
+    });
+    await seen(parts);
+  };
+}
+
+/** By the first server that does it. */
+async function stampHead(parts: StampingParts): Promise<StampCommand> {
+  const [{ clusterId }, { position, hash }] = await Promise.all([
+    parts.ledger.identity(),
+    parts.ledger.head(),
+  ]);
+  const head = { position: String(position), hash: Buffer.from(hash).toString('hex') };
+  const failures: string[] = [];
+  for (const server of parts.models.timeStamps.servers) {
+    const end = await askTimeStamp(parts, server, Buffer.from(stampedText(clusterId, head))).catch(
+      (error: Error) => ({ kind: 'failed', why: error.message }) as const,
+    );
+    if (end.kind === 'stamped') {
+      const stamp = { ...head, token: toBase64Url(end.token), authority: end.authority };
+      return { type: 'RecordCheckpointStamp', ...stamp, at: parts.nowMs() };
+    }
+    failures.push(`${new URL(server.url).host}: ${end.why}`);
+  }
+  const why = failures.join('; ') || 'there is no time stamp server';
+  return { type: 'RecordCheckpointStampFailure', why, at: parts.nowMs() };
+}

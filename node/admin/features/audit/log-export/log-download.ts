@@ -1,0 +1,47 @@
+/**
+ * The export of the log as a download, written while it is read: it may be larger than any memory.
+ *
+ * A browser fetches it without the headers of the API, so a ticket stands for the call that allowed it. A download that breaks off
+ * lacks the signed end, which every verifier notices.
+ */
+import { randomBytes } from 'node:crypto';
+import { Readable } from 'node:stream';
+import type { FastifyInstance } from 'fastify';
+import { type ExportSource, exportPieces } from '#node/admin/audit/export-log.ts';
+import type { LogExportPort } from './log-export-procedures.ts';
+
+const PATH = '/log-export/';
+const TICKET_MS = 60_000; // The page fetches it at once.
+const TICKET_BYTES = 32;
+
+export function logExportPort(ledger: ExportSource, nowMs: () => number): LogExportPort {
+  /** Until when each counts. */
+  const tickets = new Map<string, number>();
+  return {
+    async begin() {
+      for (const [old, untilMs] of tickets) if (untilMs < nowMs()) tickets.delete(old);
+      const ticket = randomBytes(TICKET_BYTES).toString('base64url');
+      tickets.set(ticket, nowMs() + TICKET_MS);
+      return { path: PATH + ticket };
+    },
+    take(ticket) {
+      const untilMs = tickets.get(ticket) ?? 0;
+      tickets.delete(ticket);
+      return untilMs < nowMs() ? null : exportPieces(ledger);
+    },
+  };
+}
+
+export function serveLogDownload(app: FastifyInstance, port: LogExportPort): void {
+  app.get<{ Params: { ticket: string } }>(`${PATH}:ticket`, { exposeHeadRoute: false }, (request, reply) => {
+    const pieces = port.take(request.params.ticket);
+    reply.header('cache-control', 'no-store');
+    if (!pieces)
+      return reply.code(404).send({ error: 'this link was used or is too old: export the log again' });
+    const day = new Date().toISOString().slice(0, 10);
+    return reply
+      .header('content-disposition', `attachment; filename="sealgate-log-${day}.jsonl"`)
+      .type('application/jsonl')
+      .send(Readable.from(pieces, { objectMode: false }));
+  });
+}

@@ -1,0 +1,22 @@
+/** The export of the log for the page: a procedure allows and records it, and the file comes as a download of its own. */
+import { z } from 'zod';
+import { optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
+
+export interface LogExportPort {
+  /** Where the file can be fetched from this gateway: once, within a minute. */
+  begin(): Promise<{ readonly path: string }>;
+  /** The file in pieces; null when the ticket is not known, used or too old. */
+  take(ticket: string): AsyncIterable<string> | null;
+}
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly logExport: LogExportPort;
+  }
+}
+
+export const logExportProcedures = router({
+  begin: read
+    .input(z.strictObject({ reason: optionalReason }))
+    .mutation(({ ctx }) => ctx.ports.logExport.begin()),
+});

@@ -1,0 +1,127 @@
+/**
+ * Folds of the log that take long and much memory: one runs at a time, and few are kept, each for as long as somebody looks at it.
+ */
+import { setTimeout as wait } from 'node:timers/promises';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+
+const WAITING_MAX = 8; // More people than that do not audit at once.
+const UNUSED_MS = 5 * 60_000; // Whoever reads a page asks again within that time.
+const ABANDONED_MS = 15_000; // The page asks for the progress every second.
+
+export interface Progress {
+  /** Events folded so far, and how many there are at most; both 0 while it waits for its turn. */
+  readonly done: number;
+  readonly total: number;
+}
+
+export interface Folded<T> {
+  readonly value: T;
+  /** Gives back what it holds; never rejects. */
+  drop(): Promise<void>;
+}
+
+/** `tell` throws when nobody waits for the fold any more. */
+export type Folding<T> = (tell: (progress: Progress) => void) => Promise<Folded<T>>;
+
+interface Entry<T> {
+  readonly ready: Promise<Folded<T>>;
+  folded: Folded<T> | null;
+  progress: Progress;
+  users: number;
+  usedAt: number;
+  timer?: NodeJS.Timeout;
+}
+
+export class KeptFolds<T> {
+  readonly #entries = new Map<string, Entry<T>>();
+  readonly #keptMax: number;
+  #turn: Promise<unknown> = Promise.resolve();
+  #onRelease = (): void => {};
+  #isStopped = false;
+
+  /** `keptMax`: in memory at once, with the one that is being folded. */
+  constructor(keptMax: number) {
+    this.#keptMax = keptMax;
+  }
+
+  /** Waits for the fold, and keeps it until `use` has ended. */
+  use<R>(key: string, fold: Folding<T>, use: (value: T) => Promise<R>): Promise<R> {
+    return this.#holding(key, fold, async ({ ready }) => use((await ready).value));
+  }
+
+  /** What has been folded, or after `patienceMs` how far it is. The fold goes on while somebody asks again. */
+  peek(key: string, fold: Folding<T>, patienceMs: number): Promise<{ value: T } | { progress: Progress }> {
+    return this.#holding(key, fold, async (entry) => {
+      const folded = await Promise.race([entry.ready, wait(patienceMs, null, { ref: false })]);
+      return folded ? { value: folded.value } : { progress: entry.progress };
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#onRelease();
+    await this.#turn;
+    await Promise.all([...this.#entries.keys()].map((key) => this.#drop(key)));
+  }
+
+  async #holding<R>(key: string, fold: Folding<T>, use: (entry: Entry<T>) => Promise<R>): Promise<R> {
+    const entry = this.#entries.get(key) ?? this.#begin(key, fold);
+    clearTimeout(entry.timer);
+    entry.users += 1;
+    try {
+      return await use(entry);
+    } finally {
+      entry.users -= 1;
+      entry.usedAt = performance.now();
+      if (entry.users === 0 && entry.folded) this.#dropLater(key, entry);
+      this.#onRelease();
+    }
+  }
+
+  #begin(key: string, fold: Folding<T>): Entry<T> {
+    if ([...this.#entries.values()].filter(({ folded }) => !folded).length >= WAITING_MAX)
+      throw new AdminRefusal('unavailable', 'Too many past moments are being read. Try again in a minute.');
+    const tell = (progress: Progress): void => {
+      const isAbandoned = entry.users === 0 && performance.now() - entry.usedAt > ABANDONED_MS;
+      if (this.#isStopped || isAbandoned)
+        throw new AdminRefusal('unavailable', 'Reading the log was given up.');
+      entry.progress = progress;
+    };
+    const ready = this.#turn.then(async () => {
+      await this.#makeRoom();
+      tell(entry.progress);
+      entry.folded = await fold(tell);
+      if (entry.users === 0) this.#dropLater(key, entry);
+      return entry.folded;
+    });
+    const entry: Entry<T> = { ready, folded: null, progress: { done: 0, total: 0 }, users: 0, usedAt: 0 };
+    this.#entries.set(key, entry);
+    this.#turn = ready.catch(() => this.#entries.delete(key)); // Whoever waits for it is told why.
+    return entry;
+  }
+
+  /** The one that was not used for the longest time goes; those in use are waited for. */
+  async #makeRoom(): Promise<void> {
+    while (!this.#isStopped) {
+      const kept = [...this.#entries].filter(([, { folded }]) => folded);
+      if (kept.length < this.#keptMax) return;
+      const [oldest] = kept.filter(([, { users }]) => users === 0).sort((a, b) => a[1].usedAt - b[1].usedAt);
+      if (oldest) await this.#drop(oldest[0]);
+      else
+        await new Promise<void>((resolve) => {
+          this.#onRelease = resolve;
+        });
+    }
+  }
+
+  #dropLater(key: string, entry: Entry<T>): void {
+    entry.timer = setTimeout(() => void this.#drop(key), UNUSED_MS).unref();
+  }
+
+  async #drop(key: string): Promise<void> {
+    const entry = this.#entries.get(key);
+    this.#entries.delete(key);
+    clearTimeout(entry?.timer);
+    await entry?.folded?.drop();
+  }
+}

@@ -1,0 +1,132 @@
+/**
+ * Tries the way back to a mail server in the cloud with a real mail that has no sender, as the reports of mail systems have none:
+ * they pass by the gateway's certificate alone. What the cloud answers is read from the trace.
+ */
+import { randomBytes } from 'node:crypto';
+import { setTimeout as wait } from 'node:timers/promises';
+import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
+import { buildNotice } from '#domain/mail/notice.ts';
+import type { AskGateways } from '#node/admin/features/mail/messages/all-traces.ts';
+import { addressOf } from '#node/admin/features/users/users/typed-address.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { wayDigest } from '#node/storage/queue/cloud-file.ts';
+import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { queueWriter } from '#node/storage/queue/queue-writer.ts';
+import type { CloudTests } from './cloud-adapter.ts';
+import type { BounceAnswer, CloudPort } from './cloud-port.ts';
+
+const ANSWER_WAIT_MS = 60_000; // As long as somebody looks at a page that works.
+const LOOK_MS = 250;
+const SEND_LOOKS_MS = 1000; // Four looks of node/mail/send/cloud-routes.ts; too few make the test fail, not pass.
+const ANSWERED = ['delivered', 'deferred', 'bounced', 'held'];
+
+type Request = Parameters<CloudPort['sendBounce']>[0];
+
+export function cloudTests(parts: PortParts, ask: AskGateways): CloudTests {
+  const { models, layout, settings } = parts;
+
+  function known(name: string) {
+    const server = models.cloudServers.get(name);
+    if (!server) throw new AdminRefusal('unknown', 'There is no mail server in the cloud of this name.');
+    return server;
+  }
+
+  /** The address, when the test is about such ones. */
+  function checked({ name, test, address: written }: Request): string {
+    const { domains } = known(name).settings;
+    const address = addressOf(written);
+    const isThere = domains.includes(address.slice(address.lastIndexOf('@') + 1));
+    if (isThere === (test === 'bounce-in')) return address;
+    throw new AdminRefusal(
+      'malformed',
+      isThere ? 'Enter an address outside your company.' : 'Enter an address whose mailbox is in this cloud.',
+    );
+  }
+
+  /** What was changed a moment ago is known to `send` before it is tried. */
+  async function published(way: string): Promise<void> {
+    const untilMs = performance.now() + ANSWER_WAIT_MS;
+    const isThere = (): boolean => readTextIfThere(layout.receiveCloud)?.includes(way) ?? false;
+    while (!isThere() && performance.now() < untilMs) await wait(LOOK_MS);
+    await wait(SEND_LOOKS_MS);
+  }
+
+  async function queued(server: string, to: string): Promise<QueueHeader> {
+    const { settings: there, certificate } = known(server);
+    const way = wayDigest(there, certificate?.certificate);
+    await published(way);
+    const nowMs = Date.now();
+    const id = randomBytes(8).toString('hex');
+    const spoolId = `${settings.node}.0.cloud-test-${id}`;
+    const header: QueueHeader = {
+      v: 1,
+      queueId: queueIdOf(spoolId, 0, [to]),
+      spoolId,
+      envelope: {
+        sender: null,
+        recipients: [{ address: to, notify: ['NEVER'] }],
+        body: '7BIT',
+        smtpUtf8: false,
+        requireTls: false,
+        dsn: {},
+      },
+      createdAtMs: nowMs,
+      zone: 'inside',
+      kind: 'notice',
+      traceId: spoolId,
+      cloud: { out: null, marks: {}, test: { server, way } },
+    };
+    const mail = buildNotice({
+      from: `MAILER-DAEMON@${known(server).settings.domains[0]}`,
+      to,
+      subject: 'Test of the mail gateway',
+      text: 'The mail gateway tries its way to the cloud with this mail. Nothing is to be done.',
+      nowMs,
+      messageId: `<${id}@${settings.hostname}>`,
+      kind: 'auto-generated',
+    });
+    const queue = queueWriter(layout);
+    try {
+      await queue.write([{ header, pieces: mail }]);
+    } finally {
+      await queue.close();
+    }
+    return header;
+  }
+
+  async function answerTo({ spoolId }: QueueHeader): Promise<BounceAnswer | null> {
+    for (const untilMs = performance.now() + ANSWER_WAIT_MS; performance.now() < untilMs; ) {
+      const told = await ask({ ask: 'parts', spoolIds: [spoolId] });
+      const mails = told.flatMap(({ sources }) => sources ?? []).flatMap((source) => source.mails);
+      const last = mails
+        .flatMap((mail) => mail.parts.sent)
+        .filter(({ event }) => ANSWERED.includes(event))
+        .at(-1);
+      if (last) return { taken: last.event === 'delivered', host: last.nextHop, answer: last.reply };
+      await wait(LOOK_MS);
+    }
+    return null;
+  }
+
+  return {
+    async sendBounce(request, by) {
+      const { name, test } = request;
+      const header = await queued(name, checked(request));
+      const answer = await answerTo(header);
+      if (answer?.taken) {
+        const command = { type: 'PassCloudTest', test, at: Date.now() } as const;
+        await perform(parts, cloudServerDecider, cloudServerStream(name), command, by);
+        return answer;
+      }
+      const reason = 'the test of the way to a cloud is over';
+      const removal = { command: 'delete', queueId: header.queueId, by: by.actor, reason } as const;
+      dropQueueCommand(layout, removal, Date.now());
+      return answer ?? { taken: false, host: '', answer: 'no answer within a minute' };
+    },
+    // Recorded by the mail line at the first such mail (node/mail/protect/cloud/note-arrival.ts).
+    checkArrival: async ({ name }) => known(name).passed.arrival !== undefined,
+  };
+}

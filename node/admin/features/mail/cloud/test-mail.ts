@@ -1,0 +1,88 @@
+/**
+ * What became of a mail that somebody sent to try the way between a cloud and the gateway, told from the trace. Pure.
+ */
+import { type AnswerHint, hintOf } from '#domain/mail/cloud-setup/answer-hints.ts';
+import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+
+/** `out`: written by somebody whose mailbox is in the cloud. `in`: written to one. */
+export const TEST_MAILS = ['out', 'in'] as const;
+export type TestMail = (typeof TEST_MAILS)[number];
+
+/**
+ * `nothing`: none has arrived. `sent-back`: by the gateway's own rules, as where the recipient has no key. `not-proven`: it did, but not as one from this customer. `again`: it came back to the gateway.
+ * `on-its-way`, `waits`: to be looked at once more; with `waits`, a server has put it off.
+ */
+export type TestState =
+  | 'nothing'
+  | 'not-proven'
+  | 'on-its-way'
+  | 'waits'
+  | 'held'
+  | 'returned'
+  | 'sent-back'
+  | 'again'
+  | 'passed';
+
+export interface TestFinding {
+  readonly state: TestState;
+  /** Of the mail that was found. */
+  readonly spoolId: string | null;
+  readonly atMs: number | null;
+  /** The server that was asked last, its answer, and what that means. */
+  readonly host: string;
+  readonly answer: string;
+  readonly hint: AnswerHint | null;
+}
+
+const NOTHING: TestFinding = {
+  state: 'nothing',
+  spoolId: null,
+  atMs: null,
+  host: '',
+  answer: '',
+  hint: null,
+};
+
+/** `mails`: all that fit the test, the newest first. */
+export function findingOf(test: TestMail, mails: readonly MailTrace[]): TestFinding {
+  const [newest] = mails;
+  if (!newest) return NOTHING;
+  const copies = newest.decision?.recipients.flatMap((one) => one.copies) ?? [];
+  const last = copies
+    .flatMap(({ attempts }) => attempts)
+    .toSorted((a, b) => a.atMs - b.atMs)
+    .at(-1);
+  const isRefused = last !== undefined && last.outcome !== 'delivered';
+  return {
+    state: stateOf(test, newest, mails, last?.outcome),
+    spoolId: newest.spoolId,
+    atMs: newest.atMs,
+    host: last?.host ?? '',
+    answer: last?.answer ?? '',
+    hint: isRefused ? hintOf(last.answer) : null,
+  };
+}
+
+function stateOf(
+  test: TestMail,
+  newest: MailTrace,
+  mails: readonly MailTrace[],
+  last: string | undefined,
+): TestState {
+  const isSame = ({ messageId }: MailTrace): boolean => messageId !== '' && messageId === newest.messageId;
+  if (mails.filter(isSame).length > 1) return 'again';
+  if (test === 'out' && newest.session?.zone !== 'inside') return 'not-proven';
+  switch (newest.state) {
+    case 'sent':
+      return 'passed';
+    case 'held':
+      return 'held';
+    case 'returned':
+      return last === undefined ? 'sent-back' : 'returned';
+    case 'deleted':
+      return 'returned';
+    case 'in-line':
+    case 'sending':
+      return last === 'deferred' ? 'waits' : 'on-its-way';
+  }
+}

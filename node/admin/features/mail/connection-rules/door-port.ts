@@ -1,0 +1,107 @@
+/** What the management may do about connections: rules, limits for all, a dry run, and what was refused. */
+import type { ConnectionRule } from '#domain/mail/connection-rules/connection-rule.ts';
+import type { ExplainedVisit } from '#domain/mail/connection-rules/explain-visit.ts';
+import type { ReceiveLimits } from '#domain/mail/connection-rules/receive-limits.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+
+export type LimitName = keyof ReceiveLimits;
+
+export interface LimitRow {
+  readonly name: LimitName;
+  /** That counts. */
+  readonly value: number | string | ReceiveLimits['dns'] | null;
+  readonly from: 'log' | 'settings';
+  /** Of `sealgate.yaml`, or the default where nothing stands there. */
+  readonly inSettings: number | string | null;
+}
+
+export interface DoorState {
+  readonly rules: readonly ConnectionRule[];
+  /** The same as YAML. */
+  readonly source: string;
+  /** Of the rules; given back with a change. */
+  readonly version: number;
+  readonly limits: readonly LimitRow[];
+  readonly listeners: readonly { readonly name: string; readonly zone: 'inside' | 'outside' }[];
+}
+
+export interface DoorProblem {
+  /** 1-based; null: of the whole. */
+  readonly line: number | null;
+  readonly path: string;
+  readonly message: string;
+}
+
+/** Mails of the last days that came in, and would not have with other rules. */
+export interface MissedMails {
+  readonly peer: string;
+  readonly listener: string;
+  readonly rule: string;
+  /** What the client would have been told. */
+  readonly refusal: string;
+  readonly mails: number;
+  readonly lastAtMs: number;
+}
+
+export interface DoorChange {
+  /** YAML. */
+  readonly source: string;
+  /** Absent: whatever is there is replaced. */
+  readonly version?: number | undefined;
+  /** Nothing is changed. */
+  readonly dryRun?: boolean | undefined;
+  /** Also when mail of the last days would have been refused. */
+  readonly anyway?: boolean | undefined;
+}
+
+export interface DoorChanged {
+  readonly done: boolean;
+  readonly problems: readonly DoorProblem[];
+  readonly missed: readonly MissedMails[];
+}
+
+export interface DoorQuestion {
+  readonly peer: string;
+  /** Absent: each. */
+  readonly listener?: string | undefined;
+  readonly localAddress?: string | undefined;
+  readonly localPort?: number | undefined;
+  /** Empty: a report. */
+  readonly sender?: string | undefined;
+  readonly recipient?: string | undefined;
+  readonly isSecure?: boolean | undefined;
+  /** Rules that are not in force. */
+  readonly source?: string | undefined;
+}
+
+export interface DoorAnswer extends ExplainedVisit {
+  readonly listener: string;
+  readonly zone: 'inside' | 'outside';
+  /** Null: none fits. */
+  readonly rule: ConnectionRule | null;
+}
+
+export interface RefusedRow {
+  readonly atMs: number;
+  readonly peer: string;
+  readonly listener: string;
+  /** Empty: not said yet, or a report. */
+  readonly sender: string;
+  readonly recipient: string;
+  readonly reply: string;
+  /** Null: no rule had a part in it. */
+  readonly rule: string | null;
+}
+
+export interface DoorPort {
+  state(): Promise<DoorState>;
+  setRules(change: DoorChange, by: Actor): Promise<DoorChanged>;
+  /** Null takes a limit back to `sealgate.yaml`; what is absent stays. */
+  setLimits(
+    limits: { readonly [K in LimitName]?: ReceiveLimits[K] | null | undefined },
+    by: Actor,
+  ): Promise<void>;
+  explain(question: DoorQuestion): Promise<readonly DoorAnswer[]>;
+  /** Of this gateway, newest first. */
+  refused(): Promise<readonly RefusedRow[]>;
+}

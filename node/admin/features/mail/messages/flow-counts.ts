@@ -1,0 +1,102 @@
+/**
+ * What one line of a trace journal adds to the counts of the mail flow, and what it says in the operators' log. Pure.
+ *
+ * Every word is of a fixed list: no address gets into a count, or into such a line of the log.
+ */
+import type { Verdict } from '#domain/mail/verdict.ts';
+import { directionOf } from '#domain/policy/facts.ts';
+import type { MailReport, RecipientReport } from '#node/mail/protect/pipeline/report.ts';
+import type { SendTraceRecord } from '#node/mail/send/send-trace.ts';
+import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
+import { type LeftAs, leftAs } from './trace-terms.ts';
+
+export const COUNTED_JOURNALS = ['receive', 'protect', 'send'] as const;
+export type CountedJournal = (typeof COUNTED_JOURNALS)[number];
+
+/**
+ * By their keys: `received <zone>`, `refused`, `decided <direction> <protection> <outcome>` for each recipient, `sent <outcome>` for
+ * each attempt.
+ */
+export type FlowCounts = Record<string, number>;
+
+export interface CountedLine {
+  readonly atMs: number;
+  readonly keys: readonly string[];
+  /** Of a delivery: since the mail began to arrive. */
+  readonly transitMs: number | null;
+  readonly told: { readonly message: string; readonly facts: object } | null;
+}
+
+export type IsOurs = (address: string) => boolean;
+
+interface Received {
+  readonly event: 'received' | 'refused';
+  readonly spoolId: string | null;
+  readonly zone: string;
+  readonly listener: string;
+  readonly sizeBytes: number;
+}
+
+const OUTCOMES: Readonly<Record<RecipientReport['end'], string>> = {
+  delivered: 'passed',
+  hold: 'held',
+  'back-to-sender': 'returned',
+  deleted: 'deleted',
+};
+
+/** Null: it counts for nothing, or is torn by a crash. */
+export function countedLine(journal: CountedJournal, line: string, isOurs: IsOurs): CountedLine | null {
+  try {
+    // Without a schema, which would cost more than all the rest: the gateway has written it itself.
+    const record = JSON.parse(line);
+    if (typeof record.atMs !== 'number') return null;
+    const counted =
+      journal === 'receive' ? received(record) : journal === 'send' ? sent(record) : decided(record, isOurs);
+    return counted && { atMs: record.atMs, transitMs: null, told: null, ...counted };
+  } catch {
+    return null;
+  }
+}
+
+type Counted = (Pick<CountedLine, 'keys'> & Partial<CountedLine>) | null;
+
+function received({ event, spoolId, zone, listener, sizeBytes }: Received): Counted {
+  if (event === 'refused') return { keys: ['refused'] };
+  if (event !== 'received') return null;
+  const facts = { spoolId, zone, listener, sizeBytes };
+  return { keys: [`received ${zone}`], told: { message: 'mail received', facts } };
+}
+
+function decided(report: MailReport & { readonly event: string }, isOurs: IsOurs): Counted {
+  if (report.event !== 'decided') return null;
+  const { spoolId, zone, verdict, position } = report;
+  const results = report.recipients.map(({ recipient, end, copies }) => {
+    const direction = zone === undefined ? 'unknown' : directionOf(zone, isOurs(recipient));
+    const copy = copies.find(({ deliverTo }) => deliverTo === recipient) ?? copies[0];
+    const left = copy === undefined ? 'none' : leftAs(copy.protection);
+    return `${direction} ${direction === 'incoming' ? cameAs(verdict, left) : left} ${OUTCOMES[end]}`;
+  });
+  const facts = { spoolId, position, results: [...new Set(results)] };
+  return { keys: results.map((result) => `decided ${result}`), told: { message: 'mail decided', facts } };
+}
+
+/** What protected it on its way here. A signature counts only when it holds. */
+function cameAs({ layers, writtenIn, signature }: Verdict, left: LeftAs | 'none'): LeftAs | 'none' {
+  if (writtenIn) return writtenIn.place === 'portal' ? 'pdf' : 'webmail';
+  const encrypted = layers.find((layer) => layer.kind === 'encrypted');
+  if (encrypted) return encrypted.technology;
+  if (signature === 'valid' || signature === 'gateway') return 'signed';
+  return left === 'none' && layers.length === 0 ? 'none' : 'clear';
+}
+
+function sent({ event, atMs, traceId, queueId, reply, tls, attempts }: SendTraceRecord): Counted {
+  if (event !== 'delivered' && event !== 'deferred' && event !== 'bounced') return null;
+  const beganMs = event === 'delivered' ? spooledAtMs(traceId) : null;
+  // The text of an answer may name the recipient.
+  const code = /^[2-5]\d\d(?=[ -]|$)(?:[ -]\d\.\d{1,3}\.\d{1,3})?/.exec(reply)?.[0].replace('-', ' ');
+  return {
+    keys: [`sent ${event}`],
+    transitMs: beganMs === null ? null : Math.max(0, atMs - beganMs),
+    told: { message: `mail ${event}`, facts: { spoolId: traceId, queueId, code, tls, attempts } },
+  };
+}

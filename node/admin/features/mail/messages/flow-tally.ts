@@ -1,0 +1,153 @@
+/**
+ * Counts the mail flow of this gateway from its trace journals, so that the mail line has no work with it: totals for the metrics,
+ * hours for the plots. A question costs the same however many mails there were.
+ *
+ * Counts and the places in the journals up to which they reach are saved together, so a crash counts nothing twice. Without that file
+ * the journals are counted from their beginning.
+ */
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { z } from 'zod';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { readSaved } from '#node/platform/files/read-saved.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { newLines } from '#node/storage/trace/journal-tail.ts';
+import {
+  COUNTED_JOURNALS,
+  type CountedJournal,
+  type CountedLine,
+  countedLine,
+  type FlowCounts,
+  type IsOurs,
+} from './flow-counts.ts';
+import { type FlowQuestion, type FlowStep, HOUR_MS, mergeStep } from './flow-steps.ts';
+
+const FOLLOW_MS = 2_000; // So late a mail stands in the operators' log.
+const SAVE_MS = 60_000; // A crash costs reading a minute's lines again.
+const HOURS_KEPT = 32 * 24; // The longest plot, in any time zone.
+
+/** From a mail that passes at once to one that waits for days. */
+export const TRANSIT_BOUNDS_SECONDS = [0.1, 0.25, 0.5, 1, 2.5, 5, 15, 60, 300, 1800, 3600, 21_600, 86_400];
+
+const counts = z.record(z.string(), z.number());
+const tallySchema = z.object({
+  tails: z.record(z.string(), z.object({ inode: z.number(), offset: z.number(), newestMs: z.number() })),
+  totals: counts,
+  /** `within`: by bound in seconds, how many deliveries took no longer. */
+  transit: z.object({ within: counts, count: z.number(), sumMs: z.number() }),
+  hours: z.record(z.string(), z.object({ counts, queueAgeMs: z.number().nullable() })),
+});
+type Tally = z.infer<typeof tallySchema>;
+
+export type FlowTotals = Readonly<Pick<Tally, 'totals' | 'transit'>>;
+
+export interface FlowTally {
+  totals(): Promise<FlowTotals>;
+  steps(question: FlowQuestion): Promise<FlowStep[]>;
+  /** Of the oldest mail in the queue, now; the journals do not tell it. */
+  noteQueueAge(atMs: number, ageMs: number): void;
+  close(): Promise<void>;
+}
+
+export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTally {
+  const path = join(layout.web, 'flow.json');
+  const saved = readSaved(path, tallySchema);
+  const tally = saved ?? { tails: {}, totals: {}, transit: { within: {}, count: 0, sumMs: 0 }, hours: {} };
+  const tellsFromMs = saved ? 0 : performance.timeOrigin; // The log is no place for the last 90 days.
+  let savedAtMs = performance.now();
+  let isChanged = false;
+  let hasIdleHours = false;
+  let turn: Promise<void> = Promise.resolve();
+
+  async function takeIn(journal: CountedJournal): Promise<void> {
+    const from = tally.tails[journal] ?? null;
+    let countedUntilMs: number | undefined;
+    let newestMs = from?.newestMs ?? 0;
+    for (const { lines, checkpoint } of newLines(layout.trace, journal, from)) {
+      // Another file may be a copy of the one that was counted, as after a move of the data folder.
+      countedUntilMs ??= checkpoint.inode === from?.inode ? 0 : newestMs;
+      for (const line of lines) {
+        const counted = countedLine(journal, line, isOurs);
+        if (counted === null || counted.atMs < countedUntilMs) continue;
+        add(tally, counted);
+        const { atMs, told } = counted;
+        newestMs = Math.max(newestMs, atMs + 1);
+        if (told && atMs >= tellsFromMs) log.info({ ...told.facts, atMs }, told.message);
+      }
+      tally.tails[journal] = { ...checkpoint, newestMs };
+      isChanged = true;
+      await nextTurn();
+    }
+  }
+
+  function catchUp(): Promise<void> {
+    const run = async (): Promise<void> => {
+      for (const journal of COUNTED_JOURNALS) await takeIn(journal);
+    };
+    turn = turn.then(run, run);
+    return turn;
+  }
+
+  function save(): void {
+    savedAtMs = performance.now();
+    if (!isChanged) return;
+    const oldest = Date.now() / HOUR_MS - HOURS_KEPT;
+    for (const hour of Object.keys(tally.hours)) if (Number(hour) < oldest) delete tally.hours[hour];
+    writeDurable(path, JSON.stringify(tally));
+    isChanged = false;
+  }
+
+  const complain = (error: Error): void => log.error({ error: error.message }, 'mail flow not counted');
+  const follow = async (): Promise<void> => {
+    await catchUp();
+    if (performance.now() - savedAtMs > SAVE_MS) save();
+  };
+  const stop = keepLooking(FOLLOW_MS, follow, complain);
+  return {
+    totals: () => catchUp().then(() => tally),
+    steps: (question) => catchUp().then(() => stepsOf(tally, question)),
+    noteQueueAge(atMs, ageMs) {
+      const hour = hourOf(tally, atMs);
+      if (hour.queueAgeMs !== null && hour.queueAgeMs >= ageMs) return;
+      hour.queueAgeMs = ageMs;
+      // That the queue was empty for one more hour is saved with the next mail, or at the end: an idle gateway writes nothing.
+      if (ageMs > 0) isChanged = true;
+      else hasIdleHours = true;
+    },
+    close() {
+      isChanged ||= hasIdleHours;
+      return stop().then(catchUp).then(save).catch(complain);
+    },
+  };
+}
+
+function hourOf({ hours }: Tally, atMs: number): Tally['hours'][string] {
+  const hour = Math.floor(atMs / HOUR_MS);
+  hours[hour] ??= { counts: {}, queueAgeMs: null };
+  return hours[hour];
+}
+
+function count(counts: FlowCounts, key: string | number): void {
+  counts[key] = (counts[key] ?? 0) + 1;
+}
+
+function add(tally: Tally, { atMs, keys, transitMs }: CountedLine): void {
+  const hour = hourOf(tally, atMs);
+  for (const key of keys) {
+    count(tally.totals, key);
+    count(hour.counts, key);
+  }
+  if (transitMs === null) return;
+  const { transit } = tally;
+  transit.count += 1;
+  transit.sumMs += transitMs;
+  for (const bound of TRANSIT_BOUNDS_SECONDS) if (transitMs <= bound * 1000) count(transit.within, bound);
+}
+
+function stepsOf({ hours }: Tally, { firstHour, stepHours, steps }: FlowQuestion): FlowStep[] {
+  return Array.from({ length: steps }, (_, step) =>
+    mergeStep(Array.from({ length: stepHours }, (__, hour) => hours[firstHour + step * stepHours + hour])),
+  );
+}

@@ -1,0 +1,176 @@
+/**
+ * Finds mails in the trace journals by who, when, how and why (trace-search.ts).
+ *
+ * The index is a LevelDB of its own that can be thrown away: it is made again from the journals, also when its FORMAT is another
+ * one. New lines are taken in every FOLLOW_MS and before each question, so an answer is never older than the journals.
+ *
+ * Keys: `mail!<id>` → parts; `time!<moment>`; `term!<field>!<value>` NUL `<moment>` for each term of trace-terms.ts;
+ * `tail!<journal>` → checkpoint, written in one batch with what was read up to it.
+ */
+
+import { mkdirSync } from 'node:fs';
+import { ClassicLevel } from 'classic-level';
+import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { JOURNALS } from '#node/storage/trace/journal.ts';
+import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
+import { withRecords } from './trace-parts.ts';
+import type { Store } from './trace-postings.ts';
+import { type MailParts, NO_PARTS, readTraceLine, type TraceRecord } from './trace-records.ts';
+import { searchTraces, type TraceFinds, type TraceSearch, termPrefix } from './trace-search.ts';
+import { idOf, momentOf, timeText } from './trace-story.ts';
+import { termsOf } from './trace-terms.ts';
+
+const FORMAT = '2'; // Of the keys.
+const FOLLOW_MS = 2_000; // Only so that a question after a quiet night finds little left to read.
+const PRUNE_ROWS_MAX = 20_000; // Of one reading: while it lasts, LevelDB keeps what is deleted.
+const DAY_MS = 86_400_000;
+const PRUNE_EVERY_MS = 3_600_000;
+
+export interface KnownParts {
+  readonly spoolId: string;
+  readonly parts: MailParts;
+}
+
+export interface TraceIndex {
+  find(request: TraceSearch): Promise<TraceFinds>;
+  /** Of these mails, what is known here; one of which nothing is known is left out. */
+  parts(spoolIds: readonly string[]): Promise<readonly KnownParts[]>;
+  close(): Promise<void>;
+}
+
+export interface TraceFolders {
+  /** Of the journals. */
+  readonly journals: string;
+  /** Of the index. */
+  readonly index: string;
+}
+
+type Write = { type: 'put'; key: string; value: string } | { type: 'del'; key: string };
+
+function indexKeys(parts: MailParts, spoolId: string): string[] {
+  const moment = momentOf(parts, spoolId);
+  return [`time!${moment}`, ...[...termsOf(parts)].map((term) => termPrefix(term) + moment)];
+}
+
+export async function openTraceIndex(
+  folders: TraceFolders,
+  log: Log,
+  keptDays = KEPT_DAYS_MAX,
+): Promise<TraceIndex> {
+  mkdirSync(folders.index, { recursive: true, mode: FOLDER_MODE });
+  const store: Store = new ClassicLevel(folders.index);
+  await store.open();
+  if ((await store.get('format')) !== FORMAT) {
+    await store.clear();
+    await store.put('format', FORMAT);
+  }
+  let catching: Promise<void> | null = null;
+
+  /** One at a time; who asks meanwhile waits for a run that began after the question. */
+  async function catchUp(): Promise<void> {
+    if (catching) await catching.catch(() => {});
+    catching ??= takeIn(store, folders.journals).finally(() => {
+      catching = null;
+    });
+    await catching;
+  }
+  const follow = setInterval(() => {
+    catchUp().catch((error: Error) => log.error({ error: error.message }, 'trace journals cannot be read'));
+  }, FOLLOW_MS);
+  const pruning = setInterval(() => {
+    prune(store, Date.now() - keptDays * DAY_MS).catch((error: Error) =>
+      log.error({ error: error.message }, 'trace index cannot be pruned'),
+    );
+  }, PRUNE_EVERY_MS);
+  follow.unref();
+  pruning.unref();
+
+  return {
+    async find(request) {
+      await catchUp();
+      return searchTraces(store, request);
+    },
+    async parts(spoolIds) {
+      await catchUp();
+      const stored = await store.getMany(spoolIds.map((id) => `mail!${id}`));
+      return spoolIds.flatMap((spoolId, i) =>
+        stored[i] === undefined ? [] : [{ spoolId, parts: JSON.parse(stored[i]) as MailParts }],
+      );
+    },
+    async close() {
+      clearInterval(follow);
+      clearInterval(pruning);
+      await catching?.catch(() => {});
+      await store.close();
+    },
+  };
+}
+
+/** Piece by piece of all journals side by side: what they tell of one mail becomes one write. */
+async function takeIn(store: Store, folder: string): Promise<void> {
+  const tails = await Promise.all(
+    JOURNALS.map(async (journal) => {
+      const stored = await store.get(`tail!${journal}`);
+      const from = stored === undefined ? null : (JSON.parse(stored) as TailCheckpoint);
+      return { journal, pieces: newLines(folder, journal, from) };
+    }),
+  );
+  try {
+    for (;;) {
+      const records: TraceRecord[] = [];
+      const marks: Write[] = [];
+      for (const { journal, pieces } of tails) {
+        const next = pieces.next();
+        if (next.done) continue;
+        const { lines, checkpoint } = next.value;
+        records.push(...lines.flatMap((line) => readTraceLine(journal, line) ?? []));
+        marks.push({ type: 'put', key: `tail!${journal}`, value: JSON.stringify(checkpoint) });
+      }
+      if (marks.length === 0) return;
+      await writeAll(store, [...(await writesOf(store, records)), ...marks]);
+    }
+  } finally {
+    for (const { pieces } of tails) pieces.return(undefined); // Closes its files.
+  }
+}
+
+/** All or none. Given as a list, each would be copied twice on its way. */
+async function writeAll(store: Store, writes: readonly Write[]): Promise<void> {
+  const batch = store.batch();
+  for (const write of writes) {
+    if (write.type === 'put') batch.put(write.key, write.value);
+    else batch.del(write.key);
+  }
+  await batch.write();
+}
+
+async function writesOf(store: Store, records: readonly TraceRecord[]): Promise<Write[]> {
+  const mails = [...Map.groupBy(records, (record) => record.spoolId)];
+  const stored = await store.getMany(mails.map(([id]) => `mail!${id}`));
+  const writes: Write[] = [];
+  for (const [i, [id, own]] of mails.entries()) {
+    const old = stored[i] ? (JSON.parse(stored[i]) as MailParts) : null;
+    const parts = withRecords(old ?? NO_PARTS, own);
+    const keys = new Set(indexKeys(parts, id));
+    const known = new Set(old ? indexKeys(old, id) : []);
+    for (const key of known) if (!keys.has(key)) writes.push({ type: 'del', key });
+    for (const key of keys) if (!known.has(key)) writes.push({ type: 'put', key, value: '' });
+    writes.push({ type: 'put', key: `mail!${id}`, value: JSON.stringify(parts) });
+  }
+  return writes;
+}
+
+async function prune(store: Store, beforeMs: number): Promise<void> {
+  const end = `time!${timeText(beforeMs)}`;
+  let rows = 0;
+  for await (const key of store.keys({ gt: 'time!', lt: end, limit: PRUNE_ROWS_MAX })) {
+    rows += 1;
+    const id = idOf(key.slice('time!'.length));
+    const stored = await store.get(`mail!${id}`);
+    const keys = stored === undefined ? [key] : [key, ...indexKeys(JSON.parse(stored) as MailParts, id)];
+    await store.batch([...keys, `mail!${id}`].map((k) => ({ type: 'del' as const, key: k })));
+  }
+  if (rows === PRUNE_ROWS_MAX) await prune(store, beforeMs);
+}

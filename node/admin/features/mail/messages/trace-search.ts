@@ -1,0 +1,263 @@
+/**
+ * Answers one search from the store of the trace index: each filter and each word is a list of moments (trace-postings.ts), and
+ * a mail fits when it is in all of them.
+ *
+ * A word is an id or the beginning of one, an address, a domain, a message id, a server, or the beginning of one of these. One
+ * that begins very many things is no list: the mails that fit the rest are looked at one by one.
+ */
+import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import type { MailState } from './trace-model.ts';
+import {
+  anyOf,
+  type Direction,
+  directionOf,
+  inAll,
+  listedPostings,
+  type Postings,
+  type Store,
+  storedPostings,
+} from './trace-postings.ts';
+import type { MailParts } from './trace-records.ts';
+import { idOf, momentOf, timeText } from './trace-story.ts';
+import {
+  bareMessageId,
+  type LeftWord,
+  leftTerms,
+  type TermField,
+  termOf,
+  termsOf,
+  WORD_FIELDS,
+} from './trace-terms.ts';
+
+/** All that is given has to fit. */
+export interface TraceSearch {
+  /** Words; empty = any mail. */
+  readonly search: string;
+  readonly state: MailState | null;
+  /** `next` of the page before; null = the first page. */
+  readonly before: string | null;
+  /** Absent: newest first. */
+  readonly isOldestFirst?: true | undefined;
+  readonly limit: number;
+  /** An address, its beginning, or `@domain`. */
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+  /** Its name, or how it begins. */
+  readonly rule?: string | undefined;
+  readonly left?: LeftWord | undefined;
+  /** Of the next hop: its name or address, or how it begins. */
+  readonly server?: string | undefined;
+  readonly sinceMs?: number | undefined;
+  readonly untilMs?: number | undefined;
+}
+
+/** Which mails fit, by their moments, in the order that was asked for; `next` goes on beyond them, null = there are no more. */
+export interface TraceFinds {
+  readonly moments: readonly string[];
+  readonly next: string | null;
+}
+
+const STEPS_MAX = 40_000; // Some 200 ms of jumps and looks; whoever asks gets a cursor to go on from.
+const LOOKED_AT_ONCE = 64;
+const LOOK_STEPS = 8; // Reading a mail costs as much as so many jumps.
+const TERMS_MAX = 40; // Different ones that begin with a word and are read side by side.
+const BEGUN_MAX = 4_000; // Keys of more terms than that, which are put in order of time.
+const IDS_MAX = 2_000; // Of mails whose id begins so, which are read at once.
+const WORDS_MAX = 8;
+const NEWEST = 'g'; // Above every hex digit.
+/** The gateway, its epoch, and some of the mail's own part (node/storage/spool/spool-id.ts). */
+const BEGINS_LIKE_AN_ID = /^[a-z0-9][a-z0-9-]*\.\d+\.[0-9A-Z]+$/;
+
+export const termPrefix = (term: string): string => `term!${term}\u0000`;
+
+/** `postings` null: too many begin with it, so that each mail is looked at. */
+interface Filter {
+  readonly postings: Postings | null;
+  readonly fits: (terms: ReadonlySet<string>, spoolId: string) => boolean;
+}
+
+/** The store, as one search goes through it. */
+interface Reading {
+  readonly store: Store;
+  readonly direction: Direction;
+}
+
+/** Whether a moment lies in the time that a search asks for. */
+export const isInTime = ({ sinceMs, untilMs }: TraceSearch, moment: string): boolean =>
+  (sinceMs === undefined || moment > timeText(sinceMs)) &&
+  (untilMs === undefined || moment < timeText(untilMs + 1));
+
+/** Whether a search finds a mail by these terms, or by its id. */
+export function foundByTerms(request: TraceSearch, spoolId: string, terms: ReadonlySet<string>): boolean {
+  const { state, from, to, rule, left, server, search } = request;
+  const begins = (fields: readonly TermField[], text: string): boolean => {
+    const begun = fields.flatMap((field) => [text, `@${text}`].map((one) => termOf(field, one)));
+    return [...terms].some((term) => begun.some((one) => term.startsWith(one)));
+  };
+  const given: [TermField, string | undefined][] = [
+    ['from', from],
+    ['to', to],
+    ['rule', rule],
+    ['server', server],
+  ];
+  return (
+    (state === null || terms.has(termOf('state', state))) &&
+    (!left || leftTerms(left).some((term) => terms.has(term))) &&
+    given.every(([field, text = '']) => text.trim() === '' || begins([field], text.trim())) &&
+    wordsIn(search).every((word) => spoolId.startsWith(spoolIdIn(word) ?? word) || begins(WORD_FIELDS, word))
+  );
+}
+
+export async function searchTraces(store: Store, request: TraceSearch): Promise<TraceFinds> {
+  const direction = directionOf(request);
+  const filters = await filtersOf({ store, direction }, request);
+  const { before, limit, sinceMs, untilMs } = request;
+  const until = untilMs === undefined ? NEWEST : timeText(untilMs + 1);
+  const oldest = sinceMs === undefined ? '' : timeText(sinceMs);
+  const lists = filters.flatMap(({ postings }) => postings ?? []);
+  const looked = filters.filter(({ postings }) => postings === null);
+  const all = lists.length > 0 ? lists : [storedPostings(store, 'time!', direction)];
+  const steps = { left: STEPS_MAX };
+  const edge = request.isOldestFirst ? oldest : until;
+  const start = before !== null && direction.compare(before, edge) > 0 ? before : edge;
+  const moments: string[] = [];
+  let batch: string[] = [];
+  /** Looks at those that are in all lists; the cursor when there is no room for more. */
+  const take = async (): Promise<string | null> => {
+    const fitting = looked.length === 0 ? batch : await fittingOf(store, batch, looked);
+    steps.left -= looked.length === 0 ? 0 : batch.length * LOOK_STEPS;
+    batch = [];
+    moments.push(...fitting.slice(0, limit - moments.length));
+    return moments.length >= limit ? (moments.at(-1) as string) : null;
+  };
+  try {
+    for await (const { moment, fits } of inAll(all, start, direction, steps)) {
+      if (!isInTime(request, moment)) break;
+      if (fits) batch.push(moment);
+      const isLast = steps.left <= 0;
+      if (!isLast && batch.length < (looked.length === 0 ? limit : LOOKED_AT_ONCE)) continue;
+      const end = await take();
+      // What was not compared with all lists comes first the next time.
+      if (end !== null || steps.left <= 0)
+        return { moments, next: end ?? (fits ? moment : direction.justBefore(moment)) };
+    }
+    return { moments, next: await take() };
+  } finally {
+    for (const postings of all) await postings.close();
+  }
+}
+
+async function fittingOf(
+  store: Store,
+  moments: readonly string[],
+  filters: readonly Filter[],
+): Promise<string[]> {
+  const stored = await store.getMany(moments.map((moment) => `mail!${idOf(moment)}`));
+  return moments.filter((moment, i) => {
+    const mail = stored[i];
+    const terms = mail === undefined ? new Set<string>() : termsOf(JSON.parse(mail) as MailParts);
+    return filters.every(({ fits }) => fits(terms, idOf(moment)));
+  });
+}
+
+async function filtersOf(reading: Reading, request: TraceSearch): Promise<Filter[]> {
+  const { state, from, to, rule, left, server } = request;
+  const filters: Filter[] = [];
+  if (state !== null) filters.push(exactly(reading, [termOf('state', state)]));
+  if (left) filters.push(exactly(reading, leftTerms(left)));
+  const given: [TermField, string | undefined][] = [
+    ['from', from],
+    ['to', to],
+    ['rule', rule],
+    ['server', server],
+  ];
+  for (const [field, text = ''] of given) {
+    if (text.trim() !== '') filters.push(await beginning(reading, [field], text.trim()));
+  }
+  for (const word of wordsIn(request.search)) {
+    filters.push((await byId(reading, word)) ?? (await beginning(reading, WORD_FIELDS, word)));
+  }
+  return filters;
+}
+
+/** As people paste them: `Message-ID: <…>`, `Ann <ann@example.org>`. */
+function wordsIn(search: string): string[] {
+  return search
+    .replace(/\bmessage-id:/i, ' ')
+    .split(/\s+/)
+    .map((word) => bareMessageId(word.replace(/[,;]+$/, '')))
+    .filter((word) => word !== '')
+    .slice(0, WORDS_MAX);
+}
+
+function exactly({ store, direction }: Reading, terms: readonly string[]): Filter {
+  return {
+    postings: anyOf(
+      terms.map((term) => storedPostings(store, termPrefix(term), direction)),
+      direction,
+    ),
+    fits: (found) => terms.some((term) => found.has(term)),
+  };
+}
+
+/** Whole terms go before those that only begin so: an address is not the beginning of another one. */
+async function beginning(reading: Reading, fields: readonly TermField[], text: string): Promise<Filter> {
+  const { store, direction } = reading;
+  const texts = text.includes('@') ? [text] : [text, `@${text}`];
+  const begun = fields.flatMap((field) => texts.map((one) => termOf(field, one)));
+  const whole: string[] = [];
+  for (const term of begun) if (await isKnown(store, term)) whole.push(term);
+  if (whole.length > 0) return exactly(reading, whole);
+  const fits = (found: ReadonlySet<string>): boolean =>
+    [...found].some((one) => begun.some((term) => one.startsWith(term)));
+  const terms = await termsBehind(store, begun);
+  if (terms !== null) return { ...exactly(reading, terms), fits };
+  const moments: string[] = [];
+  for (const term of begun) {
+    const range = { gte: `term!${term}`, lt: `term!${term}\uffff`, limit: BEGUN_MAX - moments.length + 1 };
+    for (const key of await store.keys(range).all()) moments.push(key.slice(key.indexOf('\u0000') + 1));
+    if (moments.length > BEGUN_MAX) return { postings: null, fits };
+  }
+  return { postings: listedPostings(moments, direction), fits };
+}
+
+/** The different terms that begin so, jumping from one to the next; null: they are too many to be read side by side. */
+async function termsBehind(store: Store, begun: readonly string[]): Promise<string[] | null> {
+  const terms: string[] = [];
+  for (const beginning of begun) {
+    const keys = store.keys({ gte: `term!${beginning}`, lt: `term!${beginning}\uffff` });
+    try {
+      for (let key = await keys.next(); key !== undefined; key = await keys.next()) {
+        const term = key.slice('term!'.length, key.indexOf('\u0000'));
+        terms.push(term);
+        if (terms.length > TERMS_MAX) return null;
+        keys.seek(`term!${term}\u0001`);
+      }
+    } finally {
+      await keys.close();
+    }
+  }
+  return terms;
+}
+
+async function isKnown(store: Store, term: string): Promise<boolean> {
+  const prefix = termPrefix(term);
+  const [first] = await store.keys({ gt: prefix, lt: `${prefix}\uffff`, limit: 1 }).all();
+  return first !== undefined;
+}
+
+/** Of the mail, of what was made of it, or the beginning of one; null: the word is none. */
+async function byId({ store, direction }: Reading, word: string): Promise<Filter | null> {
+  const id = spoolIdIn(word) ?? word;
+  const stored = await store.get(`mail!${id}`);
+  const found: [string, string][] = stored === undefined ? [] : [[id, stored]];
+  if (found.length === 0 && BEGINS_LIKE_AN_ID.test(word)) {
+    const range = { gte: `mail!${word}`, lt: `mail!${word}\uffff`, limit: IDS_MAX + 1 };
+    for (const [key, value] of await store.iterator(range).all())
+      found.push([key.slice('mail!'.length), value]);
+  }
+  if (found.length === 0) return null;
+  if (found.length > IDS_MAX) return { postings: null, fits: (_, spoolId) => spoolId.startsWith(word) };
+  const moments = found.map(([one, value]) => momentOf(JSON.parse(value) as MailParts, one));
+  return { postings: listedPostings(moments, direction), fits: () => true };
+}

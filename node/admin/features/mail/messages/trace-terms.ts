@@ -1,0 +1,78 @@
+/** By what a mail can be found: terms of a field and a value, in lower case. Pure. */
+import { stateOf } from './trace-model.ts';
+import type { MailParts } from './trace-records.ts';
+import { traceOf } from './trace-story.ts';
+
+/** How a copy left. `untouched`: as it came, perhaps protected by its sender. */
+export const LEFT_AS = ['smime', 'openpgp', 'pdf', 'webmail', 'signed', 'clear', 'untouched'] as const;
+export type LeftAs = (typeof LEFT_AS)[number];
+
+/** What a search can name: one way, or all in which this gateway encrypted nothing. */
+export const LEFT_WORDS = [...LEFT_AS, 'unencrypted'] as const;
+export type LeftWord = (typeof LEFT_WORDS)[number];
+
+export const leftTerms = (word: LeftWord): string[] => {
+  const ways: readonly LeftAs[] = word === 'unencrypted' ? ['signed', 'clear', 'untouched'] : [word];
+  return ways.map((way) => termOf('left', way));
+};
+
+/** `from`, `to`: an address, or `@` and its domain. `server`: the next one's name or address. */
+export type TermField = 'from' | 'to' | 'message' | 'server' | 'rule' | 'left' | 'state';
+
+/** Those that a word without a field may mean. */
+export const WORD_FIELDS: readonly TermField[] = ['from', 'to', 'message', 'server'];
+
+const VALUE_CHARS_MAX = 320; // The longest address; a key of the store is no place for a novel.
+const SERVER = /^(?<name>[^[\]]*?)(?:\[(?<address>[^\]]+)\])?(?::\d+)?$/;
+
+export const termOf = (field: TermField, value: string): string => `${field}!${cleaned(value)}`;
+
+/** As people paste it: with angle brackets, or without. */
+export const bareMessageId = (text: string): string => text.trim().replace(/^<|>$/g, '');
+
+export function termsOf(parts: MailParts): Set<string> {
+  const { received, decided, sent } = parts;
+  const sender = received?.sender ?? decided?.sender ?? null;
+  const recipients = new Set([
+    ...(received?.recipients ?? []),
+    ...(decided?.recipients.flatMap((r) => [r.recipient, ...r.copies.map(({ deliverTo }) => deliverTo)]) ??
+      []),
+  ]);
+  const terms = new Set([termOf('state', stateOf(traceOf('', parts).decision))]);
+  const add = (field: TermField, value: string | null | undefined): void => {
+    if (value) terms.add(termOf(field, value));
+  };
+  const addAddress = (field: 'from' | 'to', address: string): void => {
+    add(field, address);
+    add(field, address.slice(address.lastIndexOf('@')));
+  };
+  if (sender !== null) addAddress('from', sender);
+  for (const address of recipients) addAddress('to', address);
+  add('message', bareMessageId(decided?.messageId ?? ''));
+  for (const { rule, copies } of decided?.recipients ?? []) {
+    add('rule', rule);
+    for (const { protection } of copies) add('left', leftAs(protection));
+  }
+  for (const { nextHop } of sent) {
+    const { name, address } = SERVER.exec(nextHop)?.groups ?? {};
+    add('server', name);
+    add('server', address);
+  }
+  return terms;
+}
+
+/** Of the word that the line wrote (node/mail/protect/pipeline/relay.ts). */
+export function leftAs(protection: string): LeftAs {
+  if (protection.startsWith('pdf')) return 'pdf';
+  if (protection === 'webmail') return 'webmail';
+  if (protection.endsWith('encrypted')) return protection.startsWith('openpgp') ? 'openpgp' : 'smime';
+  if (protection.endsWith('signed')) return 'signed';
+  return protection === 'clear' ? 'clear' : 'untouched';
+}
+
+function cleaned(value: string): string {
+  return value
+    .toLowerCase()
+    .replace(/[\u0000-\u001f\uffff]/g, '')
+    .slice(0, VALUE_CHARS_MAX);
+}

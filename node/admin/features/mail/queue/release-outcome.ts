@@ -1,0 +1,74 @@
+/** Waits until a quarantined message has been processed again, and finds out where it went. */
+import { setTimeout as wait } from 'node:timers/promises';
+import type { HeldTraces } from '#node/admin/features/mail/messages/held-traces.ts';
+import { causeOf } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { isBeingReleased } from '#node/storage/spool/hold-folder.ts';
+import { heldRow, heldRows } from './held-mails.ts';
+import type { HeldRow, ReleaseOutcome } from './queue-port.ts';
+
+const TIMEOUT_MS = 7000; // Below the time that another gateway waits for this one.
+const POLL_MS = 100;
+
+/** The pipeline's results for a recipient, least favourable first. */
+const ENDS = [
+  ['deleted', 'deleted'],
+  ['back-to-sender', 'bounced'],
+  ['delivered', 'queued'],
+] as const;
+
+type Part = Pick<HeldRow, 'holdId' | 'spoolId' | 'recipients'>;
+
+interface OutcomePorts {
+  readonly layout: Layout;
+  readonly traces: Pick<HeldTraces, 'answer'>;
+}
+
+export async function releaseOutcome(
+  ports: OutcomePorts,
+  part: Part,
+  askedAtMs: number,
+  timeoutMs = TIMEOUT_MS,
+): Promise<ReleaseOutcome> {
+  const deadlineMs = performance.now() + timeoutMs;
+  while (performance.now() < deadlineMs) {
+    await wait(POLL_MS);
+    if (isBeingReleased(ports.layout, part.holdId)) continue;
+    const outcome = await decided(ports, part, askedAtMs);
+    if (outcome !== null) return outcome;
+  }
+  return { end: 'pending', rule: null, why: '' };
+}
+
+/** Returns null while the trace does not have the new decision. */
+async function decided(
+  { layout, traces }: OutcomePorts,
+  { holdId, spoolId, recipients }: Part,
+  askedAtMs: number,
+): Promise<ReleaseOutcome | null> {
+  const addresses = new Set(recipients);
+  const quarantined = ({ rule, reason }: HeldRow): ReleaseOutcome => ({
+    end: 'quarantined',
+    rule,
+    why: reason,
+  });
+  const again = heldRow(layout, holdId);
+  if (again) return quarantined(again);
+
+  const { sources } = await traces.answer({ ask: 'parts', spoolIds: [spoolId] });
+  const decision = sources.find(({ of }) => of === null)?.mails[0]?.parts.decided;
+  const results = decision?.recipients.filter(
+    ({ recipient, atMs = decision.atMs }) => addresses.has(recipient) && atMs >= askedAtMs,
+  );
+  if (results?.some(({ end }) => end === 'hold')) {
+    const some = heldRows(layout).find(
+      (row) => row.spoolId === spoolId && row.recipients.some((to) => addresses.has(to)),
+    );
+    return some ? quarantined(some) : null;
+  }
+  for (const [traced, end] of ENDS) {
+    const result = results?.find((one) => one.end === traced);
+    if (result) return { end, rule: result.rule, why: end === 'queued' ? '' : causeOf(result) };
+  }
+  return null;
+}

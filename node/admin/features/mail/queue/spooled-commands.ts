@@ -1,0 +1,110 @@
+/**
+ * Queue commands for messages that `protect` has not processed yet (spooled-mails.ts). `stop` moves one to the quarantine, and
+ * a bounce goes through it. Every change is on disk before its outcome is returned.
+ */
+import { setTimeout as wait } from 'node:timers/promises';
+import type { HeldTraces } from '#node/admin/features/mail/messages/held-traces.ts';
+import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { SpoolCalls } from '#node/mail/protect/spool-commands.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { CommandOutcome, CommandResult } from '#node/storage/queue/queue-command.ts';
+import { askRelease, dropHeld, holdIdOf, isBeingReleased } from '#node/storage/spool/hold-folder.ts';
+import type { Journal } from '#node/storage/trace/journal.ts';
+import type { DomainActRequest } from './queue-port.ts';
+import { isAddressIn, waitingIn } from './queued-mails.ts';
+import { releaseOutcome } from './release-outcome.ts';
+import type { SpooledMail } from './spooled-mails.ts';
+
+const WORKER_WAIT_MS = 4000; // For an attempt that is running.
+const RESPONSE_MS = 8000; // Below the time that another gateway waits for this one.
+const DOMAIN_MS = 4000; // No batch begins later.
+const BATCH_SIZE = 50;
+
+export interface SpooledCommandPorts {
+  readonly layout: Layout;
+  readonly protect: Pick<SpoolCalls, 'retry' | 'withdraw'>;
+  readonly traces: Pick<HeldTraces, 'answer'>;
+  readonly journal: Pick<Journal, 'write'>;
+}
+
+type Command = Omit<DomainActRequest, 'domain'>;
+
+const called = (call: Promise<boolean>): Promise<boolean | 'failed'> =>
+  Promise.race([call.catch(() => 'failed' as const), wait(RESPONSE_MS, 'failed' as const, { ref: false })]);
+
+export async function applyToSpooled(
+  ports: SpooledCommandPorts,
+  mail: SpooledMail,
+  { act, text = '' }: Command,
+  by: Actor,
+): Promise<CommandOutcome> {
+  const { layout, protect } = ports;
+  const { spoolId } = mail;
+  const recipients = waitingIn(mail);
+  const holdId = mail.holdId ?? holdIdOf(spoolId, recipients);
+  const traced = (done: HeldActRecord['act']): CommandOutcome => {
+    const record = {
+      act: done,
+      atMs: Date.now(),
+      spoolId,
+      holdId,
+      recipients,
+      by: by.actor,
+      reason: by.reason,
+    };
+    ports.journal.write({ event: 'acted', ...record } satisfies HeldActRecord);
+    return 'done';
+  };
+  const withdraw = (how: 'delete' | 'hold') =>
+    called(protect.withdraw({ spoolId, act: how, untilMs: Date.now() + WORKER_WAIT_MS }));
+
+  if (act === 'retry' || act === 'resume') {
+    if (mail.held) return askRelease(layout, holdId, { pastRule: null }) ? traced('released') : 'busy';
+    return (await called(protect.retry({ spoolId }))) === true ? 'done' : 'not-running';
+  }
+  if (act === 'remove') {
+    const end = mail.held ? dropHeld(layout, holdId) : await withdraw('delete');
+    if (end === 'failed') return 'not-running';
+    return end ? traced('dropped') : 'busy';
+  }
+  if (act === 'giveBack' && !mail.mayBounce) return 'no-sender';
+  if (mail.held && isBeingReleased(layout, holdId)) return 'busy';
+  const end = mail.held || (await withdraw('hold'));
+  if (end !== true) return end === false ? 'busy' : 'not-running';
+  if (act === 'stop') return 'done';
+
+  const askedAtMs = Date.now();
+  if (!askRelease(layout, holdId, { pastRule: null, sendBack: { text } })) return 'unreadable';
+  traced('returned');
+  const outcome = await releaseOutcome(ports, { holdId, spoolId, recipients }, askedAtMs, DOMAIN_MS);
+  if (outcome.end === 'pending') return 'saved';
+  return outcome.end === 'bounced' ? 'done' : 'no-sender';
+}
+
+/** An unprocessed message cannot be split, so it is deleted or bounced only if all its recipients are in the domain. */
+export async function applyToSpooledDomain(
+  ports: SpooledCommandPorts,
+  mails: readonly SpooledMail[],
+  { domain, ...command }: DomainActRequest,
+  by: Actor,
+): Promise<CommandResult> {
+  const { act } = command;
+  const isMeant = isAddressIn(domain);
+  const isFinal = act === 'remove' || act === 'giveBack';
+  const deadlineMs = performance.now() + DOMAIN_MS;
+  const applyTo = async (mail: SpooledMail): Promise<CommandOutcome> => {
+    if (mail.recipients.length === 0) return 'unread';
+    if (isFinal && !waitingIn(mail).every(isMeant)) return 'mixed';
+    return performance.now() < deadlineMs ? applyToSpooled(ports, mail, command, by) : 'busy';
+  };
+  const meant = mails.filter((mail) => {
+    const isSkipped = (act === 'retry' && mail.held) || (act === 'resume' && !mail.held);
+    return !isSkipped && (mail.recipients.length === 0 || waitingIn(mail).some(isMeant));
+  });
+  const result: CommandResult = {};
+  for (let at = 0; at < meant.length; at += BATCH_SIZE)
+    for (const outcome of await Promise.all(meant.slice(at, at + BATCH_SIZE).map(applyTo)))
+      result[outcome] = (result[outcome] ?? 0) + 1;
+  return result;
+}

@@ -1,0 +1,61 @@
+/**
+ * Puts a mail about alarms into a queue that it can leave: this gateway's, or, while that one is stopped or its `send` is down, that of
+ * another gateway. It goes there through `peer`, by the way that questions about waiting mails take.
+ */
+import { z } from 'zod';
+import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
+import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import { ASK_OTHERS_MS } from '#node/cluster/peer/others-wire.ts';
+import { type EndingMail, sendEndingMail } from '#node/mail/protect/answers/ending-mail.ts';
+import { lives } from '#node/platform/ipc/pulse.ts';
+import { readRunLevel } from '#node/platform/levels/run-level.ts';
+
+const questionSchema = z.object({
+  ask: z.literal('alarm-mail'),
+  mail: z.object({ to: z.string(), subject: z.string(), lines: z.array(z.string()) }),
+});
+
+interface Answer {
+  readonly isQueued: boolean;
+}
+
+export interface MailParts extends Pick<PortParts, 'settings' | 'layout' | 'models'> {
+  readonly gateways: Pick<OtherGateways, 'ask'>;
+  readonly others: Pick<OthersClient, 'waiting'>;
+  readonly nowMs: () => number;
+}
+
+/** Rejects with a text for the operator when no gateway can send it. */
+export async function sendAlarmMail(parts: MailParts, mail: EndingMail): Promise<void> {
+  const halt = await haltOf(parts);
+  if (halt === null) return sendEndingMail(parts, mail);
+  const question = JSON.stringify({ ask: 'alarm-mail', mail });
+  // One after the other: only one of them is to send it.
+  for (const { answer: node } of await parts.gateways.ask(async (alive) => alive)) {
+    const text = node === null ? null : await parts.others.waiting(node, question, ASK_OTHERS_MS);
+    if (text !== null && (JSON.parse(text) as Answer).isQueued) return;
+  }
+  throw new Error(`${halt}, and no other gateway can send the mail`);
+}
+
+/** What another gateway has asked. Null: it is about something else. */
+export function answerAlarmMail(parts: MailParts, asked: unknown): Promise<Answer> | null {
+  const mail = questionSchema.safeParse(asked).data?.mail;
+  return mail ? take(parts, mail) : null;
+}
+
+async function take(parts: MailParts, mail: EndingMail): Promise<Answer> {
+  const isChannel = parts.models.alarmChannels
+    .all()
+    .some(({ kind, target }) => kind === 'mail' && target === mail.to);
+  if (!isChannel || (await haltOf(parts)) !== null) return { isQueued: false };
+  await sendEndingMail(parts, mail);
+  return { isQueued: true };
+}
+
+/** Why nothing leaves this gateway's queue. */
+async function haltOf({ layout }: MailParts): Promise<string | null> {
+  if (readRunLevel(layout)?.level === 'stopped') return 'this gateway is stopped';
+  return (await lives(layout.sendPulseSocket)) ? null : 'the process send is down';
+}

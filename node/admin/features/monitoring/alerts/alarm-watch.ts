@@ -1,0 +1,158 @@
+/**
+ * Looks at this gateway's alarms again and again, keeps their history, and tells the channels. Every gateway tells its own; those of
+ * the cluster are told by the gateway that holds the lock `alarms`.
+ *
+ * The history lies in a file of this gateway, not in the log: most alarms are needed when the log takes nothing.
+ */
+import { join } from 'node:path';
+import type { AlarmChannel } from '#domain/admin/operators/alarm-channels.ts';
+import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
+import { readSaved } from '#node/platform/files/read-saved.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import {
+  type AlarmNotice,
+  type AlarmRecord,
+  alarmBook,
+  dueNotices,
+  keyOf,
+  markOwed,
+  markTold,
+  observe,
+  recordsSchema,
+} from './alarm-book.ts';
+import { alarmCouriers, type CourierParts, obstacleOf } from './alarm-couriers.ts';
+import { type AlarmMessage, alarmMessage, testMessage } from './alarm-messages.ts';
+
+const AT_ONCE = 12; // With the longest texts within what `fetch` sends; the rest goes at the next look.
+const AGAIN_MS_MAX = 15 * 60_000; // The wait is as long as the channel has failed, so it doubles up to this.
+
+export interface WatchParts extends CourierParts {
+  readonly log: Log;
+  leads(): Promise<boolean>;
+}
+
+/** How a channel has been for this gateway since the start of `web`. */
+export interface ChannelHealth {
+  readonly sentAtMs: number | null;
+  readonly failure: { readonly sinceMs: number; readonly lastMs: number; readonly problem: string } | null;
+}
+
+export interface AlarmWatch {
+  look(alarms: readonly ToldAlarm[]): Promise<void>;
+  /** Null: it was sent; else what is wrong. */
+  test(channel: AlarmChannel): Promise<string | null>;
+  health(channel: AlarmChannel): ChannelHealth;
+  /** Oldest first. */
+  history(): readonly AlarmRecord[];
+}
+
+export function alarmWatch(parts: WatchParts): AlarmWatch {
+  const { settings, models, log, nowMs } = parts;
+  const file = historyFile(parts);
+  const book = alarmBook(file.read());
+  const couriers = alarmCouriers(parts);
+  const { health, note } = channelHealths(parts);
+
+  async function attempt(channel: AlarmChannel, messages: readonly AlarmMessage[]): Promise<string | null> {
+    const obstacle = obstacleOf(parts, channel);
+    if (obstacle !== null) return obstacle;
+    const problem = await couriers.carry(channel, messages).then(() => null, problemOf);
+    note(channel, problem);
+    return problem;
+  }
+
+  async function tell(channel: AlarmChannel, due: readonly AlarmNotice[]): Promise<void> {
+    markOwed(due, channel.name);
+    const { failure } = health(channel);
+    // A mail burdens no other server, and is to leave as soon as a gateway runs again.
+    const waitMs =
+      failure === null || channel.kind === 'mail'
+        ? 0
+        : Math.min(failure.lastMs - failure.sinceMs, AGAIN_MS_MAX);
+    if (due.length === 0 || (failure !== null && nowMs() < failure.lastMs + waitMs)) return;
+    const notices = due.slice(0, AT_ONCE);
+    const messages = notices.map(({ event, record }) => alarmMessage(event, record, settings));
+    if ((await attempt(channel, messages)) === null) markTold(notices, channel.name, nowMs());
+  }
+
+  return {
+    async look(alarms) {
+      for (const { alarm, endedAtMs } of observe(book, alarms, nowMs(), settings.alarms)) {
+        const facts = { alarm: alarm.code, severity: alarm.severity };
+        if (endedAtMs === null) log.warn(facts, 'alarm raised');
+        else log.info(facts, 'alarm ended');
+      }
+      const channels = models.alarmChannels.all();
+      const due = channels.map((channel) => dueNotices(book, channel, nowMs(), settings.alarms));
+      const isShared = ({ event, record }: AlarmNotice): boolean =>
+        record.alarm.of === 'cluster' && event !== 'ended';
+      // Null: nobody can know. Then what is red is told by each gateway: twice is better than never.
+      const leads = due.flat().some(isShared) && (await parts.leads().catch(() => null));
+      const isOurs = (notice: AlarmNotice): boolean =>
+        !isShared(notice) || (leads ?? notice.record.alarm.severity === 'red');
+      await Promise.all(channels.map((channel, index) => tell(channel, due[index]?.filter(isOurs) ?? [])));
+      for (const { told } of book.records)
+        for (const name of Object.keys(told))
+          if (!channels.some((one) => one.name === name)) delete told[name];
+      file.write(book.records);
+      await couriers.prepare(channels);
+    },
+    test: (channel) => attempt(channel, [testMessage(channel.name, settings, nowMs())]),
+    health,
+    history: () => book.records,
+  };
+}
+
+/** By the channel as the log has it: one that is changed begins anew. */
+function channelHealths(parts: WatchParts) {
+  const { log, nowMs } = parts;
+  const tried = new WeakMap<AlarmChannel, ChannelHealth>();
+  const blockedSince = new WeakMap<AlarmChannel, number>();
+  const lastOf = (channel: AlarmChannel): ChannelHealth =>
+    tried.get(channel) ?? { sentAtMs: null, failure: null };
+  return {
+    /** An obstacle counts from the moment it is there, not from the first alarm that it keeps away. */
+    health(channel: AlarmChannel): ChannelHealth {
+      const problem = obstacleOf(parts, channel);
+      if (problem === null) {
+        blockedSince.delete(channel);
+        return lastOf(channel);
+      }
+      const sinceMs = blockedSince.get(channel) ?? nowMs();
+      blockedSince.set(channel, sinceMs);
+      return { ...lastOf(channel), failure: { sinceMs, lastMs: sinceMs, problem } };
+    },
+    /** How an attempt has ended. */
+    note(channel: AlarmChannel, problem: string | null): void {
+      const { sentAtMs, failure } = lastOf(channel);
+      const lastMs = nowMs();
+      if (problem === null) return void tried.set(channel, { sentAtMs: lastMs, failure: null });
+      tried.set(channel, { sentAtMs, failure: { sinceMs: failure?.sinceMs ?? lastMs, lastMs, problem } });
+      if (problem !== failure?.problem) log.warn({ channel: channel.name, problem }, 'alarms not sent');
+    },
+  };
+}
+
+const problemOf = (error: Error & { code?: string }): string =>
+  error.message || (error.code ?? 'no connection');
+
+function historyFile({ layout, log }: Pick<WatchParts, 'layout' | 'log'>) {
+  const path = join(layout.web, 'alarms.json');
+  let written = '[]';
+  return {
+    read: (): AlarmRecord[] => readSaved(path, recordsSchema) ?? [],
+    write(records: readonly AlarmRecord[]): void {
+      // The figures of an alarm that stands, such as free space, change at each look. They are saved with the next change of its state.
+      const states = JSON.stringify(
+        records.map(({ alarm, ...state }) => [keyOf(alarm), alarm.severity, state]),
+      );
+      try {
+        if (states !== written) writeDurable(path, JSON.stringify(records));
+        written = states;
+      } catch (error) {
+        log.error({ error: (error as Error).message }, 'history of alarms not written'); // A full disk has to be told, too.
+      }
+    },
+  };
+}

@@ -1,0 +1,72 @@
+/**
+ * The counters of the mail flow in Prometheus' text format. Pure. They are counted from the traces, not in this process's memory, so
+ * they are written here and not by the library, which cannot be given a histogram.
+ */
+import { type FlowTotals, TRANSIT_BOUNDS_SECONDS } from '#node/admin/features/mail/messages/flow-tally.ts';
+import { LEFT_AS } from '#node/admin/features/mail/messages/trace-terms.ts';
+
+interface Counter {
+  readonly name: string;
+  readonly help: string;
+  /** The first word of its keys in the totals; the others are the values of `labels`. */
+  readonly word: string;
+  readonly labels: readonly string[];
+  /** They are there from the start: Prometheus sees no increase in a series that begins at 1. */
+  readonly usual: readonly string[];
+}
+
+const COUNTERS: readonly Counter[] = [
+  {
+    name: 'sealgate_received_mails_total',
+    help: 'Mails accepted by SMTP, by the side that they came from',
+    word: 'received',
+    labels: ['zone'],
+    usual: ['received inside', 'received outside'],
+  },
+  {
+    name: 'sealgate_refusals_total',
+    help: 'Connections, commands and mails refused at the door',
+    word: 'refused',
+    labels: [],
+    usual: ['refused'],
+  },
+  {
+    name: 'sealgate_mails_total',
+    help: 'Decisions about mails, one for each recipient; protection is how it left, of incoming mail how it came',
+    word: 'decided',
+    labels: ['direction', 'protection', 'outcome'],
+    usual: ['outgoing', 'incoming'].flatMap((direction) => [
+      ...LEFT_AS.map((way) => `decided ${direction} ${way} passed`),
+      ...['held', 'returned'].map((outcome) => `decided ${direction} none ${outcome}`),
+    ]),
+  },
+  {
+    name: 'sealgate_delivery_attempts_total',
+    help: 'Attempts to hand a mail to the next server',
+    word: 'sent',
+    labels: ['outcome'],
+    usual: ['sent delivered', 'sent deferred', 'sent bounced'],
+  },
+];
+
+export function flowMetrics({ totals, transit }: FlowTotals): string {
+  const counters = COUNTERS.flatMap(({ name, help, word, labels, usual }) => {
+    const keys = new Set([...usual, ...Object.keys(totals).filter((key) => key.split(' ')[0] === word)]);
+    const samples = [...keys].map((key) => {
+      const pairs = labels.map((label, index) => `${label}="${key.split(' ')[index + 1]}"`);
+      return `${name}${pairs.length > 0 ? `{${pairs}}` : ''} ${totals[key] ?? 0}`;
+    });
+    return [`# HELP ${name} ${help}`, `# TYPE ${name} counter`, ...samples];
+  });
+  const name = 'sealgate_mail_transit_seconds';
+  return [
+    ...counters,
+    `# HELP ${name} Time from the arrival of a mail until the next server has taken it`,
+    `# TYPE ${name} histogram`,
+    ...TRANSIT_BOUNDS_SECONDS.map((bound) => `${name}_bucket{le="${bound}"} ${transit.within[bound] ?? 0}`),
+    `${name}_bucket{le="+Inf"} ${transit.count}`,
+    `${name}_sum ${transit.sumMs / 1000}`,
+    `${name}_count ${transit.count}`,
+    '',
+  ].join('\n');
+}

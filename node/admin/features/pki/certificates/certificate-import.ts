@@ -1,0 +1,224 @@
+/**
+ * Imports whatever an operator brings: PEM, DER, P7B, PKCS#12, OpenPGP, several of them in one file; found out by its
+ * content, reported per entry.
+ *
+ * Private keys are opened before anything is recorded: a file that needs another password has changed nothing.
+ */
+
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, seen, unavailable } from '#node/admin/server/api/port-parts.ts';
+import { type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';
+import { type LoneRevocation, loneRevocations } from '#node/formats/crypto/openpgp/lone-revocations.ts';
+import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
+import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
+import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
+import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
+import type { ImportEntry, ImportReport } from './certificates-port.ts';
+import { equipWithBest } from './equip-imported.ts';
+import { importCertificate, lookAtCertificate } from './import-certificate.ts';
+import { importOwnOpenPgp, type OpenedOpenPgpKey, openOpenPgpKey } from './import-openpgp-keys.ts';
+import { importPartnerKey, lookAtPartnerKey } from './import-partner-key.ts';
+import {
+  importSmimeKey,
+  type OpenedFile,
+  openPkcs12,
+  openPrivateKey,
+  refusedKey,
+} from './import-smime-keys.ts';
+
+interface ImportRequest {
+  readonly fileName: string;
+  readonly bytes: Uint8Array;
+  readonly password: string;
+}
+
+export async function importFile(parts: PortParts, request: ImportRequest, by: Actor): Promise<ImportReport> {
+  try {
+    const opened = await openFile(parts, request);
+    const entries = [
+      ...opened.entries,
+      ...(await importSmime(parts, opened, by)),
+      ...(await importOpenPgp(parts, opened, by)),
+    ];
+    refuseIfNothing(entries);
+    return { entries };
+  } catch (error) {
+    throw unavailable(error as Error);
+  } finally {
+    await seen(parts);
+  }
+}
+
+/** What `importFile` would find; nothing is recorded. */
+export async function lookAtFile(
+  parts: PortParts,
+  request: ImportRequest,
+  atMs: number,
+): Promise<ImportReport> {
+  const opened = await openFile(parts, request).catch((error: Error) => {
+    throw unavailable(error);
+  });
+  const entries = [...opened.entries, ...opened.smime.flatMap((file) => file.refused)];
+  const ownKey = (name: string): ImportEntry => {
+    return { what: 'private-key', name, outcome: 'new', note: 'With its private key.', id: null };
+  };
+  for (const { name } of opened.smime.flatMap((file) => file.keys)) entries.push(ownKey(name));
+  for (const entry of readCertificateBundle(certificatesOf(opened))) {
+    if (entry.ok) entries.push(lookAtCertificate(parts, entry.certificate, atMs));
+    else entries.push(unreadable(`entry ${entry.entry}`, entry.reason));
+  }
+  for (const { made } of opened.ownOpenPgp) {
+    const { name, about } = await lookAtPartnerKey(parts, made.publicKey, atMs);
+    entries.push({ ...ownKey(name), ...(about ? { about } : {}) });
+  }
+  for (const key of opened.partnerKeys) entries.push(await lookAtPartnerKey(parts, key, atMs));
+  refuseIfNothing(entries);
+  return { entries };
+}
+
+function refuseIfNothing(entries: readonly ImportEntry[]): void {
+  if (entries.some((entry) => entry.what !== 'unreadable')) return;
+  const why = entries.map(({ name, note }) => `${name}: ${note}`).join('; ');
+  throw new AdminRefusal(
+    'malformed',
+    `Nothing in this file could be read: ${why || 'it holds no certificate and no key'}.`,
+  );
+}
+
+const certificatesOf = (opened: Opened): Uint8Array[] => [
+  ...opened.smime.flatMap((file) => file.certificates),
+  ...opened.certificates,
+];
+
+interface Opened {
+  readonly smime: OpenedFile[];
+  readonly ownOpenPgp: OpenedOpenPgpKey[];
+  readonly partnerKeys: (Uint8Array | LoneRevocation)[];
+  readonly certificates: Uint8Array[];
+  /** What is no use, with its reason. */
+  readonly entries: ImportEntry[];
+}
+
+/** Rejects with `wrong-password` when the password opens none of the private keys. */
+async function openFile(parts: PortParts, { bytes, password }: ImportRequest): Promise<Opened> {
+  const opened: Opened = { smime: [], ownOpenPgp: [], partnerKeys: [], certificates: [], entries: [] };
+  let closed: unknown = null;
+  const attempt = async (name: string, open: () => Promise<void>): Promise<void> => {
+    try {
+      await open();
+    } catch (error) {
+      const { code, message } = error as Error & { code?: string };
+      if (code !== 'wrong-password' && code !== 'malformed') throw error;
+      if (code === 'malformed') opened.entries.push(unreadable(name, message));
+      else {
+        closed ??= error;
+        const note = 'The password does not open it. Import the file again with its own password.';
+        opened.entries.push(refusedKey(name, note));
+      }
+    }
+  };
+  const openPart = async (part: KeyFilePart, name: string): Promise<void> => {
+    switch (part.kind) {
+      case 'unreadable':
+        opened.entries.push(unreadable(part.name, part.reason));
+        return;
+      case 'certificates':
+        opened.certificates.push(part.octets);
+        return;
+      case 'pkcs12':
+        return attempt(name, async () => {
+          opened.smime.push(await openPkcs12(parts, part.octets, password));
+        });
+      case 'private-key':
+        return attempt(name, async () => {
+          opened.smime.push(await openPrivateKey(parts, part.octets, password));
+        });
+      case 'openpgp': {
+        const { keys, damage } = splitKeys(part.octets);
+        const revocations = loneRevocations(part.octets);
+        if (damage !== null || keys.length + revocations.length === 0) {
+          opened.entries.push(
+            unreadable('OpenPGP key', damage ? `damaged: ${damage}` : 'there is no key in it'),
+          );
+        }
+        for (const key of keys) {
+          if (!key.isSecret) opened.partnerKeys.push(key.octets);
+          else {
+            await attempt('OpenPGP key', async () => {
+              opened.ownOpenPgp.push(await openOpenPgpKey(parts, key, password));
+            });
+          }
+        }
+        for (const revocation of revocations) opened.partnerKeys.push(revocation);
+      }
+    }
+  };
+  for (const [index, part] of readKeyFile(bytes).entries()) await openPart(part, `private key ${index + 1}`);
+  if (closed && opened.smime.length + opened.ownOpenPgp.length === 0) {
+    if (password !== '') throw closed;
+    throw new AdminRefusal('wrong-password', 'A password protects this file, and none was given.');
+  }
+  return opened;
+}
+
+async function importSmime(parts: PortParts, opened: Opened, by: Actor): Promise<ImportEntry[]> {
+  const bundle = readCertificateBundle(certificatesOf(opened));
+  const certificates = bundle.flatMap((entry) => (entry.ok ? [entry.certificate] : []));
+  const entries: ImportEntry[] = opened.smime.flatMap((file) => file.refused);
+  const keyIds = new Map<string, string>();
+  const people = new Set<string>();
+  for (const key of opened.smime.flatMap((file) => file.keys)) {
+    const imported = await importSmimeKey(parts, key, certificates, by);
+    entries.push(imported.entry);
+    if (imported.keyId) keyIds.set(imported.publicKeySha256, imported.keyId);
+    for (const address of imported.people) people.add(address);
+  }
+  const done = new Set<string>();
+  for (const [index, entry] of bundle.entries()) {
+    if (!entry.ok) entries.push(unreadable(`entry ${entry.entry}`, entry.reason));
+    else if (!done.has(entry.certificate.sha256)) {
+      done.add(entry.certificate.sha256);
+      const { publicKeySha256 } = entry.certificate;
+      const asked = ownKeyFor(parts.models, { addresses: addressesOf(entry.certificate), publicKeySha256 });
+      if (asked) people.add(asked.address);
+      const keyId = keyIds.get(publicKeySha256) ?? asked?.keyId ?? null;
+      entries.push(await importCertificate(parts, entry.certificate, keyId, by, index));
+    }
+  }
+  await equip(parts, people, 'smime', by);
+  return entries;
+}
+
+async function importOpenPgp(parts: PortParts, opened: Opened, by: Actor): Promise<ImportEntry[]> {
+  const entries: ImportEntry[] = [];
+  const people = new Set<string>();
+  for (const key of opened.ownOpenPgp) {
+    const imported = await importOwnOpenPgp(parts, key, by);
+    entries.push(imported.entry);
+    for (const address of imported.people) people.add(address);
+  }
+  await equip(parts, people, 'openpgp', by);
+  for (const [index, key] of opened.partnerKeys.entries()) {
+    entries.push(await importPartnerKey(parts, key, by, index));
+  }
+  return entries;
+}
+
+async function equip(
+  parts: PortParts,
+  people: ReadonlySet<string>,
+  technology: 'smime' | 'openpgp',
+  by: Actor,
+): Promise<void> {
+  if (people.size === 0) return;
+  await seen(parts);
+  for (const address of people) await equipWithBest(parts, address, technology, by);
+}
+
+const unreadable = (name: string, note: string): ImportEntry => ({
+  what: 'unreadable',
+  name,
+  outcome: 'refused',
+  note,
+  id: null,
+});

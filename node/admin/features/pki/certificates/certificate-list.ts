@@ -1,0 +1,114 @@
+/**
+ * One page of all certificates and keys. What is asked for is found in the read models' own facts; only the rows that are
+ * shown are judged, so a page costs nearly the same with a hundred certificates and with a hundred thousand.
+ */
+import { type PortParts, page } from '#node/admin/server/api/port-parts.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { OwnKey } from '#projections/own-keys.ts';
+import type { KnownPartnerKey } from '#projections/partner-keys.ts';
+import { certificateRow, kindOf, ownKeyRow, partnerKeyRow, type RowParts } from './certificate-rows.ts';
+import type { CertificateRow, CertificatesPort } from './certificates-port.ts';
+import { ownAuthorities } from './known-certificates.ts';
+
+/** With what it can be sorted by. */
+type Entry = { readonly address: string; readonly notAfterMs: number | null } & (
+  | { readonly certificate: KnownCertificate }
+  | { readonly partnerKey: KnownPartnerKey }
+  | { readonly ownKey: OwnKey }
+);
+
+export async function listCertificates(
+  { models }: PortParts,
+  request: Parameters<CertificatesPort['list']>[0],
+  parts: RowParts,
+): ReturnType<CertificatesPort['list']> {
+  const { kind, technology } = request;
+  const finds = finder(request.search);
+  const found = new LastFound(request.order ? Infinity : (request.page + 1) * request.pageRows);
+  if (technology !== 'openpgp') {
+    for (const all of [ownAuthorities(models), models.certificates.all()]) {
+      for (const certificate of all) {
+        if (kind !== null && kindOf(certificate) !== kind) continue;
+        const { subject, issuer, sha256, addresses, notAfter } = certificate.facts;
+        if (finds(subject, addresses, sha256, issuer))
+          found.push({ certificate, address: addresses[0] ?? subject, notAfterMs: notAfter });
+      }
+    }
+  }
+  if (technology !== 'smime' && (kind === null || kind === 'partner')) {
+    for (const partnerKey of models.partnerKeys.all()) {
+      const { userIds, addresses, expiresAt } = partnerKey.facts;
+      if (finds(userIds[0] ?? '', addresses, partnerKey.fingerprint))
+        found.push({ partnerKey, address: addresses[0] ?? '', notAfterMs: expiresAt });
+    }
+  }
+  if (technology !== 'smime' && (kind === null || kind === 'own')) {
+    for (const ownKey of eachOnce(models.ownKeys.all())) {
+      const { fingerprint = '', owner } = ownKey.facts;
+      const address = owner.kind === 'person' ? owner.address : '';
+      const person = models.people.person(address);
+      // Of a key that is no longer in use the end is known only when it is read.
+      const notAfterMs = person?.openPgp?.fingerprint === fingerprint ? person.openPgp.notAfter : null;
+      if (finds(person?.name ?? '', [address], fingerprint)) found.push({ ownKey, address, notAfterMs });
+    }
+  }
+  const { rows } = page(found.newestFirst(), request);
+  return { rows: await Promise.all(rows.map((entry) => rowOf(entry, parts))), total: found.total };
+}
+
+/** The page shows the newest: of a hundred thousand that are found, no others are kept. */
+class LastFound {
+  readonly #most: number;
+  #last: Entry[] = [];
+  total = 0;
+
+  constructor(most: number) {
+    this.#most = most;
+  }
+
+  push(entry: Entry): void {
+    this.total += 1;
+    this.#last.push(entry);
+    if (this.#last.length > 2 * this.#most) this.#last = this.#last.slice(-this.#most);
+  }
+
+  newestFirst(): Entry[] {
+    return this.#last.toReversed();
+  }
+}
+
+function rowOf(entry: Entry, parts: RowParts): Promise<CertificateRow> {
+  if ('certificate' in entry) return certificateRow(entry.certificate, parts);
+  return 'partnerKey' in entry ? partnerKeyRow(entry.partnerKey, parts) : ownKeyRow(entry.ownKey, parts);
+}
+
+type Finds = (name: string, addresses: readonly string[], fingerprint: string, issuer?: string) => boolean;
+
+/** Each letter that somebody types looks through all names: no copy of any is made, and an issuer is looked at once. */
+function finder(search: string): Finds {
+  if (search === '') return () => true;
+  const wanted = new RegExp(search.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i');
+  const isHex = /^[0-9a-f]+$/i.test(search);
+  const issuers = new Map<string, boolean>();
+  return (name, addresses, fingerprint, issuer) => {
+    if (wanted.test(name) || addresses.some((address) => wanted.test(address))) return true;
+    if (isHex && wanted.test(fingerprint)) return true;
+    if (issuer === undefined) return false;
+    const known = issuers.get(issuer) ?? wanted.test(issuer);
+    issuers.set(issuer, known);
+    return known;
+  };
+}
+
+/** OpenPGP keys; one that serves several people has a record for each of them, and one each time it is renewed. */
+function eachOnce(keys: Iterable<OwnKey>): Iterable<OwnKey> {
+  const shown = new Map<string, OwnKey>();
+  for (const key of keys) {
+    const id = key.facts.fingerprint;
+    if (id === undefined) continue;
+    const before = shown.get(id);
+    if (!before || before.status === 'retired' || (before.status !== 'active' && key.status === 'active'))
+      shown.set(id, key);
+  }
+  return shown.values();
+}

@@ -1,0 +1,170 @@
+/** How certificates and OpenPGP keys of the read models look in the management. */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import type { CertificateJudge } from '#node/mail/protect/answers/answer.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { OwnKey } from '#projections/own-keys.ts';
+import type { KnownPartnerKey } from '#projections/partner-keys.ts';
+import type { CertificateRow } from './certificates-port.ts';
+import { openPgpKeys } from './openpgp-at-need.ts';
+
+export interface RowParts {
+  readonly judge: CertificateJudge;
+  readonly nowMs: number;
+  readonly isTrustedAuthority: (authority: KnownCertificate) => boolean;
+  /** A directory of the company has it for the mail program of one of ours. */
+  readonly isListed: (certificate: KnownCertificate) => boolean;
+  /** Ids of those that came with mail and wait for an operator's word, behind another one that is in use. */
+  readonly undecided: ReadonlySet<string>;
+  /** How long a row waits for the servers of its CA; then it says that it is being checked. */
+  readonly patienceMs?: number;
+  /** Of a past moment: no authority is asked. */
+  readonly isPast?: boolean;
+}
+
+export function kindOf({ facts, origin }: KnownCertificate): CertificateRow['kind'] {
+  if (facts.usages.includes('ca')) return 'authority';
+  return facts.keyId || origin === 'own-ca' ? 'own' : 'partner';
+}
+
+export async function certificateRow(
+  known: KnownCertificate,
+  { judge, nowMs, isTrustedAuthority, isListed, undecided, patienceMs, isPast }: RowParts,
+): Promise<CertificateRow> {
+  const { facts, status, trust, origin } = known;
+  const isAuthority = facts.usages.includes('ca');
+  const inTime = nowMs >= facts.notBefore && nowMs <= facts.notAfter;
+  const isToJudge = !isAuthority && trust !== 'distrusted' && status !== 'revoked' && inTime;
+  const word = isToJudge ? await soon(wordOf(known, judge), patienceMs) : null;
+  const revoked = status === 'revoked' || word === 'revoked';
+  // An operator's word counts until the CA contradicts.
+  const isGood = origin === 'directory' ? isListed(known) : word === 'good';
+  const isTrusted = trust === 'trusted' || (isAuthority ? isTrustedAuthority(known) : isGood);
+  const isBeingChecked = isToJudge && trust === 'by-path' && word === null;
+  const { publicKey } = readCertificate(fromBase64Url(facts.der));
+  const id = `smime/${facts.sha256}`;
+  return {
+    id,
+    technology: 'smime',
+    kind: kindOf(known),
+    name: facts.subject,
+    addresses: facts.addresses,
+    issuer: facts.issuer,
+    fingerprint: facts.sha256,
+    algorithm: algorithmText(publicKey?.asymmetricKeyType, publicKey?.asymmetricKeyDetails),
+    usage: facts.usages.map((usage) => (usage === 'ca' ? 'certify' : usage)),
+    notBeforeMs: facts.notBefore,
+    notAfterMs: facts.notAfter,
+    trust: trust === 'by-path' ? 'undecided' : trust,
+    revoked,
+    usable: !revoked && inTime && trust !== 'distrusted' && isTrusted && !undecided.has(id),
+    ...(isBeingChecked ? { isBeingChecked } : {}),
+    ...(isPast && isToJudge && origin !== 'own-ca' && { isRevocationUnknown: true }),
+    origin: origin === 'signed-mail' ? 'mail' : origin,
+  };
+}
+
+/** What its CA and ours say. While nobody can tell whether it is revoked, it is not used. */
+async function wordOf(
+  known: KnownCertificate,
+  judge: CertificateJudge,
+): Promise<'good' | 'revoked' | 'not-trusted'> {
+  if (known.trust === 'by-path' && (await judge.mayEncrypt(known).catch(() => false))) return 'good';
+  return (await judge.isRevoked(known)) ? 'revoked' : 'not-trusted';
+}
+
+/** Null when it takes longer. */
+async function soon<T>(answer: Promise<T>, patienceMs: number | undefined): Promise<T | null> {
+  if (patienceMs === undefined) return answer;
+  const { promise, resolve } = Promise.withResolvers<null>();
+  const timer = setTimeout(() => resolve(null), patienceMs);
+  return Promise.race([answer, promise]).finally(() => clearTimeout(timer));
+}
+
+interface KeyDetails {
+  readonly modulusLength?: number;
+  readonly namedCurve?: string;
+}
+
+/** As the profiles and OpenPGP keys say it; OpenSSL has names of its own. */
+const NIST_NAMES: Readonly<Record<string, string>> = {
+  prime256v1: 'P-256',
+  secp384r1: 'P-384',
+  secp521r1: 'P-521',
+};
+
+function algorithmText(type: string | undefined, details: KeyDetails | undefined): string {
+  if (type === 'rsa' || type === 'rsa-pss') return `RSA ${details?.modulusLength ?? ''}`.trim();
+  if (type === 'ec') return NIST_NAMES[details?.namedCurve ?? ''] ?? details?.namedCurve ?? 'EC';
+  return type?.replace(/^ml-.*/, (name) => name.toUpperCase()) ?? 'unknown';
+}
+
+export async function partnerKeyRow(key: KnownPartnerKey, { nowMs }: RowParts): Promise<CertificateRow> {
+  const { describeKey } = await openPgpKeys();
+  const description = await describeKey(fromBase64Url(key.facts.publicKey), nowMs);
+  const revoked = key.status === 'revoked' || description.status === 'revoked';
+  return {
+    id: `openpgp/${key.fingerprint}`,
+    technology: 'openpgp',
+    kind: 'partner',
+    name: key.facts.userIds[0] ?? key.fingerprint,
+    addresses: key.facts.addresses,
+    issuer: '',
+    fingerprint: key.fingerprint,
+    algorithm: description.algorithm,
+    usage: key.facts.usages,
+    notBeforeMs: key.facts.createdAt,
+    notAfterMs: key.facts.expiresAt,
+    trust: key.status === 'trusted' || key.status === 'distrusted' ? key.status : 'undecided',
+    revoked,
+    usable: key.status === 'trusted' && description.status === 'valid',
+    origin: key.origin === 'autocrypt' ? 'mail' : key.origin,
+    ...(key.origin === 'autocrypt' && { isAutocrypt: true }),
+  };
+}
+
+/** One of our OpenPGP keys; our S/MIME keys show by their certificates. */
+export async function ownKeyRow(key: OwnKey, { nowMs }: RowParts): Promise<CertificateRow> {
+  const { describeKey } = await openPgpKeys();
+  const description = await describeKey(fromBase64Url(key.facts.publicKey), nowMs);
+  return {
+    id: `openpgp/${description.fingerprint}`,
+    technology: 'openpgp',
+    kind: 'own',
+    name: description.userIds[0] ?? description.fingerprint,
+    addresses: description.addresses,
+    issuer: '',
+    fingerprint: description.fingerprint,
+    algorithm: description.algorithm,
+    usage: description.usages,
+    notBeforeMs: description.createdAtMs,
+    notAfterMs: description.expiresAtMs,
+    trust: 'trusted',
+    revoked: key.status === 'revoked',
+    usable: key.status === 'active' && description.status === 'valid',
+    origin: 'own-key',
+  };
+}
+
+/** Names from a certificate up to its root, as far as they are known here. */
+export function chainOf(
+  leaf: KnownCertificate,
+  authorities: readonly KnownCertificate[],
+): { id: string | null; name: string }[] {
+  const chain: { id: string | null; name: string }[] = [];
+  let current = leaf;
+  for (let depth = 0; depth < CHAIN_MAX && current.facts.issuer !== current.facts.subject; depth++) {
+    const issuer = authorities.find((a) => a.facts.subject === current.facts.issuer);
+    chain.push({ id: issuer ? `smime/${issuer.facts.sha256}` : null, name: current.facts.issuer });
+    if (!issuer) break;
+    current = issuer;
+  }
+  return chain;
+}
+const CHAIN_MAX = 10; // Longer than any in use; a loop of names must end.
+
+export function serialAndSubject(known: KnownCertificate): { serial: string; subject: string } {
+  const certificate = readCertificate(fromBase64Url(known.facts.der));
+  return { serial: certificate.serial, subject: nameText(certificate.subject) };
+}

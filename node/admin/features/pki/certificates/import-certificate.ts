@@ -1,0 +1,107 @@
+/** Imports one certificate, a partner's, our own or an authority's. */
+
+import {
+  type CertificateFacts,
+  certificateDecider,
+  certificateStream,
+} from '#domain/pki/certificates/certificate.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { metaOf, type PortParts, refusal } from '#node/admin/server/api/port-parts.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { ImportEntry } from './certificates-port.ts';
+import { AUTHORITY_WITH_ADDRESS, NO_ADDRESS, UNTRUSTED_AUTHORITY } from './import-words.ts';
+import { isTrustedAuthority } from './known-certificates.ts';
+
+export async function importCertificate(
+  parts: PortParts,
+  certificate: X509Certificate,
+  keyId: string | null,
+  by: Actor,
+  index: number,
+): Promise<ImportEntry> {
+  const facts = factsOfCertificate(certificate, keyId);
+  const base = entryOf(facts);
+  const known = parts.models.certificates.get(facts.sha256);
+  if (known) {
+    const { outcome, note } = await vouchFor(parts, known, by, index);
+    return { ...base, outcome, note };
+  }
+  const command = {
+    type: 'ImportCertificate' as const,
+    ...facts,
+    origin: 'operator' as const,
+    keyKnownFor: parts.models.certificates.addressesOfKey(facts.publicKeySha256),
+    at: by.atMs,
+  };
+  const meta = { ...metaOf(by), requestId: `${by.requestId}|${index}` };
+  const done = await execute(
+    parts.ledger,
+    certificateDecider,
+    certificateStream(facts.sha256),
+    command,
+    meta,
+  );
+  if (done.kind === 'refused') return { ...base, outcome: 'refused', note: refusal(done.refusal).message };
+  return { ...base, outcome: 'imported', note: noteOn(parts, facts, by.atMs) };
+}
+
+/** What it is, for an operator who has not decided yet. */
+export function lookAtCertificate(parts: PortParts, certificate: X509Certificate, atMs: number): ImportEntry {
+  const facts = factsOfCertificate(certificate, null);
+  const outcome = parts.models.certificates.get(facts.sha256) ? 'already-known' : 'new';
+  return { ...entryOf(facts), outcome, note: noteOn(parts, facts, atMs) };
+}
+
+function entryOf(facts: CertificateFacts): Omit<ImportEntry, 'outcome' | 'note'> {
+  const { addresses, subject, issuer, sha256, notBefore, notAfter } = facts;
+  return {
+    what: facts.usages.includes('ca') ? 'authority' : 'certificate',
+    name: addresses.join(', ') || subject,
+    id: `smime/${sha256}`,
+    about: { fingerprint: sha256, addresses, issuer, notBeforeMs: notBefore, notAfterMs: notAfter },
+  };
+}
+
+/** The operator's word for a certificate that came by mail before; one that an operator distrusts stays so. */
+async function vouchFor(
+  parts: PortParts,
+  { facts, status, trust, origin }: KnownCertificate,
+  by: Actor,
+  index: number,
+): Promise<Pick<ImportEntry, 'outcome' | 'note'>> {
+  const outcome = 'already-known';
+  if (status === 'revoked') return { outcome, note: 'It is revoked, and that is final.' };
+  if (trust === 'distrusted')
+    return { outcome, note: 'It is distrusted: trust it, if it is to be used again.' };
+  if (trust === 'trusted' || by.atMs > facts.notAfter) return { outcome, note: '' };
+  if (facts.usages.includes('ca')) return { outcome, note: noteOn(parts, facts, by.atMs) };
+  const meta = { ...metaOf(by), requestId: `${by.requestId}|${index}` };
+  const command = { type: 'TrustCertificate' as const, at: by.atMs };
+  const done = await execute(
+    parts.ledger,
+    certificateDecider,
+    certificateStream(facts.sha256),
+    command,
+    meta,
+  );
+  if (done.kind === 'refused') return { outcome, note: refusal(done.refusal).message };
+  const source = origin === 'directory' ? 'a directory' : 'a mail';
+  return { outcome: 'imported', note: `It was known from ${source}; it is trusted from now on.` };
+}
+
+function noteOn({ models }: PortParts, facts: CertificateFacts, atMs: number): string {
+  const { notAfter, addresses, usages, keyId } = facts;
+  if (keyId !== null) return ''; // What one of ours is for stands at its private key.
+  if (usages.includes('ca')) {
+    if (addresses.length > 0) return AUTHORITY_WITH_ADDRESS;
+    const authority = { status: 'known', trust: 'by-path', origin: 'operator', facts } as const;
+    return isTrustedAuthority(models, authority) ? '' : UNTRUSTED_AUTHORITY;
+  }
+  if (atMs > notAfter) return 'It has expired: it is kept, and never used to encrypt.';
+  if (addresses.length === 0) return NO_ADDRESS;
+  if (usages.length === 0) return 'It is for something else than mail: it is kept, and never used.';
+  return usages.includes('encrypt') ? '' : 'It only checks signatures; no mail is encrypted to it.';
+}

@@ -1,0 +1,88 @@
+/** OpenPGP keys of a file, private and public ones, each judged alone. */
+
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-abilities.ts';
+import type { OneKey } from '#node/formats/crypto/openpgp/split-keys.ts';
+import type { GeneratedOpenPgpKey } from '#node/pki/keys/port.ts';
+import type { ImportEntry } from './certificates-port.ts';
+import { type Destination, newDestination, notOurs, recordOwnKey } from './import-own-key.ts';
+import { refusedKey } from './import-smime-keys.ts';
+import { ownKeyNote } from './import-words.ts';
+import { openPgpAbilities, openPgpKeys } from './openpgp-at-need.ts';
+
+/** A private key that its passphrase opened. */
+export interface OpenedOpenPgpKey {
+  readonly secretKey: Uint8Array;
+  readonly passphrase: string;
+  readonly made: GeneratedOpenPgpKey;
+}
+
+export async function openOpenPgpKey(
+  { keys }: PortParts,
+  { octets: secretKey }: OneKey,
+  passphrase: string,
+): Promise<OpenedOpenPgpKey> {
+  const { subject, place } = newDestination();
+  return { secretKey, passphrase, made: await keys.importOpenPgp({ secretKey, passphrase, subject, place }) };
+}
+
+export async function importOwnOpenPgp(
+  parts: PortParts,
+  { secretKey, passphrase, made }: OpenedOpenPgpKey,
+  by: Actor,
+): Promise<{ entry: ImportEntry; people: string[] }> {
+  const { describeKey } = await openPgpKeys();
+  const { abilitiesOfOwnKey } = await openPgpAbilities();
+  const key = await describeKey(made.publicKey, by.atMs);
+  const name = key.userIds[0] ?? key.fingerprint;
+  const refused = (note: string) => ({ entry: refusedKey(name, note), people: [] });
+  if (key.addresses.length === 0) {
+    return refused(
+      'It names no mail address: add a user id with the address of its owner, and import it again.',
+    );
+  }
+  const ours = key.addresses.filter((address) => parts.models.people.domainOf(address) !== null);
+  const others = key.addresses.filter((address) => !ours.includes(address));
+  if (ours.length === 0) return refused(notOurs(others));
+  const abilities = await abilitiesOfOwnKey(made.publicKey, made.secretParts, by.atMs);
+  const usage = usageOf(abilities);
+  if (usage === null) return refused(`${ownKeyNote(abilities)} Import it from where its secrets are.`);
+  const source = {
+    technology: 'openpgp',
+    usage,
+    origin: 'openpgp',
+    publicKey: made.publicKey,
+    fingerprint: made.fingerprint,
+    secretParts: made.secretParts,
+    seal: (destination: Destination) => parts.keys.importOpenPgp({ secretKey, passphrase, ...destination }),
+  } as const;
+  const people: string[] = [];
+  const notes: string[] = [];
+  let isNew = false;
+  for (const address of ours) {
+    const recorded = await recordOwnKey(parts, source, address, by);
+    if (recorded.problem) notes.push(`${address}: ${recorded.problem}`);
+    else people.push(address);
+    isNew ||= recorded.isNew;
+  }
+  if (people.length === 0) return refused(notes.join(' '));
+  notes.push(ownKeyNote(abilities));
+  if (others.length > 0) notes.push(`Not used for ${others.join(', ')}: in none of our mail domains.`);
+  const entry: ImportEntry = {
+    what: 'private-key',
+    name,
+    outcome: isNew ? 'imported' : 'already-known',
+    note: notes.filter((note) => note !== '').join(' '),
+    id: `openpgp/${made.fingerprint}`,
+  };
+  return { entry, people };
+}
+
+const isElsewhere = (ability: Ability): boolean => !ability.can && ability.why === 'elsewhere';
+
+/** What the secrets that came with it are for; null: for nothing that a mail needs. */
+function usageOf({ sign, encrypt }: KeyAbilities): 'sign' | 'encrypt' | 'both' | null {
+  if (isElsewhere(sign)) return isElsewhere(encrypt) ? null : 'encrypt';
+  return isElsewhere(encrypt) ? 'sign' : 'both';
+}

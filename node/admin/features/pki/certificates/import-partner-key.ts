@@ -1,0 +1,146 @@
+/** Imports one partner's OpenPGP key, or a revocation of a known one. */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { metaOf, type PortParts, refusal } from '#node/admin/server/api/port-parts.ts';
+import { keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import type { LoneRevocation } from '#node/formats/crypto/openpgp/lone-revocations.ts';
+import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { ImportEntry } from './certificates-port.ts';
+import { NO_ADDRESS, partnerKeyNote } from './import-words.ts';
+import { openPgpAbilities, openPgpKeys, openPgpMerging } from './openpgp-at-need.ts';
+
+/** `brought`: one transferable public key, or a revocation. */
+export async function importPartnerKey(
+  parts: PortParts,
+  brought: Uint8Array | LoneRevocation,
+  by: Actor,
+  index: number,
+): Promise<ImportEntry> {
+  const key = await keyToImport(parts, brought, by.atMs);
+  if (!('fingerprint' in key)) return key;
+  const base = entryOf(key);
+  if (isOurs(parts, key)) return { ...base, outcome: 'already-known', note: OUR_OWN };
+  const command = {
+    type: 'ImportPartnerKey' as const,
+    fingerprint: key.fingerprint,
+    origin: 'operator' as const,
+    ...factsOfPartnerKey(key),
+    revoked: key.status === 'revoked',
+    at: by.atMs,
+  };
+  const meta = { ...metaOf(by), requestId: `${by.requestId}|openpgp|${index}` };
+  const done = await execute(
+    parts.ledger,
+    partnerKeyDecider,
+    partnerKeyStream(key.fingerprint),
+    command,
+    meta,
+  );
+  if (done.kind === 'refused' && done.refusal === 'revoked' && key.status === 'revoked')
+    return { ...base, outcome: 'already-known', note: await noteOn(key, by.atMs) };
+  if (done.kind === 'refused') return { ...base, outcome: 'refused', note: refusal(done.refusal).message };
+  const { status } = done.state;
+  if (status === 'untrusted' && key.status === 'valid') {
+    // The operator's word for a key that came by mail before.
+    const trust = { type: 'TrustPartnerKey' as const, at: by.atMs };
+    const again = { ...meta, requestId: `${meta.requestId}|trust` };
+    await execute(parts.ledger, partnerKeyDecider, partnerKeyStream(key.fingerprint), trust, again);
+    return { ...base, outcome: 'imported', note: 'It was known from a mail; it is trusted from now on.' };
+  }
+  if (done.events.length === 0) {
+    const note = status === 'distrusted' ? 'It is distrusted: trust it, if it is to be used again.' : '';
+    return { ...base, outcome: 'already-known', note };
+  }
+  return { ...base, outcome: 'imported', note: await noteOn(key, by.atMs) };
+}
+
+/** What it is, for an operator who has not decided yet. */
+export async function lookAtPartnerKey(
+  parts: PortParts,
+  brought: Uint8Array | LoneRevocation,
+  atMs: number,
+): Promise<ImportEntry> {
+  const key = await keyToImport(parts, brought, atMs);
+  if (!('fingerprint' in key)) return key;
+  if (isOurs(parts, key)) return { ...entryOf(key), outcome: 'already-known', note: OUR_OWN };
+  const known = parts.models.partnerKeys.get(key.fingerprint);
+  if (known && known.status !== 'revoked' && key.status === 'revoked')
+    return {
+      ...entryOf(key),
+      outcome: 'new',
+      note: 'Its owner revoked it. Import this to stop using the key.',
+    };
+  const outcome = known ? 'already-known' : 'new';
+  return { ...entryOf(key), outcome, note: await noteOn(key, atMs) };
+}
+
+const OUR_OWN = 'It is the public part of a key of ours.';
+
+const isOurs = ({ models }: PortParts, { fingerprint }: OpenPgpKeyDescription): boolean =>
+  models.ownKeys.ofFingerprint(fingerprint) !== null;
+
+/** A revocation, or a copy without user IDs as key servers give them, is merged into the known key. */
+async function keyToImport(
+  parts: PortParts,
+  brought: Uint8Array | LoneRevocation,
+  atMs: number,
+): Promise<OpenPgpKeyDescription | ImportEntry> {
+  if (!(brought instanceof Uint8Array)) return revokedKey(parts, brought, atMs);
+  const key = await describedKey(brought, atMs);
+  const known =
+    'fingerprint' in key && key.userIds.length === 0 && parts.models.partnerKeys.get(key.fingerprint);
+  if (!known) return key;
+  const { withNewerCopy } = await openPgpMerging();
+  const present = fromBase64Url(known.facts.publicKey);
+  return describedKey((await withNewerCopy(present, brought, atMs)) ?? present, atMs);
+}
+
+async function revokedKey(
+  { models }: PortParts,
+  { packet, keyId }: LoneRevocation,
+  atMs: number,
+): Promise<OpenPgpKeyDescription | ImportEntry> {
+  const { withRevocation } = await openPgpMerging();
+  let note = 'It is for a key that is not among the keys of external users.';
+  for (const { fingerprint, facts } of models.partnerKeys.all()) {
+    if (keyIdOf(fingerprint) !== keyId) continue;
+    const present = fromBase64Url(facts.publicKey);
+    const key = await describedKey((await withRevocation(present, packet, atMs)) ?? present, atMs);
+    if ('fingerprint' in key && key.status === 'revoked') return key;
+    note = 'Its signature is not valid for the key that it names.';
+  }
+  return { what: 'openpgp-key', name: `Revocation of key ${keyId}`, outcome: 'refused', note, id: null };
+}
+
+/** The entry of a damaged one. */
+async function describedKey(
+  publicKey: Uint8Array,
+  atMs: number,
+): Promise<OpenPgpKeyDescription | ImportEntry> {
+  const { importPublicKeys } = await openPgpKeys();
+  const { keys, refused } = await importPublicKeys(publicKey, { atMs, selfSignaturesOnly: false });
+  if (keys[0]) return keys[0];
+  const note = `damaged: ${refused[0]?.detail ?? 'there is no key in it'}`;
+  return { what: 'unreadable', name: 'OpenPGP key', outcome: 'refused', note, id: null };
+}
+
+function entryOf(key: OpenPgpKeyDescription): Omit<ImportEntry, 'outcome' | 'note'> {
+  const { fingerprint, addresses, createdAtMs, expiresAtMs } = key;
+  return {
+    what: 'openpgp-key',
+    name: key.userIds[0] ?? fingerprint,
+    id: `openpgp/${fingerprint}`,
+    about: { fingerprint, addresses, issuer: '', notBeforeMs: createdAtMs, notAfterMs: expiresAtMs },
+    ...(key.status === 'revoked' && { revoked: true }),
+  };
+}
+
+async function noteOn(key: OpenPgpKeyDescription, atMs: number): Promise<string> {
+  if (key.status === 'revoked') return 'Its owner revoked it: it is kept, and never used.';
+  const { abilitiesOfKey } = await openPgpAbilities();
+  const use = partnerKeyNote(await abilitiesOfKey(key.publicKey, atMs));
+  return use === '' && key.addresses.length === 0 ? NO_ADDRESS : use;
+}

@@ -1,0 +1,139 @@
+/** Private keys for S/MIME out of PKCS#12 and PEM files, each with the certificates that belong to it. */
+import { createHash } from 'node:crypto';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import type { ImportEntry } from './certificates-port.ts';
+import { newDestination, notOurs, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
+import { dateText } from './import-words.ts';
+
+/** A private key that could be opened; whose it is, its certificates say. */
+export interface SmimeKey {
+  /** As the file calls it, for people; empty when it does not. */
+  readonly name: string;
+  readonly source: Pick<OwnKeySource, 'origin' | 'publicKey' | 'seal'>;
+}
+
+export interface OpenedFile {
+  readonly keys: readonly SmimeKey[];
+  readonly certificates: readonly Uint8Array[];
+  readonly refused: readonly ImportEntry[];
+}
+
+export async function openPkcs12(
+  { keys }: PortParts,
+  p12: Uint8Array,
+  password: string,
+): Promise<OpenedFile> {
+  const listing = await keys.listPkcs12({ p12, password });
+  const opened: SmimeKey[] = [];
+  const refused: ImportEntry[] = [];
+  for (const [keyIndex, { friendlyName, publicKey, problem }] of listing.keys.entries()) {
+    const name = friendlyName || `private key ${keyIndex + 1}`;
+    if (!publicKey) refused.push(refusedKey(name, `It cannot be used: ${problem}.`));
+    else {
+      const seal: OwnKeySource['seal'] = (destination) =>
+        keys.importPkcs12({ p12, password, keyIndex, ...destination });
+      opened.push({ name, source: { origin: 'pkcs12', publicKey, seal } });
+    }
+  }
+  return { keys: opened, certificates: listing.certificates, refused };
+}
+
+/** PEM or DER. */
+export async function openPrivateKey(
+  { keys }: PortParts,
+  pkcs8: Uint8Array,
+  password: string,
+): Promise<OpenedFile> {
+  const seal: OwnKeySource['seal'] = ({ subject, place }) =>
+    keys.importPrivateKey({ pkcs8, password, subject, place });
+  const { subject, place } = newDestination();
+  const { publicKey } = await keys.importPrivateKey({ pkcs8, password, subject, place });
+  return {
+    keys: [{ name: 'private key', source: { origin: 'pkcs8', publicKey, seal } }],
+    certificates: [],
+    refused: [],
+  };
+}
+
+export interface ImportedSmimeKey {
+  readonly entry: ImportEntry;
+  /** Hex SHA-256 of the public key, and our record of the key for it. */
+  readonly publicKeySha256: string;
+  readonly keyId: string | null;
+  /** People who have the key. */
+  readonly people: readonly string[];
+}
+
+/** `certificates`: all of the same file. One that was imported before serves as well. */
+export async function importSmimeKey(
+  parts: PortParts,
+  { name, source }: SmimeKey,
+  certificates: readonly X509Certificate[],
+  by: Actor,
+): Promise<ImportedSmimeKey> {
+  const publicKeySha256 = createHash('sha256').update(source.publicKey).digest('hex');
+  const known = parts.models.certificates
+    .ofKey(publicKeySha256)
+    .map(({ facts }) => readCertificate(fromBase64Url(facts.der)));
+  const own = [...certificates, ...known].filter((c) => c.publicKeySha256 === publicKeySha256);
+  const facts = own.map((certificate) => factsOfCertificate(certificate, null));
+  const none = (label: string, note: string): ImportedSmimeKey => ({
+    entry: refusedKey(label, note),
+    publicKeySha256,
+    keyId: null,
+    people: [],
+  });
+  if (facts.length === 0) {
+    return none(name, 'Its certificate is not known: import that first, then this key again.');
+  }
+  const addresses = [...new Map(facts.flatMap((f) => f.addresses).map((a) => [addressKey(a), a])).values()];
+  if (addresses.length === 0)
+    return none(name, 'No certificate with a mail address belongs to the private key.');
+  const ours = addresses.filter((address) => parts.models.people.domainOf(address) !== null);
+  const others = addresses.filter((address) => !ours.includes(address));
+  if (ours.length === 0) return none(addresses.join(', '), notOurs(others));
+  const usages = new Set(facts.flatMap((f) => f.usages));
+  const usage = usages.has('sign') ? (usages.has('encrypt') ? 'both' : 'sign') : 'encrypt';
+  const people: string[] = [];
+  const notes: string[] = [];
+  let keyId: string | null = null;
+  let isNew = false;
+  for (const address of ours) {
+    const recorded = await recordOwnKey(parts, { ...source, technology: 'smime', usage }, address, by);
+    if (recorded.problem) notes.push(`${address}: ${recorded.problem}`);
+    else people.push(address);
+    keyId ??= recorded.keyId;
+    isNew ||= recorded.isNew;
+  }
+  if (people.length === 0) return none(ours.join(', '), notes.join(' '));
+  const endsMs = Math.max(...facts.map((f) => f.notAfter));
+  if (endsMs < by.atMs) notes.push(`Its certificate ended on ${dateText(endsMs)}: it only opens old mail.`);
+  else if (usage === 'sign') {
+    notes.push(
+      'It only signs. Partners answer encrypted to another one: import that, too, if it is not here yet.',
+    );
+  } else if (usage === 'encrypt') notes.push('It only opens mail; another certificate signs.');
+  if (others.length > 0) notes.push(`Not used for ${others.join(', ')}: in none of our mail domains.`);
+  const outcome = isNew ? 'imported' : 'already-known';
+  const entry = {
+    what: 'private-key',
+    name: people.join(', '),
+    outcome,
+    note: notes.join(' '),
+    id: null,
+  } as const;
+  return { entry, publicKeySha256, keyId, people };
+}
+
+export const refusedKey = (name: string, note: string): ImportEntry => ({
+  what: 'private-key',
+  name,
+  outcome: 'refused',
+  note,
+  id: null,
+});

@@ -1,0 +1,120 @@
+/**
+ * Gives the keys back that read a person's old mail, in one file: PKCS#12 for S/MIME, an OpenPGP key ring, or a ZIP of both.
+ * Each key that leaves is recorded, and the consent that the company demands covers exactly the chosen ones.
+ */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
+import { withConsent } from '#node/admin/features/access/approvals/with-consent.ts';
+import { addressOf } from '#node/admin/features/users/users/typed-address.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { metaOf, type PortParts, seen, unavailable } from '#node/admin/server/api/port-parts.ts';
+import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { issuersAbove } from '#node/mail/protect/answers/issuers-above.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { CertificatesPort, ExportedFile } from './certificates-port.ts';
+import { exportName } from './export-name.ts';
+import { passwordFor } from './export-password.ts';
+import { staysInHsm } from './private-export.ts';
+import { type FoundKey, recoverableKeys } from './recoverable-keys.ts';
+import { type NamedFile, zipOf } from './zip-file.ts';
+
+export async function recoverKeys(
+  parts: PortParts,
+  request: Parameters<CertificatesPort['recover']>[0],
+  by: Actor,
+): Promise<ExportedFile> {
+  const address = addressOf(request.address);
+  const all = await recoverableKeys(parts, address);
+  const chosen = all.filter(({ row }) => request.keyIds.includes(row.keyId));
+  if (chosen.length === 0 || chosen.length < new Set(request.keyIds).size)
+    throw new AdminRefusal('unknown', `Not all of these keys have opened mail of ${address}.`);
+  const staying = chosen.find(({ row }) => staysInHsm(parts.models, row.keyId));
+  if (staying)
+    throw new AdminRefusal(
+      'not-exportable',
+      `The key of ${staying.row.id} is in the HSM, and never leaves it.`,
+    );
+  const keyIds = chosen.map(({ row }) => row.keyId).sort();
+  const about = { owner: address, key: chosen.map(({ row }) => row.id).join(', ') };
+  const deed = { act: 'export-private-key', about, exactly: { keyIds } } as const;
+  const password = await passwordFor(parts, deed, request.password, by);
+  return withConsent(parts, deed, by, async () => {
+    try {
+      for (const { key, certificates } of chosen) await record(parts, key.facts.keyId, certificates, by);
+      await seen(parts);
+      return await fileOf(await filesOf(parts, chosen, password, address), address);
+    } catch (error) {
+      throw unavailable(error as Error);
+    }
+  });
+}
+
+async function record(
+  { ledger }: PortParts,
+  keyId: string,
+  [newest]: FoundKey['certificates'],
+  by: Actor,
+): Promise<void> {
+  const certificate = newest?.facts.sha256 ?? '';
+  const command = { type: 'RecordKeyExport' as const, keyId, certificate, at: by.atMs };
+  const meta = { ...metaOf(by), requestId: `${by.requestId}|${keyId}` };
+  await execute(ledger, exportDecider, exportStream(keyId), command, meta);
+}
+
+async function filesOf(
+  { keys, models }: PortParts,
+  chosen: readonly FoundKey[],
+  password: string,
+  address: string,
+): Promise<NamedFile[]> {
+  const files: NamedFile[] = [];
+  const name = exportName([address], '');
+  const smime = chosen.filter(({ certificates }) => certificates.length > 0);
+  if (smime.length > 0) {
+    const issuers = smime.flatMap(({ certificates }) =>
+      certificates.flatMap(({ facts }) => issuersAbove(models, readCertificate(fromBase64Url(facts.der)))),
+    );
+    const bytes = await keys.exportPkcs12({
+      keys: smime.map(({ key, certificates }) => ({
+        keyId: key.facts.keyId,
+        certificates: certificates.map(({ facts }) => Buffer.from(facts.der, 'base64url')),
+        friendlyName: nameFor(certificates[0]!),
+      })),
+      authorities: [...new Map(issuers.map((issuer) => [issuer.sha256, issuer.der])).values()],
+      password,
+    });
+    files.push({ name: `${name}.p12`, bytes });
+  }
+  const rings: Uint8Array[] = [];
+  for (const { key, certificates } of chosen) {
+    if (certificates.length > 0) continue;
+    const { keyId } = key.facts;
+    const publicKey = Buffer.from(key.facts.publicKey, 'base64url');
+    rings.push(await keys.exportOpenPgp({ keyId, publicKey, passphrase: password }));
+  }
+  if (rings.length > 0) {
+    const bytes = writeArmour('PRIVATE KEY BLOCK', Buffer.concat(rings), true);
+    files.push({ name: `${name}.secret.asc`, bytes });
+  }
+  return files;
+}
+
+/** The same for all certificates of one subject, and for no others: NSS wants it so. */
+const nameFor = ({ facts }: KnownCertificate): string => facts.addresses[0] ?? facts.subject;
+
+const MEDIA_TYPES = { p12: 'application/x-pkcs12', asc: 'application/pgp-keys' } as const;
+
+async function fileOf(files: readonly NamedFile[], address: string): Promise<ExportedFile> {
+  const [only, another] = files;
+  if (only && !another) {
+    const mediaType = only.name.endsWith('.p12') ? MEDIA_TYPES.p12 : MEDIA_TYPES.asc;
+    return { fileName: only.name, mediaType, bytes: only.bytes };
+  }
+  return {
+    fileName: `${exportName([address], '')}.zip`,
+    mediaType: 'application/zip',
+    bytes: await zipOf(files),
+  };
+}

@@ -1,0 +1,47 @@
+/**
+ * Certificates as the management shows them: those of the log's certificate streams, and those of our own authorities,
+ * which stand in the authorities' streams.
+ */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { issuersAbove } from '#node/mail/protect/answers/issuers-above.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+export function ownAuthorities(models: ReadModels): KnownCertificate[] {
+  const others = [...models.authorities.authorities()].filter(
+    ({ facts }) => !models.certificates.get(facts.sha256), // One below the root has a stream of its own.
+  );
+  return others.map(({ facts }) => ({
+    status: 'known',
+    facts: factsOfCertificate(readCertificate(fromBase64Url(facts.der)), facts.keyId),
+    origin: 'own-ca',
+    authorityId: facts.authorityId,
+    trust: 'trusted',
+    trustSince: 0,
+    revocation: null,
+    firstPosition: 0n,
+    importedBy: 'system',
+  }));
+}
+
+export function findCertificate(models: ReadModels, sha256: string): KnownCertificate | null {
+  return (
+    models.certificates.get(sha256) ?? ownAuthorities(models).find((a) => a.facts.sha256 === sha256) ?? null
+  );
+}
+
+/** Whether what an authority issues counts here: an operator trusts it, or one above it. */
+export function isTrustedAuthority(
+  models: ReadModels,
+  authority: Pick<KnownCertificate, 'status' | 'trust' | 'origin' | 'facts'>,
+): boolean {
+  const above = issuersAbove(models, readCertificate(fromBase64Url(authority.facts.der)));
+  for (const one of [authority, ...above.map(({ sha256 }) => findCertificate(models, sha256))]) {
+    if (one === null) return true; // A trust anchor without a record of its own.
+    if (one.status === 'revoked' || one.trust === 'distrusted') return false;
+    if (one.trust === 'trusted' || one.origin === 'own-ca') return true;
+  }
+  return false;
+}

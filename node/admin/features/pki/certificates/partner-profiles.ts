@@ -1,0 +1,88 @@
+/** What partners' mail programs read, for the management: as announced, or the profile an operator chose. */
+
+import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
+import {
+  type Capability,
+  capabilitiesInUse,
+  PROFILE_NAMES,
+  partnerDecider,
+  partnerStream,
+} from '#domain/pki/partners/partner.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
+import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
+import { addedProfileNames } from '#node/formats/crypto/cms/added-profiles.ts';
+import { chooseSending, signatureKind } from '#node/formats/crypto/cms/choose-algorithms.ts';
+import { contentCipherText } from '#node/formats/crypto/cms/content-cipher.ts';
+import { capabilitiesOfProfile, capabilityText } from '#node/formats/crypto/cms/sending-profiles.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { PartnerAbilities, ProfileChoice } from './certificates-port.ts';
+import { targetOf } from './key-reach.ts';
+
+const identifierOf = ({ oid, parameters }: Capability): AlgorithmIdentifier => ({
+  oid,
+  parameters: parameters === null ? null : fromBase64Url(parameters),
+});
+
+/** For each address of a partner's certificate. */
+export function abilitiesOf(models: ReadModels, known: KnownCertificate): PartnerAbilities[] {
+  if (known.facts.usages.includes('ca') || known.facts.keyId !== null) return [];
+  return known.facts.addresses.map((address) => {
+    const partner = models.partners.inForce(address);
+    const inUse = capabilitiesInUse(partner)?.map(identifierOf) ?? null;
+    return {
+      address,
+      announced: partner.announced?.capabilities.map((c) => capabilityText(identifierOf(c))) ?? [],
+      announcedAtMs: partner.announced?.signedAt ?? null,
+      profile: partner.profile?.name ?? 'automatic',
+      form: partner.form ?? {},
+      ...usedWith(known, inUse),
+    };
+  });
+}
+
+function usedWith(
+  { facts }: KnownCertificate,
+  capabilities: readonly AlgorithmIdentifier[] | null,
+): { content: string; keyTransport: string; signature: 'ml-dsa' | 'pss' | 'pkcs1' } {
+  const certificate = readCertificate(fromBase64Url(facts.der));
+  const { algorithm, recipients } = chooseSending([{ certificate, capabilities }]);
+  const type = certificate.publicKey?.asymmetricKeyType ?? '';
+  const withoutChoice = type.startsWith('ml-kem') ? 'ml-kem' : 'ecdh';
+  return {
+    content: contentCipherText(algorithm),
+    keyTransport: type === 'rsa' ? (recipients[0]?.transport ?? '') : withoutChoice,
+    signature: signatureKind(capabilities),
+  };
+}
+
+const chosen = <V extends string>(wanted: V | 'rules' | undefined, before: V | undefined): V | undefined =>
+  wanted === 'rules' ? undefined : (wanted ?? before);
+
+export async function chooseProfile(parts: PortParts, request: ProfileChoice, by: Actor): Promise<void> {
+  const address = targetOf(request.address);
+  const known = capabilitiesOfProfile(request.profile);
+  if (known === null) {
+    const names = [...PROFILE_NAMES, ...addedProfileNames()].join(', ');
+    throw new AdminRefusal('malformed', `There is no profile ${request.profile}. There are: ${names}.`);
+  }
+  const capabilities = known.map(({ oid, parameters }) => ({
+    oid,
+    parameters: parameters === null ? null : toBase64Url(parameters),
+  }));
+  const before = parts.models.partners.ofAddress(address).form;
+  const command = {
+    type: 'ChooseProfile' as const,
+    address,
+    profile: request.profile,
+    capabilities,
+    form: {
+      signForm: chosen(request.signForm, before?.signForm),
+      headers: chosen(request.headers, before?.headers),
+    },
+    at: by.atMs,
+  };
+  await perform(parts, partnerDecider, partnerStream(address), command, by);
+}

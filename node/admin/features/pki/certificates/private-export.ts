@@ -1,0 +1,88 @@
+/**
+ * A private key of one of our people as a file for another program: PKCS#12, or an OpenPGP secret key. It leaves under a
+ * password, with the consent that the company demands, and it is recorded before it is given.
+ */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
+import { withConsent } from '#node/admin/features/access/approvals/with-consent.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform, unavailable } from '#node/admin/server/api/port-parts.ts';
+import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { issuersAbove } from '#node/mail/protect/answers/issuers-above.ts';
+import type { ExportedFile } from './certificates-port.ts';
+import { exportName } from './export-name.ts';
+import { passwordFor } from './export-password.ts';
+
+export async function exportPrivateKey(
+  parts: PortParts,
+  { id, password }: { id: string; password: string },
+  by: Actor,
+): Promise<ExportedFile> {
+  const { keyId, certificate, owner, file } = privateKeyOf(parts, id);
+  const deed = { act: 'export-private-key', about: { key: id, owner } } as const;
+  await passwordFor(parts, deed, password, by);
+  return withConsent(parts, deed, by, async () => {
+    const command = { type: 'RecordKeyExport' as const, keyId, certificate, at: by.atMs };
+    await perform(parts, exportDecider, exportStream(keyId), command, by);
+    return file(password).catch((error: Error) => {
+      throw unavailable(error);
+    });
+  });
+}
+
+export function staysInHsm({ ownKeys }: PortParts['models'], keyId: string): boolean {
+  return ownKeys.get(keyId)?.facts.resident !== undefined;
+}
+
+interface PrivateKey {
+  readonly keyId: string;
+  /** As the log names it; an OpenPGP key has none. */
+  readonly certificate: string;
+  readonly owner: string;
+  file(password: string): Promise<ExportedFile>;
+}
+
+function privateKeyOf({ models, keys }: PortParts, id: string): PrivateKey {
+  const fingerprint = id.slice(id.indexOf('/') + 1);
+  const certificate = models.certificates.get(fingerprint);
+  if (certificate?.facts.keyId && !certificate.facts.usages.includes('ca')) {
+    const { keyId, addresses } = certificate.facts;
+    if (staysInHsm(models, keyId))
+      throw new AdminRefusal('not-exportable', 'Its private key is in the HSM, and never leaves it.');
+    return {
+      keyId,
+      certificate: fingerprint,
+      owner: addresses.join(', '),
+      async file(password) {
+        const own = readCertificate(fromBase64Url(certificate.facts.der));
+        const authorities = issuersAbove(models, own).map(({ der }) => der);
+        const friendlyName = addresses[0] ?? certificate.facts.subject;
+        const bytes = await keys.exportPkcs12({
+          keys: [{ keyId, certificates: [own.der], friendlyName }],
+          authorities,
+          password,
+        });
+        const fileName = `${exportName(addresses, fingerprint)}.p12`;
+        return { fileName, mediaType: 'application/x-pkcs12', bytes };
+      },
+    };
+  }
+  const own = models.ownKeys.ofFingerprint(fingerprint);
+  if (own?.facts.owner.kind === 'person') {
+    const { keyId, owner } = own.facts;
+    const publicKey = Buffer.from(own.facts.publicKey, 'base64url');
+    return {
+      keyId,
+      certificate: '',
+      owner: owner.address,
+      async file(passphrase) {
+        const secretKey = await keys.exportOpenPgp({ keyId, publicKey, passphrase });
+        const bytes = writeArmour('PRIVATE KEY BLOCK', secretKey, true);
+        const fileName = `${exportName([owner.address], fingerprint)}.secret.asc`;
+        return { fileName, mediaType: 'application/pgp-keys', bytes };
+      },
+    };
+  }
+  throw new AdminRefusal('not-exportable', 'Its private key is not here, or never leaves.');
+}

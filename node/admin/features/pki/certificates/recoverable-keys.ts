@@ -1,0 +1,115 @@
+/**
+ * Every private key that ever opened mail of an address: of the person and the mail domain, retired and revoked ones too, and
+ * what an operator assigned to either, also when that has ended. Keys that only sign are none of them.
+ */
+import { fromBase64Url, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
+import { reachStream } from '#domain/pki/partners/reach.ts';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import { clockOf, type PortParts } from '#node/admin/server/api/port-parts.ts';
+import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { OwnKey } from '#projections/own-keys.ts';
+import type { RecoverableKey } from './certificates-port.ts';
+import { openPgpKeys } from './openpgp-at-need.ts';
+
+export interface FoundKey {
+  readonly row: RecoverableKey;
+  readonly key: OwnKey;
+  /** S/MIME: the one that ends last first. */
+  readonly certificates: readonly KnownCertificate[];
+}
+
+export async function recoverableKeys(parts: PortParts, address: string): Promise<FoundKey[]> {
+  const { models } = parts;
+  const domain = address.slice(address.lastIndexOf('@') + 1);
+  const found = new Map<string, FoundKey>();
+  const add = async (one: Omit<FoundKey, 'row'>, reach: RecoverableKey['reach']): Promise<void> => {
+    const { keyId } = one.key.facts;
+    if (!found.has(keyId))
+      found.set(keyId, { ...one, row: await rowOf(one, reach, address, clockOf(parts)) });
+  };
+  const addOwn = async (owner: string, reach: RecoverableKey['reach']): Promise<void> => {
+    for (const one of smimeKeys(parts, owner)) await add(one, reach);
+    for (const key of models.ownKeys.ofAddress(owner))
+      if (opensOpenPgp(key)) await add({ key, certificates: [] }, reach);
+  };
+  await addOwn(address, 'person');
+  for (const [target, reach] of [
+    [address, 'address'],
+    [domain, 'domain'],
+  ] as const) {
+    for (const id of await everAssigned(parts, target)) {
+      const fingerprint = id.slice(id.indexOf('/') + 1);
+      const owners = models.certificates.get(fingerprint)?.facts.addresses ?? [];
+      for (const one of owners.flatMap((owner) => smimeKeys(parts, owner)))
+        if (one.certificates.some(({ facts }) => facts.sha256 === fingerprint)) await add(one, reach);
+      const key = id.startsWith('openpgp/') ? models.ownKeys.ofFingerprint(fingerprint) : null;
+      if (key && opensOpenPgp(key)) await add({ key, certificates: [] }, reach);
+    }
+  }
+  await addOwn(domainKeysAddress(domain), 'domain');
+  return [...found.values()];
+}
+
+const opensOpenPgp = ({ facts }: OwnKey): boolean => facts.technology === 'openpgp' && facts.usage !== 'sign';
+
+/** A key that was certified again has several certificates. */
+function smimeKeys({ models }: PortParts, address: string): Omit<FoundKey, 'row'>[] {
+  const opening = certifiedKeys(models, address).filter(({ certificate }) =>
+    certificate.facts.usages.includes('encrypt'),
+  );
+  const byKey = Map.groupBy(opening, ({ key }) => key);
+  return [...byKey].map(([key, pairs]) => ({
+    key,
+    certificates: pairs
+      .map(({ certificate }) => certificate)
+      .sort((a, b) => b.facts.notAfter - a.facts.notAfter),
+  }));
+}
+
+/** Ids of what was assigned to an address or a domain, then or now. */
+async function everAssigned({ ledger }: PortParts, target: string): Promise<Set<string>> {
+  const events = await ledger.readStream(reachStream(target));
+  return new Set(
+    events
+      .filter(({ kind }) => kind === 'KeyAssigned')
+      .map(({ payload }) => (parseCanonicalJson(payload) as { key: string }).key),
+  );
+}
+
+async function rowOf(
+  { key, certificates }: Omit<FoundKey, 'row'>,
+  reach: RecoverableKey['reach'],
+  address: string,
+  nowMs: number,
+): Promise<RecoverableKey> {
+  const others = (addresses: readonly string[]): string[] =>
+    [...new Set(addresses)].filter((one) => one.toLowerCase() !== address.toLowerCase());
+  const { keyId, fingerprint, publicKey } = key.facts;
+  const [newest] = certificates;
+  if (newest) {
+    const { sha256, subject } = newest.facts;
+    return {
+      keyId,
+      id: `smime/${sha256}`,
+      name: subject,
+      fromMs: Math.min(...certificates.map(({ facts }) => facts.notBefore)),
+      untilMs: newest.facts.notAfter,
+      state: key.status === 'active' && newest.status === 'revoked' ? 'revoked' : key.status,
+      reach,
+      alsoFor: others(certificates.flatMap(({ facts }) => facts.addresses)),
+    };
+  }
+  const { describeKey } = await openPgpKeys();
+  const about = await describeKey(fromBase64Url(publicKey), nowMs);
+  return {
+    keyId,
+    id: `openpgp/${fingerprint}`,
+    name: about.userIds[0] ?? about.fingerprint,
+    fromMs: about.createdAtMs,
+    untilMs: about.expiresAtMs,
+    state: key.status,
+    reach,
+    alsoFor: others(about.addresses),
+  };
+}

@@ -1,0 +1,150 @@
+/**
+ * Keeps this gateway's handles true to its security module. It records one for a key that was made on another gateway, where its module
+ * has that, too: a device on the network, a group of devices, a copy of the token. It withdraws one when the module answers and no
+ * longer has the key, or when the settings name none. A module that is away changes nothing. `keys` proves each by a signature.
+ *
+ * A key that the token lacks is looked for again, ever more seldom: devices of a group take a moment to copy a key, and most tokens
+ * never get it. Of its own handles it tries the newest each minute, which another token or an older copy lacks; all of them when that
+ * one is wrong, and once a day.
+ */
+import { randomUUID } from 'node:crypto';
+import { type KeyCommand, keyRecordDecider, keyStream, type Residence } from '#domain/pki/keys/key-record.ts';
+import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { FoundHandles } from './resident-keys-port.ts';
+
+const LOOK_MS = 5_000;
+const AGAIN_MS_MIN = 60_000;
+const AGAIN_MS_MAX = 24 * 3_600_000;
+/** For a key that no gateway reaches: mail waits for it. */
+const UNREACHED_MS_MAX = 10 * 60_000;
+/** One key may be broken. So many in a row say that the module is away. */
+const FAILURES_MAX = 3;
+
+interface HandleParts {
+  readonly ledger: Pick<PortParts['ledger'], 'identity' | 'readStream' | 'append'>;
+  readonly keys: Pick<PortParts['keys'], 'proveHandle'>;
+  readonly models: Pick<PortParts['models'], 'ownKeys'>;
+}
+
+interface Resident {
+  readonly keyId: string;
+  readonly resident: Residence;
+}
+
+export interface HandleSearch {
+  /**
+   * The keys whose turn it is; `own`: each that this gateway has a handle of; `all`: each that lives in a module.
+   * Rejects with the errors of the log and of `keys`.
+   */
+  look(which: 'due' | 'own' | 'all'): Promise<FoundHandles>;
+}
+
+type Outcome = 'kept' | keyof FoundHandles;
+
+export function handleSearch({ ledger, keys, models }: HandleParts, nowMs: () => number): HandleSearch {
+  const missed = new Map<string, { readonly atMs: number; readonly waitMs: number }>();
+  let newestTriedMs = Number.NEGATIVE_INFINITY;
+  let allTriedMs = nowMs();
+
+  async function record(keyId: string, command: KeyCommand & { gateway: string }, reason: string) {
+    // A handle may come and go many times; the decider records nothing that is so already.
+    const meta = { requestId: randomUUID(), actor: `node/${command.gateway}`, reason, atMs: command.at };
+    await execute(ledger, keyRecordDecider, keyStream(keyId), command, meta);
+  }
+
+  async function settle({ keyId, resident }: Resident, gateway: string): Promise<Outcome> {
+    const proof = await keys.proveHandle({ keyId });
+    const [known, at] = [resident[gateway], nowMs()];
+    if (proof.kind === 'proved') {
+      const { uri } = proof;
+      if (uri !== known)
+        await record(keyId, { type: 'AddKeyHandle', gateway, uri, at }, 'its security module has this key');
+      missed.delete(keyId);
+      return uri === known ? 'kept' : 'added';
+    }
+    if (known !== undefined && proof.kind === 'unproved') return 'kept';
+    const waitMs = Math.min(2 * (missed.get(keyId)?.waitMs ?? AGAIN_MS_MIN / 2), AGAIN_MS_MAX);
+    missed.set(keyId, { atMs: at, waitMs });
+    if (known === undefined) return 'lacking';
+    await record(keyId, { type: 'WithdrawKeyHandle', gateway, at }, 'it no longer has a token with this key');
+    return 'withdrawn';
+  }
+
+  function isDue({ keyId, resident }: Resident): boolean {
+    const last = missed.get(keyId);
+    const waitMsMax = Object.keys(resident).length === 0 ? UNREACHED_MS_MAX : AGAIN_MS_MAX;
+    return !last || nowMs() >= last.atMs + Math.min(last.waitMs, waitMsMax);
+  }
+
+  /** Records nothing: the newest is settled last, so that a round which breaks off is begun again. */
+  async function isInDoubt(newest: Resident | undefined, gateway: string): Promise<boolean> {
+    if (!newest || nowMs() < newestTriedMs + AGAIN_MS_MIN) return false;
+    newestTriedMs = nowMs();
+    if (nowMs() >= allTriedMs + AGAIN_MS_MAX) return true;
+    const proof = await keys.proveHandle({ keyId: newest.keyId });
+    return proof.kind === 'proved' ? proof.uri !== newest.resident[gateway] : proof.kind === 'lacking';
+  }
+
+  return {
+    async look(which) {
+      const { node } = await ledger.identity();
+      const all: Resident[] = [];
+      for (const { facts } of models.ownKeys.all())
+        if (facts.resident) all.push({ keyId: facts.keyId, resident: facts.resident });
+      const isOwn = ({ resident }: Resident): boolean => Object.hasOwn(resident, node);
+      const triesOwn = which !== 'due' || (await isInDoubt(all.findLast(isOwn), node));
+      const found = { added: 0, lacking: 0, withdrawn: 0 };
+      const failures: unknown[] = [];
+      let inRow = 0;
+      for (const key of all) {
+        if (isOwn(key) && !triesOwn) continue;
+        if (!isOwn(key) && (which === 'own' || (which === 'due' && !isDue(key)))) {
+          found.lacking += 1;
+          continue;
+        }
+        try {
+          const outcome = await settle(key, node);
+          if (outcome !== 'kept') found[outcome] += 1;
+          inRow = 0;
+        } catch (error) {
+          failures.push(error);
+          if (++inRow === FAILURES_MAX) throw error;
+        }
+      }
+      if (triesOwn) allTriedMs = nowMs();
+      if (failures.length > 0) throw failures[0];
+      return found;
+    },
+  };
+}
+
+/** Gives the function that ends it. A gateway without a security module looks until it has no handle left. */
+export function watchHandles(parts: HandleParts & Pick<PortParts, 'settings' | 'log'>): () => void {
+  const { log, settings } = parts;
+  const search = handleSearch(parts, Date.now);
+  let timer: NodeJS.Timeout | null = null;
+  let isStopped = false;
+  let said = '';
+  const turn = async (): Promise<void> => {
+    try {
+      const { added, withdrawn } = await search.look(settings.hsm ? 'due' : 'own');
+      if (added > 0) log.info({ keys: added }, 'the security module has keys of other gateways');
+      if (withdrawn > 0)
+        log.warn({ keys: withdrawn }, 'this gateway no longer has a token with keys that it had');
+      if (!settings.hsm) return;
+      said = '';
+    } catch (error) {
+      const { message: problem } = error as Error;
+      if (problem !== said && !isStopped)
+        log.warn({ problem }, 'keys were not looked for in the security module');
+      said = problem;
+    }
+    if (!isStopped) timer = setTimeout(turn, LOOK_MS);
+  };
+  void turn();
+  return () => {
+    isStopped = true;
+    if (timer) clearTimeout(timer);
+  };
+}

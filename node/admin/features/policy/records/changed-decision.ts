@@ -1,0 +1,93 @@
+/** What another rule book changes for one recipient of a mail that was decided: in words, and how much it matters. Pure. */
+import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { factsText } from '#domain/policy/recorded-facts.ts';
+import { resultText } from '#node/admin/features/policy/rules/result-text.ts';
+
+/** In the order in which a person should look at them. `details`: the copies differ in what the result does not name. */
+export const EFFECTS = [
+  'in-clear',
+  'back-to-sender',
+  'held',
+  'deleted',
+  'protected',
+  'delivered',
+  'protection',
+  'details',
+  'rule',
+] as const;
+export type Effect = (typeof EFFECTS)[number];
+
+/** Facts about those whom rules name. */
+type Others = readonly RecipientFacts[];
+
+interface Told {
+  /** Null: none fits. */
+  readonly rule: string | null;
+  /** As the dry run says it. */
+  readonly result: string;
+}
+
+export interface Change {
+  readonly effect: Effect;
+  readonly from: Told;
+  readonly to: Told;
+}
+
+/** Null: nothing changes. */
+export function changeBetween(
+  before: RecipientPlan,
+  after: RecipientPlan,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  others: Others = [],
+): Change | null {
+  const from = toldOf(before);
+  const to = toldOf(after);
+  const isSame =
+    factsText([before.copies, before.end, before.keysApart]) ===
+    factsText([after.copies, after.end, after.keysApart]);
+  if (isSame && from.rule === to.rule) return null;
+  return {
+    effect: isSame ? 'rule' : effectOf(before, after, mail, recipient, others, from.result === to.result),
+    from,
+    to,
+  };
+}
+
+const toldOf = (plan: RecipientPlan): Told => ({ rule: plan.rule, result: resultText(plan) });
+
+function effectOf(
+  before: RecipientPlan,
+  after: RecipientPlan,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  others: Others,
+  isSameResult: boolean,
+): Effect {
+  const leavesInClear = (plan: RecipientPlan): boolean =>
+    !mail.isEncrypted &&
+    plan.copies.some(
+      ({ deliverTo, protection }) =>
+        protection.encrypt === null && !isInside(deliverTo, mail, recipient, others),
+    );
+  const ends = (kind: RecipientPlan['end']['kind']): boolean =>
+    after.end.kind === kind && before.end.kind !== kind;
+  if (leavesInClear(after) && !leavesInClear(before)) return 'in-clear';
+  if (ends('back-to-sender')) return 'back-to-sender';
+  if (ends('hold')) return 'held';
+  if (ends('deleted')) return 'deleted';
+  if (leavesInClear(before) && !leavesInClear(after)) return 'protected';
+  if (ends('delivered')) return 'delivered';
+  return isSameResult ? 'details' : 'protection';
+}
+
+/** An archive of the own house is no leak. */
+function isInside(address: string, mail: MailFacts, recipient: RecipientFacts, others: Others): boolean {
+  const known = [recipient, ...others].find((one) => one.address === address);
+  if (known) return known.isOurs;
+  const ours = [mail.author, recipient.isOurs ? recipient.address : null];
+  return ours.some((one) => one !== null && domainIn(one) === domainIn(address));
+}
+
+const domainIn = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();

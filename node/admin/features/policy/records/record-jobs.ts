@@ -1,0 +1,90 @@
+/**
+ * What the thread does that reads records of decisions (record-reader.ts): it finds those of one mail, replays them, and tries a
+ * draft of the rules on the newest ones. The only place where a record is open.
+ */
+import { decisionIn } from '#domain/policy/decision-record.ts';
+import { decisionKeysClient } from '#node/pki/keys/decisions-client.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { linesOfRecords, type RecordFile, recordFilesIn } from '#node/storage/decisions/record-file.ts';
+import {
+  type BooksByPosition,
+  type ReplayedDecision,
+  replayDecision,
+  type TracedDecision,
+} from './replay-decision.ts';
+import { type DraftTrial, draftTrier, type TriedMails } from './try-draft.ts';
+
+/** A record is written some moments after its decision, and both may wait for a busy disk. */
+const AROUND_MS = 300_000;
+
+export type ReadLayout = Pick<Layout, 'decisions' | 'keysDecisionsSocket'>;
+
+export interface RecordJobs {
+  /** Records of one mail, as texts. `aroundMs`: when it may have been decided. */
+  find: [{ readonly spoolId: string; readonly aroundMs: readonly number[] }, readonly string[]];
+  replay: [ReplayRequest, readonly ReplayedDecision[]];
+  try: [DraftTrial, TriedMails];
+}
+
+export interface ReplayRequest {
+  readonly books: BooksByPosition;
+  /** Records, each with the recipients that it counts for. */
+  readonly decisions: readonly {
+    readonly record: string;
+    readonly traced: readonly TracedDecision[];
+  }[];
+}
+
+export type RecordJob = {
+  [Name in keyof RecordJobs]: { readonly do: Name; readonly params: RecordJobs[Name][0] };
+}[keyof RecordJobs];
+
+export async function doRecordJob(job: RecordJob, layout: ReadLayout): Promise<unknown> {
+  if (job.do === 'replay') {
+    return job.params.decisions.flatMap(({ record, traced }) =>
+      replayDecision(decisionIn(record), job.params.books, traced),
+    );
+  }
+  const keys = decisionKeysClient(layout);
+  const linesOf = ({ path }: RecordFile): Promise<string[]> =>
+    linesOfRecords(path, (box) => keys.openRecords({ box }));
+  try {
+    const files = recordFilesIn(layout.decisions);
+    return job.do === 'find'
+      ? await find(files, job.params, linesOf)
+      : await tryDraft(files, job.params, linesOf);
+  } finally {
+    keys.close();
+  }
+}
+
+type LinesOf = (file: RecordFile) => Promise<string[]>;
+
+async function find(
+  files: readonly RecordFile[],
+  { spoolId, aroundMs }: RecordJobs['find'][0],
+  linesOf: LinesOf,
+): Promise<string[]> {
+  const found: string[] = [];
+  for (const [i, file] of files.entries()) {
+    const endsMs = files[i + 1]?.beginsMs ?? Number.POSITIVE_INFINITY;
+    const isNear = aroundMs.some((ms) => file.beginsMs <= ms + AROUND_MS && endsMs >= ms - AROUND_MS);
+    if (!isNear) continue;
+    for (const line of await linesOf(file))
+      if (line.includes(spoolId) && decisionIn(line).spoolId === spoolId) found.push(line);
+  }
+  return found;
+}
+
+async function tryDraft(
+  files: readonly RecordFile[],
+  trial: DraftTrial,
+  linesOf: LinesOf,
+): Promise<TriedMails> {
+  const trier = draftTrier(trial);
+  for (const file of files.toReversed()) {
+    const lines = await linesOf(file);
+    if (!lines.reverse().every((line) => trier.take(line))) break;
+  }
+  return trier.result();
+}

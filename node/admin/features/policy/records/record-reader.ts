@@ -1,0 +1,38 @@
+/** Records of decisions for the management: each question in a thread of its own, so that the page is answered meanwhile. */
+
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { workerPool } from '#node/mail/protect/worker-pool.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { ReadLayout, RecordJob, RecordJobs } from './record-jobs.ts';
+
+const MEMORY_MB = 1024; // A hundred thousand mails that a draft decides otherwise.
+const TIMEOUT_MS = 60_000; // Ten thousand mails take some seconds.
+
+export interface RecordReader {
+  /** Rejects with `AdminRefusal` when the records cannot be read now. */
+  ask<Name extends keyof RecordJobs>(name: Name, params: RecordJobs[Name][0]): Promise<RecordJobs[Name][1]>;
+  stop(): Promise<void>;
+}
+
+export function recordReader({ decisions, keysDecisionsSocket }: Layout): RecordReader {
+  const pool = workerPool<RecordJob, unknown>({
+    entry: new URL('./records-worker.ts', import.meta.url),
+    workers: 0, // None waits for work.
+    perWorkerMax: 1,
+    memoryMb: MEMORY_MB,
+    timeoutMs: TIMEOUT_MS,
+    workerData: { decisions, keysDecisionsSocket } satisfies ReadLayout,
+    answer: async () => null,
+  });
+  let last: Promise<unknown> = Promise.resolve(); // One after the other: each may need much memory.
+  return {
+    async ask(name, params) {
+      const turn = last.then(() => pool.run({ do: name, params } as RecordJob, 'alone'));
+      last = turn;
+      const end = await turn;
+      if (end.kind === 'done') return end.report as never;
+      throw new AdminRefusal('unavailable', `The records of decisions cannot be read: ${end.reason}`);
+    },
+    stop: () => pool.stop(),
+  };
+}

@@ -1,0 +1,45 @@
+/** Dry runs, each in a thread of its own that ends with it: whatever a mail does to its parser, the management goes on. */
+
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { PoolOptions } from '#node/mail/protect/worker-pool.ts';
+import { workerPool } from '#node/mail/protect/worker-pool.ts';
+import type { DryRunFile, DryRunMail } from './policy-port.ts';
+import type { TriedBook } from './trial-books.ts';
+import type { Trial, TrialEnd } from './try-mail.ts';
+
+const MEMORY_MB = 256; // Facts of a mail of 100 MB; its octets are not counted.
+const TIMEOUT_MS = 20_000; // Longer than any mail takes; an operator waits for it.
+
+export interface DryRuns {
+  /** Rejects with `AdminRefusal` when the mail cannot be tried. */
+  run(mail: DryRunMail | DryRunFile, tried: TriedBook): Promise<Exclude<TrialEnd, { kind: 'refused' }>>;
+  stop(): Promise<void>;
+}
+
+/** `answer` tells facts, and must neither make nor record anything. */
+export function dryRuns(
+  answer: PoolOptions<Trial>['answer'],
+  hostname: string,
+  nowMs: () => number,
+): DryRuns {
+  const pool = workerPool<Trial, TrialEnd>({
+    entry: new URL('./dry-run-worker.ts', import.meta.url),
+    workers: 0, // None waits for work.
+    perWorkerMax: 1,
+    memoryMb: MEMORY_MB,
+    timeoutMs: TIMEOUT_MS,
+    workerData: null,
+    answer,
+  });
+  return {
+    async run(mail, tried) {
+      const end = await pool.run({ mail, tried, hostname, atMs: nowMs() }, 'alone');
+      if (end.kind === 'later') throw new AdminRefusal('unavailable', end.reason);
+      if (end.kind === 'crashed')
+        throw new AdminRefusal('malformed', `The mail line would try it again and hold it: ${end.reason}`);
+      if (end.report.kind === 'refused') throw new AdminRefusal('malformed', end.report.reason);
+      return end.report;
+    },
+    stop: () => pool.stop(),
+  };
+}

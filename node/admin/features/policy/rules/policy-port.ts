@@ -1,0 +1,131 @@
+/** The rule book for the management: draft, publication, dry run. */
+import type { AskedCondition } from '#domain/policy/explain.ts';
+import type { SignMethod } from '#domain/policy/facts.ts';
+import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+
+export interface RuleBookState {
+  /** The organisation has no rules of its own: what is published is the common book. */
+  readonly isCommon?: boolean;
+  readonly published: {
+    readonly book: RuleBook;
+    readonly position: string;
+    readonly atMs: number;
+    readonly by: string;
+    readonly reason: string;
+  } | null;
+  readonly draft: {
+    readonly book: RuleBook;
+    readonly savedAtMs: number;
+    readonly by: string;
+    /** When it comes into force by itself, and who chose that. */
+    readonly schedule?: { readonly fromMs: number; readonly by: string; readonly reason: string } | null;
+  } | null;
+  /** Other rules were in force before the published ones. */
+  readonly canUndo: boolean;
+  /** Version of the rule book's stream: a command names the one it was made for, and is refused when it has changed. */
+  readonly version: number;
+}
+
+/** How a tried mail comes in. */
+interface DryRunWay {
+  readonly zone: 'inside' | 'outside';
+  readonly listener: string;
+  /** Over TLS. */
+  readonly tls: boolean;
+  /** The device that brings it and proves itself; absent: none. */
+  readonly device?: string | undefined;
+  /** Absent: now. */
+  readonly receivedAtMs?: number | undefined;
+}
+
+/** What an operator states of a mail; one with these properties is composed. */
+export interface DryRunMail extends DryRunWay {
+  /** Empty: the report of a mail server. */
+  readonly sender: string;
+  readonly recipients: readonly string[];
+  readonly subject: string;
+  readonly sizeBytes: number;
+  readonly encrypted: boolean;
+  readonly signed: boolean;
+  /** A meeting request. */
+  readonly calendar: boolean;
+  readonly headers: readonly { name: string; value: string }[];
+  readonly attachments: readonly { name: string; type: string }[];
+}
+
+/** A message file (.eml). */
+export interface DryRunFile extends DryRunWay {
+  readonly bytes: Uint8Array;
+  /** Of the envelope; empty: as the header tells it. */
+  readonly sender: string;
+  readonly recipients: readonly string[];
+}
+
+export interface TriedKey {
+  readonly method: SignMethod;
+  /** Who it belongs to. */
+  readonly name: string;
+  /** Empty for OpenPGP. */
+  readonly issuer: string;
+  readonly fingerprint: string;
+}
+
+export interface TriedCopy {
+  readonly deliverTo: string;
+  /** As `result` below. */
+  readonly result: string;
+  /** Null: none, or a PDF's password. */
+  readonly encryptsWith: TriedKey | null;
+  /** Null: none, or one that would be made. */
+  readonly signsWith: TriedKey | null;
+  /** What everybody on its way can read; null: it is written when the mail leaves. */
+  readonly header: readonly { readonly name: string; readonly value: string }[] | null;
+}
+
+export interface DryRunDecision {
+  readonly recipient: string;
+  readonly direction: 'outgoing' | 'incoming' | 'internal' | 'relay';
+  /** Name of the deciding rule; null when none matched. */
+  readonly rule: string | null;
+  /** What would be done, in words of actions, in order: `sign`, `encrypt by S/MIME`. */
+  readonly actions: readonly string[];
+  /** Each rule that was asked, in order, and the reason for its answer. */
+  readonly reasons: readonly {
+    readonly rule: string;
+    readonly matched: boolean;
+    readonly why: string;
+    /** Each of its conditions, with the value that it saw. */
+    readonly when: AskedCondition;
+  }[];
+  /** What would leave, one for each pass of the rule. */
+  readonly copies: readonly TriedCopy[];
+  /** How it would end: protected by a method, clear, back to the sender, held, deleted. */
+  readonly result: string;
+}
+
+/** Whose rule book; absent: the common one, which decides for all who have none of their own. */
+interface Whose {
+  readonly organisation?: string | undefined;
+}
+
+export interface PolicyPort {
+  state(request?: Whose): Promise<RuleBookState>;
+  saveDraft(request: Whose & { book: RuleBook; version: number }, by: Actor): Promise<void>;
+  discardDraft(request: Whose & { version: number }, by: Actor): Promise<void>;
+  publish(request: Whose & { version: number }, by: Actor): Promise<void>;
+  /** `fromMs` null calls it off. */
+  schedule(request: Whose & { version: number; fromMs: number | null }, by: Actor): Promise<void>;
+  /** What was in force before the published rules; null: nothing. */
+  before(request: Whose): Promise<RuleBook | null>;
+  undo(request: Whose & { version: number }, by: Actor): Promise<void>;
+  /** Tells what the mail line would decide; nothing is sent, kept or learnt. */
+  explain(
+    request: Whose & {
+      /** Refused when the rules of another organisation would decide. */
+      isScoped?: boolean;
+      mail: DryRunMail | DryRunFile;
+      book: 'published' | 'draft';
+    },
+  ): Promise<readonly DryRunDecision[]>;
+}

@@ -1,0 +1,53 @@
+/**
+ * The rule book as text: YAML that a person can read and write, with the line of whatever is wrong in it.
+ */
+import { stringify } from 'yaml';
+import type { DirectoryNames } from '#domain/policy/directory-names.ts';
+import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBookProblem } from '#domain/policy/schema-problems.ts';
+import { readYaml } from '#node/platform/config/read-yaml.ts';
+
+const PROBLEMS_MAX = 100; // Nobody mends more at once.
+const LINE_CHARS = 110;
+
+export interface SourceProblem {
+  /** 1-based. */
+  readonly line: number;
+  /** Path into the book, empty when the text itself is broken. */
+  readonly path: string;
+  readonly message: string;
+}
+
+export type RuleSource = {
+  /** Conditions that can never hold; the book may be saved with them. */
+  readonly doubts: readonly SourceProblem[];
+} & (
+  | { readonly book: RuleBook; readonly problems: readonly [] }
+  | { readonly book: null; readonly problems: readonly SourceProblem[] }
+);
+
+/** Of a finished book, or of one that is being written. */
+export function ruleSourceOf(book: RuleBook | Readonly<Record<string, unknown>>): string {
+  return stringify(book, { lineWidth: LINE_CHARS, aliasDuplicateObjects: false });
+}
+
+/** `names`: of the directory of people; a condition that nobody in it meets is a doubt. */
+export function readRuleSource(source: string, names: DirectoryNames): RuleSource {
+  const yaml = readYaml(source);
+  if ('problems' in yaml) {
+    const problems = yaml.problems.slice(0, PROBLEMS_MAX).map((problem) => ({ ...problem, path: '' }));
+    return { book: null, problems, doubts: [] };
+  }
+  const withLines = (problems: readonly RuleBookProblem[]): SourceProblem[] =>
+    problems
+      .slice(0, PROBLEMS_MAX)
+      .map((problem) => ({ line: yaml.lineOf(problem.path.split('.').filter(Boolean)), ...problem }));
+  const read = readRuleBook(yaml.value, names);
+  if ('book' in read) {
+    const numbers = yaml.warnings
+      .slice(0, PROBLEMS_MAX)
+      .map(({ line, key, message }) => ({ line, path: key, message }));
+    return { book: read.book, problems: [], doubts: [...withLines(read.doubts), ...numbers] };
+  }
+  return { book: null, problems: withLines(read.problems), doubts: [] };
+}

@@ -1,0 +1,42 @@
+/**
+ * What a dry run is answered. It asks for keys exactly as the mail line does; it never makes any.
+ */
+
+import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import { type AnswerPdfPassword, answersTo } from '#node/mail/protect/answers/answer.ts';
+import { listenersOf } from '#node/mail/protect/answers/ruling.ts';
+import { askingNobody } from './asking-nobody.ts';
+
+type Asked = Parameters<typeof answersTo>[0];
+
+export function trialAnswers(
+  { models, settings, nowMs }: Pick<PortParts, 'models' | 'settings'> & Pick<Asked, 'nowMs'>,
+  judge: Asked['judge'],
+  people: Asked['directory'],
+) {
+  const neverMade: AnswerPdfPassword = async () => {
+    throw new Error('the dry run makes no PDF');
+  };
+  return answersTo({
+    models,
+    judge,
+    directory: people,
+    learn: () => {},
+    keepOpenPgpKey: () => {},
+    areKept: async () => false,
+    equip: async () => {},
+    pdfPassword: neverMade,
+    takeBack: async () => true, // A trial takes nothing back.
+    mailbox: async () => {
+      throw new Error('the dry run fills no mailbox');
+    },
+    search: askingNobody(models),
+    keepFound: async () => {},
+    timeStamp: async () => {
+      throw new Error('the dry run signs nothing');
+    },
+    challenges: { isExpected: async () => false, respond: async () => null },
+    organisationOfListener: listenersOf(settings),
+    nowMs,
+  });
+}

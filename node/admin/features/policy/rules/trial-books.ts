@@ -1,0 +1,30 @@
+/** The rule books of a dry run: those in force, and the one that is tried in the place of its owner's. */
+import { type CompiledRuleBook, compileRuleBook } from '#domain/policy/compile.ts';
+import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { AskFacts } from '#node/mail/protect/pipeline/decision.ts';
+import type { Ask, DecidingBook } from '#node/mail/protect/pipeline/facts.ts';
+
+export interface TriedBook {
+  /** The organisation whose book it is; null: the common one. */
+  readonly owner: string | null;
+  readonly book: RuleBook;
+}
+
+export function trialBooks(
+  { owner, book }: TriedBook,
+  ask: Ask,
+): AskFacts<{ readonly book: CompiledRuleBook }> {
+  const tried = { book: compileRuleBook(book) };
+  return async (question) => {
+    const facts = await ask('facts', { ...question, ruleBooks: [] });
+    const policyFor = ({ organisation, position }: DecidingBook): { readonly book: CompiledRuleBook } => {
+      const inForce = facts.newRuleBooks.find((sent) => sent.position === position);
+      if (!inForce) throw new Error('facts without their rule book');
+      const isTried = owner === null ? inForce.owner === null : organisation === owner;
+      return isTried ? tried : { book: compileRuleBook(inForce.book) };
+    };
+    const all = new Map(facts.recipients.map((r) => [r.address, policyFor(r.ruleBook)]));
+    const policy = policyFor(facts.ruleBook);
+    return { facts, policy, policyOf: (recipient) => all.get(recipient) ?? policy };
+  };
+}

@@ -1,0 +1,95 @@
+/**
+ * What somebody needs who helps with a fault, as a ZIP file that may leave the company: versions, status, settings, and the
+ * kinds of the newest events.
+ *
+ * Numbers and switches go in. A text goes in only from a field that is listed here: a new field is left out until
+ * somebody has looked at it.
+ */
+import { arch, availableParallelism, freemem, loadavg, release, totalmem, type, uptime } from 'node:os';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
+import { zipOf } from '#node/admin/features/pki/certificates/zip-file.ts';
+import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import { VERSION } from '#node/platform/runtime/version.ts';
+import type { BackupPort } from './backup-port.ts';
+
+const EVENTS_MAX = 1000n; // Some days of a gateway's life, and 150 kB.
+const LEFT_OUT = '(left out)';
+
+/** Words of fixed lists, and names and addresses of machines. `[]` stands for each item of a list. */
+const STATUS_TEXTS = `node hostname version hsm processes[].name processes[].state log.mode log.head log.headHash log.damagedAt
+  listeners[].name listeners[].address listeners[].zone cluster.condition cluster.members[].name cluster.members[].role
+  directories[].code authorities[].code limits[].from`;
+const SETTINGS_TEXTS = `node hostname receive.tls receive.listeners[].name receive.listeners[].address receive.listeners[].zone
+  receive.listeners[].peers[] receive.submission.address receive.submission.peers[] send.routes[].host send.routes[].tls
+  web.address web.tls web.trustedProxies[] portal.address publish.address publish.tls webmail.address spool.shadow
+  fetch.allowPrivate[] fetch.resolver extensions[].sha256`;
+
+const README = `Support bundle of Sealgate
+
+machine.json   versions, processors, memory
+status.json    processes, log, spool, queue, cluster
+alarms.json    the code of each alarm
+settings.json  sealgate.yaml as the gateway understands it
+events.json    the newest events of the log: position, time and kind, without their content
+backups.json   how the last backups ended
+
+It holds no key, no password, no mail, and no name or address of a person. Texts that could hold one say "${LEFT_OUT}".
+It does hold names and network addresses of your machines. Log messages are not in it.
+`;
+
+/** `value` with every text left out that is not in one of the `fields`. */
+function withoutTexts(value: unknown, fields: string): unknown {
+  const allowed = new Set(fields.split(/\s+/));
+  const walk = (part: unknown, path: string): unknown => {
+    if (typeof part === 'string')
+      return part === '' || (allowed.has(path) && !part.includes('@')) ? part : LEFT_OUT;
+    if (Array.isArray(part)) return part.map((item) => walk(item, `${path}[]`));
+    if (typeof part !== 'object' || part === null) return part;
+    // A key that is no name of a field is somebody's data.
+    const named = Object.entries(part).filter(([key]) => /^[a-z][A-Za-z0-9]*$/.test(key));
+    return Object.fromEntries(
+      named.map(([key, inner]) => [key, walk(inner, path === '' ? key : `${path}.${key}`)]),
+    );
+  };
+  return walk(value, '');
+}
+
+export async function supportBundle(
+  parts: PortParts,
+  status: GatewayStatus,
+  nowMs: number,
+): ReturnType<BackupPort['supportBundle']> {
+  const madeAt = new Date(nowMs).toISOString();
+  const contents = {
+    machine: {
+      ...{ madeAt, sealgate: VERSION, node: process.version, openssl: process.versions.openssl },
+      ...{ system: `${type()} ${release()} ${arch()}`, processors: availableParallelism(), load: loadavg() },
+      ...{ memoryBytes: totalmem(), freeMemoryBytes: freemem(), upSeconds: uptime() },
+    },
+    status: withoutTexts(status, STATUS_TEXTS),
+    alarms: toldAlarms(status, nowMs).map(({ code, severity }) => ({ code, severity })),
+    settings: withoutTexts(parts.settings, SETTINGS_TEXTS),
+    // The bundle is needed most when something is broken.
+    events: status.log && (await newestEvents(parts, BigInt(status.log.head)).catch(() => null)),
+    backups: withoutTexts(parts.models.backups.runs, '[].gateway [].end.outcome [].end.key [].end.position'),
+  };
+  const files = Object.entries(contents).map(([name, content]) => {
+    return { name: `${name}.json`, bytes: Buffer.from(`${JSON.stringify(content, null, 2)}\n`) };
+  });
+  const zip = await zipOf([{ name: 'README.txt', bytes: Buffer.from(README) }, ...files]);
+  const fileName = `sealgate-support-${parts.settings.node}-${madeAt.slice(0, 10)}.zip`;
+  return { fileName, mediaType: 'application/zip', base64: zip.toString('base64') };
+}
+
+async function newestEvents({ ledger }: PortParts, head: bigint): Promise<object[]> {
+  const told: object[] = [];
+  for (let from = head > EVENTS_MAX ? head - EVENTS_MAX + 1n : 1n; from <= head; ) {
+    const events = await ledger.read(from, Number(head - from) + 1);
+    if (events.length === 0) break;
+    for (const { position, atMs, kind, node } of events)
+      told.push({ position: String(position), at: new Date(atMs).toISOString(), kind, node });
+    from += BigInt(events.length);
+  }
+  return told;
+}

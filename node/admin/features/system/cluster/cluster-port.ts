@@ -1,0 +1,159 @@
+/** The cluster for the management: members, condition, and the changes of membership. */
+import type { DepartureAim } from '#domain/cluster/departure.ts';
+import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { ReplacementPlan, ReplacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
+import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
+import type { Uncopied } from '#node/cluster/shadow/uncopied.ts';
+import type { EngineRoom } from '#node/storage/ledger/cluster-administration.ts';
+import type { ClusterCondition } from './cluster-condition.ts';
+
+/** The cluster as health needs it. */
+export interface ClusterGlance {
+  readonly condition: ClusterCondition;
+  readonly generation: number;
+  readonly members: readonly MemberGlance[];
+  /** How much of the log the engine holds, as far as it is known here. */
+  readonly room: EngineRoom | null;
+  /** Why the own etcd does not stay up; empty: it does, or none runs here. */
+  readonly engineFault: string;
+}
+
+export interface MemberGlance {
+  readonly name: string;
+  readonly role: GatewayRole;
+  readonly isSelf: boolean;
+  /** null: not known here, as of a witness on a gateway that does not vote, and of the others without a quorum. */
+  readonly alive: boolean | null;
+  /** Events that it had not told to be on its disk when it was last heard of; null: nothing told, or a witness. */
+  readonly behind: number | null;
+  /** Two machines that say to be this member; empty: there is one. */
+  readonly twinHosts: readonly string[];
+}
+
+export interface ClusterMemberRow extends MemberGlance {
+  readonly node: string;
+  readonly site: string;
+  readonly peerAddress: string;
+  readonly version: string;
+  /** Decimal position that it has on disk by its own word; null when it has told none. */
+  readonly position: string | null;
+  /** Grows each time its spool is taken over or taken back. */
+  readonly spoolEpoch: number;
+  /** Another one when its spool was taken over. */
+  readonly spoolOwner: string;
+  /** Its member of the engine, as a voter sees it; null for one without, and on a gateway that does not vote. */
+  readonly engine: {
+    readonly state: 'voter' | 'learner' | 'starting';
+    readonly version: string;
+    readonly leader: boolean;
+    readonly answers: boolean;
+  } | null;
+}
+
+/** Of the member with this node id and name. */
+export interface PlannedReplacement extends ReplacementPlan {
+  readonly node: string;
+  readonly name: string;
+}
+
+/** A gateway that was told to give away its mails. */
+export interface DepartureRow {
+  readonly node: string;
+  readonly name: string;
+  /** `out`: it is removed when nothing is left on it; `empty`: it stays a member without mails. */
+  readonly aim: DepartureAim;
+  /** Why, as the operator said who asked for it. */
+  readonly reason: string;
+  readonly sinceMs: number;
+  /** Why it did not come about, a sentence: it accepts mail again. Empty while it is under way. */
+  readonly givenUp: string;
+}
+
+/** The accepted messages that are on this gateway only. */
+export interface UncopiedRow extends Uncopied {
+  readonly node: string;
+  readonly name: string;
+}
+
+export interface ClusterStatus {
+  readonly mode: 'single' | 'voter' | 'client';
+  readonly clusterId: string;
+  readonly generation: number;
+  readonly self: string;
+  /** null on a gateway on its own. */
+  readonly condition: ClusterCondition | null;
+  /** Changes can be made; `reason` says why not. */
+  readonly writable: boolean;
+  readonly reason: string;
+  /** Where the database of the cluster is when it is an etcd of the operator's own; else empty. */
+  readonly external: string;
+  readonly members: readonly ClusterMemberRow[];
+  /** How much of the log the engine holds; null on a gateway that does not vote, and while it does not answer. */
+  readonly room: EngineRoom | null;
+  /** Sentences for operators: what is wrong now. */
+  readonly warnings: readonly string[];
+  /** One row for each running gateway that has messages without a second copy. */
+  readonly uncopied: readonly UncopiedRow[];
+  /** What is well, and could be better. */
+  readonly advice: readonly string[];
+  /** Long steps under way, one sentence each. */
+  readonly progress: readonly string[];
+  /** The one after which all vote that shall; empty when none is under way. */
+  readonly settling: string;
+  /** Histories of older generations that were brought back: kept on that gateway, not part of the log. */
+  readonly divergences: readonly {
+    readonly node: string;
+    readonly generation: number;
+    readonly from: string;
+    readonly events: number;
+    readonly atMs: number;
+  }[];
+  /** null: nobody was told to leave. */
+  readonly departure: DepartureRow | null;
+  /** null: nobody is being replaced. */
+  readonly replacement: ReplacementRow | null;
+  /** A new generation was asked for here, and can still be called off. */
+  readonly mayCallOff: boolean;
+}
+
+export interface ClusterAdminPort {
+  status(): Promise<ClusterStatus>;
+  /** What `init` would do, one sentence a step. Rejects as `init` would. */
+  plan(): Promise<readonly string[]>;
+  /** A gateway on its own becomes a cluster of one voter. */
+  init(by: Actor): Promise<void>;
+  /** For one member, once, within an hour. */
+  token(
+    request: { role: GatewayRole | 'auto' },
+    by: Actor,
+  ): Promise<{ token: string; expiresAtMs: number; address: string }>;
+  /**
+   * `on`: the gateway accepts no mail any more, gives away what it has, and stays so; false: it goes on as before, also when
+   * it was to leave. Recorded. Rejects `unavailable` when it does not answer; one that is told to stay hears it later.
+   */
+  drain(request: { member: string; on: boolean }, by: Actor): Promise<DrainState>;
+  /** How far it is. */
+  draining(request: { member: string }): Promise<DrainState>;
+  /**
+   * The same with its end: the member is removed as soon as nothing is left on it, whether anybody waits or not (`leaves`).
+   * One that is gone, a witness, and any other `withoutDrain` is removed at once.
+   */
+  takeOut(
+    request: { member: string; toPair: boolean; withoutDrain: boolean },
+    by: Actor,
+  ): Promise<{ leaves: boolean }>;
+  /** `member`: node id or name. A gateway that is there is removed when it has given away its mails, else with `force` only. */
+  remove(request: { member: string; toPair: boolean; force: boolean }, by: Actor): Promise<void>;
+  /** What a replacement of `member` (node id or name) would do. Rejects when it cannot be replaced now, and from here. */
+  replacePlan(request: { member: string }): Promise<PlannedReplacement>;
+  /**
+   * Records that it is wanted; the cluster does the steps, but for letting the new one in. Said again it goes on where it
+   * was given up. `withoutDrain`: the member need not give away its mails first.
+   */
+  replace(request: { member: string; withoutDrain: boolean }, by: Actor): Promise<void>;
+  /** Called off; what has been done stays. One that is complete ends by itself. */
+  endReplacement(by: Actor): Promise<void>;
+  /** Begins a new generation here; `dead` are off for good, and stay out. */
+  recover(request: { dead: readonly string[]; cancel: boolean }, by: Actor): Promise<void>;
+}

@@ -1,0 +1,100 @@
+/**
+ * Gateways that give away their mails, for the management: that one shall is recorded in the log, where the gateway sees
+ * it and the cluster goes on by itself (node/cluster/membership/member/own-departure.ts); here it is asked for, followed and called off.
+ */
+import { setTimeout as wait } from 'node:timers/promises';
+import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
+import type { ClusterCommand } from '#domain/cluster/cluster-messages.ts';
+import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { metaOf, type PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
+import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
+import { refusedBecause } from '#node/storage/ledger/cluster-error.ts';
+import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { ClusterAdminPort, DepartureRow } from './cluster-port.ts';
+
+const SEEN_MS = 5000; // Until that gateway has the event and does what it says.
+const LOOK_MS = 200;
+const SILENT = { draining: false, left: 0, inLine: 0, queued: 0, held: 0, handedOver: 0 } as const;
+
+interface Departures extends Pick<ClusterAdminPort, 'drain' | 'draining' | 'takeOut'> {
+  departureOf(view: ClusterView): Promise<DepartureRow | null>;
+}
+
+/** Reject with ClusterError too, as the calls of the ledger do. */
+export function departures(
+  { ledger }: Pick<PortParts, 'ledger'>,
+  cluster: Pick<ClusterClient, 'view' | 'remove'>,
+  others: Pick<OthersClient, 'drain'>,
+): Departures {
+  async function record(command: ClusterCommand, by: Actor): Promise<void> {
+    const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, metaOf(by));
+    if (done.kind === 'refused') throw refusedBecause(done.refusal);
+  }
+
+  /** Or it would be told to leave again. */
+  async function endReplacement(node: string, by: Actor): Promise<void> {
+    const command = { type: 'EndReplacement', node, at: by.atMs } as const;
+    const own = metaOf({ ...by, requestId: `${by.requestId}/end` });
+    await execute(ledger, replacementDecider, REPLACEMENT_STREAM, command, own);
+  }
+
+  async function memberOf(asked: string): Promise<ClusterMember & { readonly isSelf: boolean }> {
+    const { members, self } = await cluster.view();
+    const member = members.find(({ node, name }) => node === asked || name === asked);
+    if (!member) throw new AdminRefusal('unknown', 'There is no such member: sealgate cluster');
+    return { ...member, isSelf: member.node === self };
+  }
+
+  async function stateOf({ node, name }: Pick<ClusterMember, 'node' | 'name'>): Promise<DrainState> {
+    const state = await others.drain(node);
+    if (state !== null) return state;
+    throw new AdminRefusal(
+      'unavailable',
+      `${name} does not answer: nothing of its mails can be given away now.`,
+    );
+  }
+
+  return {
+    async departureOf({ departure, members }) {
+      if (departure === null) return null;
+      const { node, aim, at: sinceMs, givenUp } = departure;
+      const begun = (await ledger.readStream(CLUSTER_STREAM)).findLast(
+        ({ kind }) => kind === 'DepartureBegun',
+      );
+      const name = members.find((member) => member.node === node)?.name ?? node;
+      return { node, name, aim, reason: begun?.reason ?? '', sinceMs, givenUp };
+    },
+    draining: async ({ member }) => stateOf(await memberOf(member)),
+    async drain({ member: asked, on }, by) {
+      const member = await memberOf(asked);
+      const { node, name } = member;
+      if (on)
+        await stateOf(member); // Of one that does not answer nothing is asked.
+      else await endReplacement(node, by);
+      await record(
+        on
+          ? { type: 'BeginDeparture', node, aim: 'empty', toPair: false, at: by.atMs }
+          : { type: 'CallOffDeparture', node, at: by.atMs },
+        by,
+      );
+      const endMs = performance.now() + SEEN_MS;
+      for (;;) {
+        const state = await others.drain(node);
+        if (state?.draining === on) return state;
+        if (performance.now() > endMs) return state ?? { ...SILENT, waitsFor: `${name} does not answer now` };
+        await wait(LOOK_MS);
+      }
+    },
+    async takeOut({ member: asked, toPair, withoutDrain }, by) {
+      const { node, role, alive, isSelf } = await memberOf(asked);
+      const leaves = role !== 'witness' && (alive || isSelf) && !withoutDrain;
+      if (leaves) await record({ type: 'BeginDeparture', node, aim: 'out', toPair, at: by.atMs }, by);
+      else await cluster.remove({ member: node, toPair, force: withoutDrain }, metaOf(by));
+      return { leaves };
+    },
+  };
+}

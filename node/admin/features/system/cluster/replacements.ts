@@ -1,0 +1,83 @@
+/** Replacements of members for the management: what one would do, that one is wanted (recorded), and how far it is. */
+import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
+import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
+import { rolesAfterRemoval } from '#domain/cluster/voters.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
+import {
+  type ReplacementRow,
+  replacementPlan,
+  replacementRow,
+  votersOf,
+} from '#node/cluster/membership/member/replacement-steps.ts';
+import { refusedBecause } from '#node/storage/ledger/cluster-error.ts';
+import type { ClusterAdminPort, ClusterMemberRow, ClusterStatus } from './cluster-port.ts';
+
+type SeenStatus = Omit<ClusterStatus, 'replacement' | 'uncopied'>;
+
+interface Replacements extends Pick<ClusterAdminPort, 'replacePlan' | 'replace' | 'endReplacement'> {
+  replacementOf(status: SeenStatus): Promise<ReplacementRow | null>;
+}
+
+export function replacements(parts: PortParts, seen: () => Promise<SeenStatus>): Replacements {
+  async function replacementOf(status: SeenStatus): Promise<ReplacementRow | null> {
+    if (status.mode === 'single') return null;
+    const stored = await parts.ledger.readStream(REPLACEMENT_STREAM);
+    const begun = foldStream(replacementDecider, stored);
+    return begun && replacementRow(status, { ...begun, reason: stored.at(-1)?.reason ?? '' });
+  }
+
+  async function end(by: Actor): Promise<void> {
+    const command = { type: 'EndReplacement', node: null, at: by.atMs } as const;
+    await perform(parts, replacementDecider, REPLACEMENT_STREAM, command, by);
+  }
+
+  /** It stays, or is told anew to leave when its replacement goes on. Nothing when it was not to leave. */
+  async function stopDeparture(node: string, by: Actor): Promise<void> {
+    const command = { type: 'CallOffDeparture', node, at: by.atMs } as const;
+    const own = { ...by, requestId: `${by.requestId}/stay` };
+    await perform(parts, clusterDecider, CLUSTER_STREAM, command, own);
+  }
+
+  return {
+    replacementOf,
+    async endReplacement(by) {
+      const begun = foldStream(replacementDecider, await parts.ledger.readStream(REPLACEMENT_STREAM));
+      await end(by); // First: or it would be told to leave again.
+      if (begun) await stopDeparture(begun.node, by);
+    },
+    async replacePlan({ member }) {
+      const status = await seen();
+      const lost = replaceable(status, member);
+      return { node: lost.node, name: lost.name, ...replacementPlan(status, lost) };
+    },
+    async replace({ member, withoutDrain }, by) {
+      const status = await seen();
+      const running = await replacementOf(status);
+      const isDone = running?.now.stage === 'done';
+      if (isDone) await end({ ...by, requestId: `${by.requestId}/end` });
+      const isSame = !isDone && (running?.node === member || running?.name === member);
+      const { node, name, role } = isSame ? running : replaceable(status, member);
+      const known = status.members.map((one) => one.node);
+      const asked = { node, name, role, known, voters: votersOf(status), withoutDrain, at: by.atMs };
+      const command = { type: 'BeginReplacement', ...asked } as const;
+      await perform(parts, replacementDecider, REPLACEMENT_STREAM, command, by);
+      if (status.departure?.givenUp) await stopDeparture(node, by);
+    },
+  };
+}
+
+function replaceable({ members, writable, reason }: SeenStatus, asked: string): ClusterMemberRow {
+  const lost = members.find(({ node, name }) => node === asked || name === asked);
+  if (!lost) throw new AdminRefusal('unknown', 'There is no such member: sealgate cluster');
+  if (lost.isSelf) throw new AdminRefusal('not-allowed', `Ask another gateway: this one is ${lost.name}.`);
+  if (writable) {
+    // Who comes would follow, and nobody would be left to make it a voter.
+    const isNeeded = rolesAfterRemoval(members, lost, true) === 'only-voter';
+    if (isNeeded) throw new AdminRefusal('not-allowed', refusedBecause('only-voter').message);
+    return lost;
+  }
+  const recover = 'When the majority is lost: sealgate cluster recover';
+  throw new AdminRefusal('not-writable', `No changes can be made: ${reason}. ${recover}`);
+}

@@ -1,0 +1,45 @@
+/** Which accepted messages are on one gateway only, asked of all gateways that are running. */
+
+import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import { cannotBeCopied } from '#node/cluster/shadow/uncopied.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import type { UncopiedRow } from './cluster-port.ts';
+
+export async function uncopiedMessages(
+  { mode, members, self, quorum }: ClusterView,
+  others: Pick<OthersClient, 'uncopied'>,
+): Promise<UncopiedRow[]> {
+  if (mode === 'single') return [];
+  const running = members.filter(
+    ({ node, role, alive }) => node === self || (quorum && alive && role !== 'witness'),
+  );
+  const rows = await Promise.all(
+    running.map(async ({ node, name }) => {
+      const uncopied = await others.uncopied(node);
+      return uncopied && uncopied.count > 0 ? [{ node, name, ...uncopied }] : [];
+    }),
+  );
+  return rows.flat();
+}
+
+/** For the plan of `cluster init`. */
+export function queuedBeforeInit(layout: Layout): string[] {
+  const { length } = listQueue(layout).deferred;
+  if (length === 0) return [];
+  return [
+    `warning: messages that are deferred now (${length}) get no second copy, and a drain waits until they have left: sealgate queue`,
+  ];
+}
+
+/** For a removed gateway, which cannot know what the others have taken over. */
+export const leftBehindText = ({ name, count }: UncopiedRow): string =>
+  `${name} still has ${count === 1 ? '1 message' : `${count} messages`}, which the cluster may have delivered already: stop it and run sealgate cluster join in the same data folder to hand back any that are missing`;
+
+export function uncopiedText({ name, count, ids, withoutOriginal }: UncopiedRow): string {
+  const messages = count === 1 ? '1 message is' : `${count} messages are`;
+  const more = count > ids.length ? ` and ${count - ids.length} more` : '';
+  const stuck = withoutOriginal === 0 ? '' : `; ${cannotBeCopied(withoutOriginal)}`;
+  return `${messages} on ${name} only, without a second copy: ${ids.join(', ')}${more}${stuck}`;
+}

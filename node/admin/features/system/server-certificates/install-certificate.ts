@@ -1,0 +1,84 @@
+/**
+ * Puts a certificate into use. Certificate and key lie in one file, which is replaced whole, and which its server takes up within
+ * seconds. Only the first time `sealgate.yaml` is changed to name that file, and processes are restarted.
+ *
+ * Errors: AdminRefusal; the server then shows what it showed before.
+ */
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type RecordParts, recordAct } from '#node/admin/features/system/host/act-record.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { draftSettings, settingsText, writeSettings } from '#node/platform/config/edit-settings.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { SettingsError } from '#node/platform/config/settings-error.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import type { Installed, ServerName } from './server-certificates-port.ts';
+import type { ServerIdentity } from './uploaded-files.ts';
+
+/** The second is there where each server has a user of its own, who must not read the keys of the others. */
+const keptFiles = ({ serverCertificates }: Layout, server: ServerName): [string, string] => [
+  join(serverCertificates, `${server}.pem`),
+  join(serverCertificates, server, `${server}.pem`),
+];
+
+export const usesKeptFile = (settings: Settings, layout: Layout, server: ServerName): boolean =>
+  keptFiles(layout, server).includes(settings[server]?.tlsCertificate ?? '');
+
+export const fingerprintOf = ({ fingerprint256 }: ServerIdentity['certificate']): string =>
+  fingerprint256.replaceAll(':', '').toLowerCase();
+
+type Entries = Readonly<Record<string, string | undefined>>;
+
+/** `record` is called once the change stands; this process may be restarted a moment later. */
+async function changeSettings(
+  { settings, layout }: RecordParts,
+  server: ServerName,
+  entries: Entries,
+  record: () => Promise<void>,
+): Promise<Installed> {
+  const changes = Object.entries(entries).map(([key, value]) => ({ path: [server, key], value }));
+  let wayBack: { path: string; text: string };
+  try {
+    const draft = draftSettings(settings, changes);
+    wayBack = { path: draft.file, text: settingsText(settings) };
+    writeSettings(draft);
+  } catch (error) {
+    if (!(error instanceof SettingsError)) throw error;
+    const lines = changes.map(({ path, value }) =>
+      value ? `${path.join('.')}: ${value}` : `no ${path.join('.')}`,
+    );
+    throw new AdminRefusal('not-allowed', `${error.message}. It needs ${lines.join(', ')}, and a restart.`);
+  }
+  const answer = await supervisorClient(layout).reload(wayBack);
+  if (answer.kind === 'done' && answer.undone)
+    throw new AdminRefusal('not-allowed', `The former settings hold again. ${answer.failed[0]?.problem}`);
+  await record();
+  if (answer.kind !== 'done')
+    throw new AdminRefusal('not-allowed', `It is saved, and is used after a restart. ${answer.problem}`);
+  return { restarts: answer.webFollows };
+}
+
+export async function installCertificate(
+  parts: RecordParts,
+  { server, source }: { readonly server: ServerName; readonly source: 'uploaded' | 'acme' },
+  { certificate, pem }: ServerIdentity,
+  by: Actor,
+): Promise<Installed> {
+  const [plain, apart] = keptFiles(parts.layout, server);
+  const file = existsSync(dirname(apart)) ? apart : plain;
+  writeDurable(file, pem);
+  const sha256 = fingerprintOf(certificate);
+  const record = (): Promise<void> =>
+    recordAct(parts, { type: 'ServerCertificateSet', server, source, sha256 }, by);
+  if (parts.settings[server]?.tlsCertificate !== file)
+    return changeSettings(parts, server, { tlsCertificate: file, tlsKey: file }, record);
+  await record();
+  return { restarts: false };
+}
+
+export const installOwnAuthority = (parts: RecordParts, server: ServerName, by: Actor): Promise<Installed> =>
+  changeSettings(parts, server, { tls: 'own-ca', tlsCertificate: undefined, tlsKey: undefined }, () =>
+    recordAct(parts, { type: 'ServerCertificateSet', server, source: 'own-ca', sha256: '' }, by),
+  );

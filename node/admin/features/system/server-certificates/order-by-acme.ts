@@ -1,0 +1,166 @@
+/**
+ * Gets one certificate for a TLS server by ACME (RFC 8555 §7.4), with a new key, and proves the names by HTTP (§8.3).
+ *
+ * The port of the challenge is open only meanwhile, and answers nothing else.
+ * Errors: rejects with a message for the operator; `AcmeTrouble` may name a time at which to come back.
+ */
+import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { setTimeout as wait } from 'node:timers/promises';
+import { z } from 'zod';
+import { ia5String, implicit, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { extension } from '#node/formats/crypto/x509/certificate-content.ts';
+import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
+import { writeName } from '#node/formats/crypto/x509/distinguished-name.ts';
+import {
+  type AcmeSession,
+  httpsUrl,
+  jsonOf,
+  openSession,
+  problemSchema,
+  troubleOf,
+} from '#node/pki/ca/connectors/acme-client.ts';
+import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
+import { type Exchanged, shortLine } from '#node/pki/ca/connectors/http-answer.ts';
+import type { StandingOrder } from './standing-order.ts';
+import { identityIn, type ServerIdentity } from './uploaded-files.ts';
+
+const ASK_AGAIN_MS = 1000;
+const ASKS_MAX = 120; // Authorities take seconds; after two minutes a later attempt is better.
+const CONNECTIONS_MAX = 100; // An authority asks from a handful of places.
+const REQUEST_TIMEOUT_MS = 10_000;
+const CLOCKS_DIFFER_MS = 5 * 60_000;
+const CHALLENGE_PATH = '/.well-known/acme-challenge/';
+
+const orderSchema = z.object({
+  status: z.string(),
+  authorizations: z.array(httpsUrl),
+  finalize: httpsUrl,
+  certificate: httpsUrl.optional(),
+  error: problemSchema.optional(),
+});
+const authorizationSchema = z.object({
+  status: z.string(),
+  challenges: z.array(
+    z.object({
+      type: z.string(),
+      url: httpsUrl,
+      token: z.string().optional(),
+      error: problemSchema.optional(),
+    }),
+  ),
+});
+
+interface Visit {
+  readonly session: AcmeSession;
+  readonly stopped: AbortSignal;
+}
+
+async function post({ session }: Visit, url: string, payload: object | null): Promise<Exchanged> {
+  const reply = await session.post(url, payload);
+  if (!reply.ok) throw troubleOf(reply.problem);
+  return reply.answer;
+}
+
+function understood<T>(schema: z.ZodType<T>, value: unknown): T {
+  const read = schema.safeParse(value);
+  if (!read.success) throw new Error('the answer of the authority is not as ACME has it (RFC 8555)');
+  return read.data;
+}
+
+/** Asks until the authority is not at work on it any more. */
+async function settled<T extends { status: string }>(
+  visit: Visit,
+  url: string,
+  schema: z.ZodType<T>,
+): Promise<T> {
+  for (let asks = 0; asks < ASKS_MAX; asks += 1) {
+    const found = understood(schema, jsonOf(await post(visit, url, null)));
+    if (found.status !== 'pending' && found.status !== 'processing') return found;
+    await wait(ASK_AGAIN_MS, null, { signal: visit.stopped });
+  }
+  throw new Error('the authority has not decided within two minutes');
+}
+
+/** Gives the function that closes it. */
+async function serveChallenges(
+  { challengePort, challengeAddress }: StandingOrder,
+  answers: ReadonlyMap<string, string>,
+): Promise<() => void> {
+  const server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS }, ({ url = '' }, response) => {
+    const answer = answers.get(url);
+    response.writeHead(answer ? 200 : 404, { 'content-type': 'text/plain', connection: 'close' }).end(answer);
+  });
+  server.maxConnections = CONNECTIONS_MAX;
+  server.listen({ port: challengePort, ...(challengeAddress !== null && { host: challengeAddress }) });
+  await once(server, 'listening').catch(({ code }: NodeJS.ErrnoException) => {
+    throw new Error(
+      `port ${challengePort} cannot be opened for the challenge (${code}): free it, or forward port 80 to another one`,
+    );
+  });
+  return () => server.close().closeAllConnections();
+}
+
+async function prove(visit: Visit, url: string, answers: Map<string, string>): Promise<void> {
+  const { status, challenges } = understood(authorizationSchema, jsonOf(await post(visit, url, null)));
+  if (status === 'valid') return;
+  const challenge = challenges.find(({ type }) => type === 'http-01');
+  if (!challenge?.token) throw new Error('the authority offers no challenge by HTTP (http-01)');
+  answers.set(`${CHALLENGE_PATH}${challenge.token}`, `${challenge.token}.${visit.session.thumbprint}`);
+  await post(visit, challenge.url, {});
+  const end = await settled(visit, url, authorizationSchema);
+  if (end.status === 'valid') return;
+  const why = end.challenges.find(({ error }) => error)?.error?.detail ?? end.status;
+  throw new Error(`the authority has not reached this gateway by its name on port 80: ${shortLine(why)}`);
+}
+
+function requestOf(
+  names: readonly string[],
+  key: { publicKey: KeyObject; privateKey: KeyObject },
+): Promise<Uint8Array> {
+  const alternatives = sequence(...names.map((name) => implicit(2, ia5String(name))));
+  return writeCertificateRequest(
+    {
+      subject: writeName([]),
+      publicKey: key.publicKey.export({ type: 'spki', format: 'der' }),
+      extensions: [extension(OID.subjectAltName, alternatives, 'critical')], // RFC 5280 §4.2.1.6: the subject is empty.
+    },
+    { scheme: 'ecdsa', hash: 'sha256' },
+    async (_scheme, content) => sign('sha256', content, key.privateKey),
+  );
+}
+
+export async function orderByAcme(
+  ports: ConnectorPorts,
+  wish: StandingOrder,
+  stopped: AbortSignal,
+): Promise<ServerIdentity> {
+  const answers = new Map<string, string>();
+  const close = await serveChallenges(wish, answers);
+  try {
+    const visit = { session: await openSession(ports, { ...wish, url: wish.directory }, wish), stopped };
+    const identifiers = wish.names.map((value) => ({ type: 'dns', value }));
+    const placed = await post(visit, visit.session.newOrder, { identifiers });
+    const url = understood(httpsUrl, placed.headers.location?.[0]);
+    const { authorizations, finalize } = understood(orderSchema, jsonOf(placed));
+    for (const authorization of authorizations) await prove(visit, authorization, answers);
+    await settled(visit, url, orderSchema);
+    const key = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    await post(visit, finalize, { csr: Buffer.from(await requestOf(wish.names, key)).toString('base64url') });
+    const { certificate, error } = await settled(visit, url, orderSchema);
+    if (!certificate)
+      throw new Error(
+        `the authority has issued nothing: ${shortLine(error?.detail ?? 'it does not say why')}`,
+      );
+    const { bytes } = await post(visit, certificate, null);
+    // Its clock may be a little ahead of ours.
+    const identity = identityIn([bytes], '', key.privateKey, ports.nowMs() + CLOCKS_DIFFER_MS);
+    const missing = wish.names.find((name) => identity.certificate.checkHost(name) === undefined);
+    if (missing) throw new Error(`the certificate that came is not for ${missing}`);
+    return identity;
+  } finally {
+    close();
+  }
+}

@@ -1,0 +1,84 @@
+/** Carries out the standing orders that are due, and tells of those that fail. */
+import { randomUUID } from 'node:crypto';
+import type { RecordParts } from '#node/admin/features/system/host/act-record.ts';
+import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
+import { AcmeTrouble } from '#node/pki/ca/connectors/acme-client.ts';
+import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
+import { installCertificate, usesKeptFile } from './install-certificate.ts';
+import { orderByAcme } from './order-by-acme.ts';
+import { SERVERS, type ServerName } from './server-certificates-port.ts';
+import { keepStandingOrder, type StandingOrder, standingOrder } from './standing-order.ts';
+
+const RENEW_AFTER = 2 / 3; // Of its life: 30 days before the end of one of 90.
+const RETRY_MS = 15 * 60_000; // Let's Encrypt allows five failed challenges an hour.
+const RETRY_MS_MAX = 12 * 3_600_000;
+
+export type RenewalParts = RecordParts & ConnectorPorts;
+
+/** Null also where the operator has since named other files in `sealgate.yaml`, or taken the server away. */
+export function orderInForce({ settings, layout }: RecordParts, server: ServerName): StandingOrder | null {
+  const order = settings[server] ? standingOrder(layout, server) : null;
+  return order?.hasIssued && order.problem === '' && !usesKeptFile(settings, layout, server) ? null : order;
+}
+
+async function carryOut(
+  parts: RenewalParts,
+  server: ServerName,
+  order: StandingOrder,
+  stopped: AbortSignal,
+): Promise<void> {
+  const { layout, log, nowMs } = parts;
+  // An operator may choose something else while the authority is at work.
+  const stands = (): boolean => standingOrder(layout, server)?.id === order.id;
+  let noted = order;
+  try {
+    const identity = await orderByAcme(parts, order, stopped);
+    if (!stands()) return;
+    const [fromMs, toMs] = [
+      identity.certificate.validFromDate.getTime(),
+      identity.certificate.validToDate.getTime(),
+    ];
+    const dueAtMs = Math.max(Math.round(fromMs + (toMs - fromMs) * RENEW_AFTER), nowMs() + RETRY_MS);
+    const by = {
+      actor: 'system',
+      reason: `ordered from ${order.directory}`,
+      requestId: randomUUID(),
+      atMs: nowMs(),
+    };
+    // Before it is put into use, which may restart this process.
+    noted = { ...order, dueAtMs, hasIssued: true, failures: 0, problem: '' };
+    keepStandingOrder(layout, server, noted);
+    await installCertificate(parts, { server, source: 'acme' }, identity, by);
+  } catch (error) {
+    if (!stands() || (stopped.aborted && noted === order)) return;
+    const { message: problem } = error as Error;
+    log.error({ server, problem }, 'no certificate by ACME');
+    const askAtMs =
+      error instanceof AcmeTrouble && 'askAtMs' in error.answer ? (error.answer.askAtMs ?? 0) : 0;
+    const waitMs = Math.min(Math.max(RETRY_MS * 2 ** order.failures, askAtMs - nowMs()), RETRY_MS_MAX);
+    // One that was issued and could not be put into use is not ordered again and again.
+    const dueAtMs = noted === order ? nowMs() + waitMs : noted.dueAtMs;
+    keepStandingOrder(layout, server, { ...noted, dueAtMs, failures: order.failures + 1, problem });
+  }
+}
+
+export async function renewDue(parts: RenewalParts, stopped: AbortSignal): Promise<void> {
+  for (const server of SERVERS) {
+    const order = orderInForce(parts, server);
+    if (order && order.dueAtMs <= parts.nowMs() && !stopped.aborted)
+      await carryOut(parts, server, order, stopped);
+  }
+}
+
+export const renewalAlarms =
+  (parts: RecordParts): AlarmSource =>
+  () =>
+    SERVERS.flatMap((name) => {
+      const problem = orderInForce(parts, name)?.problem;
+      if (!problem) return [];
+      const sentence = `no certificate for ${name} by ACME: ${problem}; see sealgate system certificates`;
+      const page = '/system/certificates';
+      return [
+        { code: 'acme-failed', severity: 'amber', facts: { name, problem }, sentence, page, of: 'gateway' },
+      ];
+    });

@@ -1,0 +1,146 @@
+/**
+ * Makes a server's certificate of files as people have them: PEM, DER, P7B or PKCS#12, in any order.
+ *
+ * Errors: AdminRefusal, which says what is missing or does not fit.
+ */
+import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { createSecureContext } from 'node:tls';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { readKeyFile } from '#node/formats/crypto/key-file.ts';
+import { Pkcs12Error } from '#node/formats/crypto/pkcs12/pkcs12-error.ts';
+import { readPkcs12 } from '#node/formats/crypto/pkcs12/read-pkcs12.ts';
+import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
+
+const RSA_BITS_MIN = 2048; // Browsers refuse less.
+
+export interface ServerIdentity {
+  readonly certificate: X509Certificate;
+  /** The server's certificate, its issuers without the root, and the key. */
+  readonly pem: string;
+}
+
+interface Contents {
+  readonly certificates: X509Certificate[];
+  readonly keys: KeyObject[];
+}
+
+const wrong = (message: string): AdminRefusal => new AdminRefusal('malformed', message);
+const wrongPassword = (): AdminRefusal =>
+  new AdminRefusal('wrong-password', 'The key is protected by a password, and this one does not open it.');
+
+function keyOf(octets: Uint8Array, passphrase: string): KeyObject {
+  const key = Buffer.from(octets);
+  const forms = [
+    { key, passphrase },
+    ...(['pkcs8', 'pkcs1', 'sec1'] as const).map((type) => ({
+      key,
+      passphrase,
+      type,
+      format: 'der' as const,
+    })),
+  ];
+  for (const form of forms) {
+    try {
+      return createPrivateKey(form);
+    } catch {
+      // It may have the next form.
+    }
+  }
+  throw key.includes('ENCRYPTED') ? wrongPassword() : wrong('The private key cannot be read.');
+}
+
+function contentsOf(files: readonly Uint8Array[], password: string): Contents {
+  const found: Contents = { certificates: [], keys: [] };
+  const add = (der: Uint8Array): number => found.certificates.push(new X509Certificate(der));
+  for (const part of files.flatMap(readKeyFile)) {
+    if (part.kind === 'unreadable') throw wrong(`${part.name}: ${part.reason}.`);
+    if (part.kind === 'private-key') found.keys.push(keyOf(part.octets, password));
+    if (part.kind === 'certificates') for (const { der } of readableCertificates([part.octets])) add(der);
+    if (part.kind !== 'pkcs12') continue;
+    const { keys, certificates } = readPkcs12(part.octets, password);
+    found.keys.push(...keys.map(({ pkcs8 }) => keyOf(pkcs8, '')));
+    for (const der of certificates) add(der);
+  }
+  return found;
+}
+
+function readable(files: readonly Uint8Array[], password: string): Contents {
+  try {
+    return contentsOf(files, password);
+  } catch (error) {
+    if (error instanceof AdminRefusal) throw error;
+    if (error instanceof Pkcs12Error && error.code === 'wrong-password') throw wrongPassword();
+    throw wrong(`A file cannot be read: ${(error as Error).message}`);
+  }
+}
+
+const issues = (issuer: X509Certificate, certificate: X509Certificate): boolean =>
+  certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+
+/** RFC 8446 §4.4.2: each one certifies the one before; whoever trusts the root has it. */
+function chainOf(first: X509Certificate, all: readonly X509Certificate[], nowMs: number): X509Certificate[] {
+  const chain = [first];
+  for (let last = first; !issues(last, last); ) {
+    const below = last;
+    const next = all.find(
+      (one) => !chain.includes(one) && issues(one, below) && one.validToDate.getTime() > nowMs,
+    );
+    if (!next || issues(next, next)) break;
+    chain.push(next);
+    last = next;
+  }
+  return chain;
+}
+
+function refuseUnfit(
+  { validFromDate, validToDate, keyUsage, publicKey }: X509Certificate,
+  nowMs: number,
+): void {
+  const day = (date: Date): string => date.toISOString().slice(0, 16).replace('T', ' ');
+  if (validToDate.getTime() <= nowMs) throw wrong(`The certificate has ended on ${day(validToDate)} UTC.`);
+  if (validFromDate.getTime() > nowMs)
+    throw wrong(`The certificate is not valid before ${day(validFromDate)} UTC.`);
+  // Node gives the extended key usage under this name.
+  if (keyUsage && !keyUsage.includes(OID.serverAuth))
+    throw wrong(
+      'The certificate is not one for a TLS server. Ask the authority for one with "server authentication".',
+    );
+  if ((publicKey.asymmetricKeyDetails?.modulusLength ?? RSA_BITS_MIN) < RSA_BITS_MIN)
+    throw wrong(`The key is too short: RSA needs ${RSA_BITS_MIN} bits or more.`);
+}
+
+/** `keyInUse`: taken when the files have none, as after a renewal with the same key. */
+export function identityIn(
+  files: readonly Uint8Array[],
+  password: string,
+  keyInUse: KeyObject | null,
+  nowMs: number,
+): ServerIdentity {
+  const { certificates, keys } = readable(files, password);
+  if (certificates.length === 0) throw wrong('There is no certificate in these files.');
+  const candidates = keys.length === 0 && keyInUse ? [keyInUse] : keys;
+  const [pair] = certificates
+    .flatMap((certificate) =>
+      candidates.filter((key) => certificate.checkPrivateKey(key)).map((key) => ({ certificate, key })),
+    )
+    .sort((a, b) => b.certificate.validToDate.getTime() - a.certificate.validToDate.getTime());
+  if (!pair)
+    throw wrong(
+      keys.length === 0
+        ? 'The private key of this certificate is missing. Add its file.'
+        : 'The private key does not belong to this certificate. Take the key with which it was requested.',
+    );
+  const { certificate, key } = pair;
+  refuseUnfit(certificate, nowMs);
+  const pem = [
+    ...chainOf(certificate, certificates, nowMs),
+    key.export({ type: 'pkcs8', format: 'pem' }),
+  ].join('');
+  try {
+    createSecureContext({ cert: pem, key: pem });
+  } catch (error) {
+    throw wrong(`TLS cannot use this certificate: ${(error as Error).message}`);
+  }
+  return { certificate, pem };
+}

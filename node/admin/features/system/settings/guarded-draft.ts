@@ -1,0 +1,90 @@
+/** A changed `sealgate.yaml` that an operator may ask for: more is refused here than in a file that is written by hand. */
+import { isDeepStrictEqual } from 'node:util';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
+import { givenCertificate, TLS_PARTS } from '#node/pki/tls/given-certificate.ts';
+import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
+import { draftSettings, type SettingsDraft } from '#node/platform/config/edit-settings.ts';
+import { readYaml } from '#node/platform/config/read-yaml.ts';
+import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
+import { SettingsError } from '#node/platform/config/settings-error.ts';
+import { pathsIn } from '#node/platform/config/settings-files.ts';
+import { isLoopback } from '#node/platform/config/written-settings.ts';
+import { withoutPasswords } from './settings-entries.ts';
+
+/** Wrong settings in the words of the management. */
+export function refusing<T>(work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    if (error instanceof SettingsError)
+      throw new AdminRefusal('not-allowed', withoutPasswords(error.message));
+    throw error;
+  }
+}
+
+const newOnes = <T>(before: readonly T[], after: readonly T[]): T[] =>
+  after.filter((one) => !before.some((known) => isDeepStrictEqual(known, one)));
+
+/** As it is written: a try-out does not run with its routes, but the gateway that it becomes does. */
+function written(text: string): Settings {
+  const yaml = readYaml(text, { isLenient: true });
+  return settingsSchema.parse(('value' in yaml && yaml.value) || {});
+}
+
+/** The rows of a list have one name, so that they can be reordered. */
+const filesIn = (settings: Settings) =>
+  pathsIn(settingsSchema, settings).map(({ entry, path }) => ({
+    name: entry.filter((step) => typeof step === 'string').join('.'),
+    path,
+  }));
+
+/** Whom a password is told, and how well it is protected on its way. */
+const passwordWays = ({ send }: Settings): unknown[] =>
+  send.routes
+    .filter(({ passwordFile }) => passwordFile !== undefined)
+    .map(({ passwordFile, user, host, otherHosts, port, tls, domain }) => ({
+      ...{ passwordFile, user, host, otherHosts, port, tls },
+      domain: [host, ...(otherHosts ?? [])].some((one) => /^\s*mx:/i.test(one)) ? domain : '',
+    }));
+
+function listenerProblem(before: Settings, after: Settings): string | null {
+  const { listeners, submission } = after.receive;
+  const reachable = newOnes(before.receive.listeners, listeners).filter((l) => !isLoopback(l.address));
+  const opened = newOnes([before.receive.submission], [submission]).filter(
+    (s) => s && !isLoopback(s.address),
+  );
+  if (after.tryOut && reachable.length + opened.length > 0)
+    return 'receive: a try-out delivers nothing, so mail from other machines would be lost. End the try-out first, under Set-up';
+  const open = reachable.find(
+    ({ zone, peers }) => zone === 'inside' && (peers.length === 0 || peers.some((p) => /\/0+$/.test(p))),
+  );
+  return open
+    ? `receive.listeners: anybody could send mail in your name through "${open.name}". Name your mail servers in its peers`
+    : null;
+}
+
+function problemOf(draft: SettingsDraft): string | null {
+  const [before, after] = [written(draft.before), written(draft.after)];
+  const [file] = newOnes(filesIn(before), filesIn(after));
+  if (file) return `${file.name}: files and programs are named on the machine only, in ${draft.file}`;
+  if (newOnes(passwordWays(before), passwordWays(after)).length > 0)
+    return `send.routes: the file, server, user and TLS of a route with a password are set on the machine only, in ${draft.file}`;
+  const [was, is] = [before.fetch.proxy, after.fetch.proxy];
+  if (is?.passwordFile !== undefined && (is.url !== was?.url || is.user !== was.user))
+    return `fetch.proxy: the address and user of a proxy with a password can only be changed on the machine, in ${draft.file}`;
+  if (after.hostname !== before.hostname && !isHostName(after.hostname))
+    return 'hostname: write a name as gateway.example.org';
+  return listenerProblem(before, after);
+}
+
+/** Throws AdminRefusal. Opens no file that the settings did not name before. */
+export function guardedDraft(running: Settings, changes: readonly EntryChange[]): SettingsDraft {
+  return refusing(() => {
+    const draft = draftSettings(running, changes);
+    const problem = problemOf(draft);
+    if (problem !== null) throw new SettingsError(`${problem}.`);
+    for (const part of TLS_PARTS) givenCertificate(draft.settings, part);
+    return draft;
+  });
+}

@@ -1,0 +1,83 @@
+/** The entries of `sealgate.yaml` as operators see them, and who may change which. */
+import { stringify } from 'yaml';
+import type { z } from 'zod';
+import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
+import { valueAt } from '#node/platform/config/load-settings.ts';
+import { readYaml } from '#node/platform/config/read-yaml.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import type { Keeper, SettingsEntry } from './settings-port.ts';
+
+const NETWORK = `
+  hostname receive.listeners receive.submission receive.tls receive.postmaster
+  receive.sizeBytesMax receive.recipientsMax receive.connectionsMax receive.connectionsPerPeerMax
+  receive.idleTimeoutMs receive.receivedLinesMax protect.hideInternalHosts
+  send.routes send.providers send.perDestinationMax send.retryAfterMs send.lifetimeMs send.delayNoticeAfterMs
+  send.mtaSts send.resolver send.tlsReports send.connectTimeoutMs send.idleTimeoutMs
+  send.bindAddress send.bindAddress6 send.ipVersions
+  fetch.allowPrivate fetch.resolver fetch.proxy web.crl validate.ocsp portal publish`;
+const SYSTEM = `
+  web.address web.port web.tls web.trustedProxies receive.freeBytesMin
+  protect.workers protect.mailTimeoutMs protect.workerMemoryMb protect.lookupWaitMs protect.onLookupFailure
+  protect.decisionsKeptDays protect.tracesKeptDays
+  spool.shadow spool.selfFenceGraceMs
+  alarms.raiseAfterMs alarms.endAfterMs alarms.remindAfterMs alarms.pageUrl`;
+
+const kept = (names: string, keeper: Keeper): [string, Keeper][] =>
+  names
+    .trim()
+    .split(/\s+/)
+    .map((name) => [name, keeper]);
+
+/**
+ * What is not here is changed on the machine only, also every entry that is added later. So is whatever names a file or a
+ * program: who could choose those would be the machine's user. `tryOut` on a working gateway would swallow its mail.
+ */
+export const KEEPERS: ReadonlyMap<string, Keeper> = new Map([
+  ...kept(NETWORK, 'network'),
+  ...kept(SYSTEM, 'system'),
+]);
+
+/** A part that is off while it is absent is one entry, and so is a list. */
+function namesIn(schema: z.core.$ZodType, path: readonly string[]): string[] {
+  const { def } = (schema as z.core.$ZodTypes)._zod;
+  if (def.type === 'prefault') return namesIn(def.innerType, path);
+  if (def.type !== 'object') return [path.join('.')];
+  return Object.entries(def.shape).flatMap(([key, part]) => namesIn(part, [...path, key]));
+}
+
+export const ENTRY_NAMES: readonly string[] = namesIn(settingsSchema, []);
+
+/** No entry holds a secret, but somebody may have written a password into an address. */
+export const withoutPasswords = (text: string): string =>
+  text.replace(/(?<=\/\/)[^\s/]+@|[^\s/:@'"]+:[^\s/@]+@/g, '***@');
+
+function shown(value: unknown): string {
+  if (value === undefined) return '';
+  return withoutPasswords(stringify(value, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd());
+}
+
+/** What stands in the text of a file that a start takes, or else the default. */
+export function valuesOf(text: string): (name: string) => { value: unknown; isWritten: boolean } {
+  const yaml = readYaml(text, { isLenient: true, keepsUnits: true });
+  const defaults = settingsSchema.parse({});
+  return (name) => {
+    const written = valueAt('value' in yaml ? yaml.value : null, name.split('.'));
+    return { value: written ?? valueAt(defaults, name.split('.')), isWritten: written !== undefined };
+  };
+}
+
+/** Never the text itself: its comments are not for everybody. */
+export function entriesOf(text: string): SettingsEntry[] {
+  const of = valuesOf(text);
+  return ENTRY_NAMES.map((name) => {
+    const { value, isWritten } = of(name);
+    return { name, value: shown(value), isWritten, keeper: KEEPERS.get(name) ?? null };
+  });
+}
+
+export function differenceOf({ before, after }: { before: string; after: string }): ChangedEntry[] {
+  const [was, is] = [valuesOf(before), valuesOf(after)];
+  return ENTRY_NAMES.filter((name) => JSON.stringify(was(name).value) !== JSON.stringify(is(name).value)).map(
+    (name) => ({ name, before: shown(was(name).value), after: shown(is(name).value) }),
+  );
+}

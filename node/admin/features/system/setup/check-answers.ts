@@ -1,0 +1,138 @@
+/** Tests answers of the first run where they are given: DNS, ports, the own mail server, the next hop. */
+import { createServer } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import type { Answers } from '#domain/admin/setup/first-run.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { isLoopback } from '#node/platform/config/written-settings.ts';
+import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
+import { type Finding, found } from './findings.ts';
+import { type Server, serverName, tryServer } from './try-server.ts';
+
+const DNS_MS = 10_000; // Somebody waits for it.
+const SMTP_PORT = 25;
+const HTTP_PORT = 80;
+
+export interface CheckParts {
+  readonly settings: Settings;
+  readonly fetch: Pick<FetchPort, 'dnsRecords'>;
+}
+
+const ownAddresses = (): string[] =>
+  Object.values(networkInterfaces()).flatMap((all) => (all ?? []).map(({ address }) => address));
+
+/** A finding where DNS gives no answer. */
+async function records<T>({ fetch }: CheckParts, name: string, type: RecordType): Promise<T[] | Finding> {
+  const end = await fetch.dnsRecords({ name, type, timeoutMs: DNS_MS, fresh: true });
+  if (end.kind === 'ok') return end.records as T[];
+  return end.kind === 'none' ? [] : found('dns-silent', name, end.detail);
+}
+
+async function checkName(parts: CheckParts, name: string): Promise<Finding> {
+  const both = await Promise.all([records<string>(parts, name, 'A'), records<string>(parts, name, 'AAAA')]);
+  const addresses = both.filter((one) => Array.isArray(one)).flat();
+  if (addresses.length === 0) return both.find((one) => 'code' in one) ?? found('name-unknown', name);
+  const isHere = addresses.every((address) => ownAddresses().includes(address));
+  return found(isHere ? 'name-here' : 'name-elsewhere', name, addresses.join(', '));
+}
+
+/** The best first. */
+async function mxHosts(parts: CheckParts, domain: string): Promise<[string, ...string[]] | Finding> {
+  const all = await records<{ exchange: string; priority: number }>(parts, domain, 'MX');
+  if ('code' in all) return all;
+  const [first, ...others] = all.toSorted((a, b) => a.priority - b.priority).map((mx) => mx.exchange);
+  return first ? [first, ...others] : found('mx-none', domain);
+}
+
+async function checkDomain(parts: CheckParts, domain: string, hostname: string): Promise<Finding> {
+  const hosts = await mxHosts(parts, domain);
+  if ('code' in hosts) return hosts;
+  const isHere = hosts[0].toLowerCase() === hostname.toLowerCase();
+  return found(isHere ? 'mx-here' : 'mx-elsewhere', domain, hosts.join(', '));
+}
+
+/** Opens the port for a moment. One that the gateway itself holds is given up when the settings change. */
+function checkPort({ receive, web }: Settings, host: string, port: number): Promise<Finding> {
+  const name = serverName({ host, port });
+  const isOurs = [...receive.listeners, web.crl].some((own) => own?.port === port);
+  return new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy());
+    server.once('error', ({ code = '' }: NodeJS.ErrnoException) => {
+      if (code === 'EADDRINUSE') resolve(found(isOurs ? 'port-free' : 'port-taken', name));
+      else resolve(code === 'EACCES' ? found('port-denied', name) : found('address-foreign', host, code));
+    });
+    server.listen(port, host, () => server.close(() => resolve(found('port-free', name))));
+  });
+}
+
+/** Where the gateway serves the revocation list itself; null: its address names another server. */
+export function listListener({ authority, listen }: Answers, hostname: string) {
+  if (authority?.kind !== 'own' || !listen) return null;
+  const url = new URL(authority.crlUrl);
+  const isHere = url.hostname === hostname.toLowerCase();
+  return isHere ? { address: listen.address, port: Number(url.port || HTTP_PORT) } : null;
+}
+
+/** By name and number alone: other names of the same machine are not seen. */
+export function loopsIn(answers: Answers, settings: Settings): Finding[] {
+  const { mailServer, nextHop, listen } = answers;
+  const own = mailServer && 'host' in mailServer ? mailServer : null;
+  const relay = nextHop?.kind === 'relay' ? nextHop : null;
+  const ports = listen
+    ? [listen.insidePort, listen.outsidePort]
+    : settings.receive.listeners.map((l) => l.port);
+  const isHere = (host: string): boolean =>
+    host === (answers.hostname ?? settings.hostname) ||
+    (listen && !['0.0.0.0', '::'].includes(listen.address)
+      ? host === listen.address
+      : isLoopback(host) || ownAddresses().includes(host));
+  const back: Server[] = [own, relay].flatMap((one) =>
+    one && isHere(one.host) && ports.includes(one.port) ? [one] : [],
+  );
+  // The own mail server sends all that leaves to the gateway.
+  if (own && relay && serverName(own) === serverName(relay)) back.push(relay);
+  return back.map((one) => found('loop', serverName(one)));
+}
+
+/** Tests what `asked` holds; `all` are these and the answers before. */
+export async function checkAnswers(
+  parts: CheckParts,
+  { asked, all, partner }: { asked: Answers; all: Answers; partner: string | null },
+): Promise<Finding[]> {
+  const { settings } = parts;
+  const hostname = all.hostname ?? settings.hostname;
+  const asking = { hostname, send: settings.send };
+  const postmasters = (all.domains ?? []).map((domain) => `postmaster@${domain}`);
+
+  async function servers(): Promise<Finding[]> {
+    const { mailServer, nextHop, listen } = asked;
+    const loops = mailServer || nextHop || listen ? loopsIn(all, settings) : [];
+    if (loops.length > 0) return loops;
+    const own = mailServer && 'host' in mailServer ? mailServer : null;
+    const inward = own ? await tryServer(own, asking, { sender: '', recipients: postmasters }) : [];
+    return [...inward, ...(nextHop ? await outward(nextHop) : [])];
+  }
+
+  async function outward(hop: NonNullable<Answers['nextHop']>): Promise<Finding[]> {
+    const mail = { sender: postmasters[0] ?? '', recipients: partner === null ? [] : [partner] };
+    const hint = partner === null ? [found('no-partner')] : [];
+    if (hop.kind === 'relay') return [...(await tryServer(hop, asking, mail)), ...hint];
+    if (partner === null) return hint;
+    const hosts = await mxHosts(parts, partner.slice(partner.lastIndexOf('@') + 1));
+    if ('code' in hosts) return [hosts];
+    return tryServer({ host: hosts[0], port: SMTP_PORT, tls: 'opportunistic' }, asking, mail);
+  }
+
+  const { listen } = asked;
+  const list = asked.authority ? listListener(all, hostname) : null;
+  const findings = await Promise.all([
+    ...(asked.hostname ? [checkName(parts, asked.hostname)] : []),
+    ...(asked.domains ?? []).map((domain) => checkDomain(parts, domain, hostname)),
+    ...(listen
+      ? [listen.insidePort, listen.outsidePort].map((p) => checkPort(settings, listen.address, p))
+      : []),
+    ...(asked.authority?.kind === 'own' ? [checkName(parts, new URL(asked.authority.crlUrl).hostname)] : []),
+    ...(list ? [checkPort(settings, list.address, list.port)] : []),
+    servers(),
+  ]);
+  return [...new Map(findings.flat().map((one) => [one.text, one])).values()];
+}

@@ -1,0 +1,31 @@
+/** What makes the own mail server send all outgoing mail to the gateway, to be pasted there. */
+import { isIPv6 } from 'node:net';
+import type { Answers } from '#domain/admin/setup/first-run.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+
+interface Door {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** Where the gateway takes mail from inside, as another machine dials it. */
+export function insideDoor({ receive, hostname }: Settings): Door | null {
+  const door = receive.listeners.find(({ zone }) => zone === 'inside');
+  if (!door) return null;
+  return { host: ['0.0.0.0', '::'].includes(door.address) ? hostname : door.address, port: door.port };
+}
+
+export function serverLines({ mailServer }: Answers, { host, port }: Door): string | null {
+  if (mailServer?.kind === 'postfix')
+    return [
+      `postconf -e 'relayhost = [${isIPv6(host) ? 'ipv6:' : ''}${host}]:${port}'`,
+      `postconf -e 'smtp_tls_security_level = may'`,
+      'postfix reload',
+    ].join('\n');
+  if (mailServer?.kind !== 'exchange') return null;
+  return [
+    `New-SendConnector -Name 'Sealgate' -Usage Custom -AddressSpaces 'SMTP:*;1' -DNSRoutingEnabled $false -SmartHosts '${host}' -Port ${port} -SmartHostAuthMechanism None`,
+    '# Mail can leave past the gateway by every other connector in this list. Disable those that you do not need:',
+    'Get-SendConnector | Format-Table Name, AddressSpaces, Enabled',
+  ].join('\n');
+}

@@ -1,0 +1,105 @@
+/** What the answers of the first run would change, in the log and in `sealgate.yaml`. Nothing is changed here. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Answers } from '#domain/admin/setup/first-run.ts';
+import { readyBook } from '#domain/policy/ready-books.ts';
+import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
+import { guardedDraft, refusing } from '#node/admin/features/system/settings/guarded-draft.ts';
+import { differenceOf } from '#node/admin/features/system/settings/settings-entries.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { isWanted } from '#node/host/supervisor/process-table.ts';
+import { TRY_OUT_DOMAIN } from '#node/mail/bootstrap/foundations.ts';
+import { rowFinder } from '#node/mail/send/routes.ts';
+import { readAuthority } from '#node/pki/ca/own-authority.ts';
+import { mayRootBeReplaced } from '#node/pki/ca/replace-root.ts';
+import { type SettingsDraft, settingsText } from '#node/platform/config/edit-settings.ts';
+import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
+import { isLoopback } from '#node/platform/config/written-settings.ts';
+import { answeredSettings, authorityName } from './answered-settings.ts';
+import { loopsIn } from './check-answers.ts';
+import { type Finding, found } from './findings.ts';
+import type { SetupPlan } from './setup-port.ts';
+
+export const EXAMPLE = settingsSchema.parse({});
+
+export const domainsOf = ({ models }: PortParts): string[] =>
+  [...models.people.domains()].map(({ domain }) => domain);
+
+export async function presentAuthority(parts: PortParts) {
+  const { settings, layout } = parts;
+  const root = await readAuthority(parts);
+  const value = (type: string): string => (root && attributeValues(root.certificate.subject, type)[0]) ?? '';
+  // In a cluster other gateways may have sent mail.
+  const isUnknownOutside = settings.tryOut && !isWanted('peer', settings, layout);
+  return {
+    name: value(OID.commonName),
+    organization: value(OID.organizationName),
+    country: value(OID.countryName),
+    crlUrl: root?.facts.crlUrl ?? '',
+    mayBeNamed: isUnknownOutside && (await mayRootBeReplaced(parts)),
+  };
+}
+
+/** Throws AdminRefusal where the senders are none, or no patterns. */
+export function bookOf({ book, always }: NonNullable<Answers['rules']>): RuleBook {
+  if (book === 'board-and-hr' && always.length === 0)
+    throw new AdminRefusal('malformed', 'Name the senders whose mail is always encrypted.');
+  const read = readRuleBook(readyBook(book, always));
+  const [problem] = 'problems' in read ? read.problems : read.doubts;
+  if (problem || !('book' in read)) throw new AdminRefusal('malformed', problem?.message ?? '');
+  return read.book;
+}
+
+function gapsIn(next: Settings, answers: Answers, domains: readonly string[]): Finding[] {
+  const rowOf = rowFinder(next.send.routes);
+  const isCloud = answers.mailServer && !('host' in answers.mailServer);
+  const unrouted = isCloud ? [] : domains.filter((d) => (rowOf(`postmaster@${d}`)?.domain ?? '*') === '*');
+  return [
+    ...loopsIn(answers, next),
+    ...(next.hostname === EXAMPLE.hostname ? [found('example-name', next.hostname)] : []),
+    ...(domains.length === 0 ? [found('no-domain')] : []),
+    ...(unrouted.length > 0 ? [found('no-mail-server', unrouted.join(', '))] : []),
+    ...(next.receive.listeners.every(({ address }) => isLoopback(address)) ? [found('not-listening')] : []),
+  ];
+}
+
+export interface Planned {
+  readonly plan: SetupPlan;
+  readonly draft: SettingsDraft;
+  readonly book: RuleBook | null;
+}
+
+export async function planned(parts: PortParts, answers: Answers, leaveTryOut: boolean): Promise<Planned> {
+  const { settings, models } = parts;
+  const leavesTryOut = settings.tryOut && leaveTryOut;
+  const staysTryOut = settings.tryOut && !leaveTryOut;
+  const [present, wanted] = [domainsOf(parts), answers.domains ?? []];
+  const removedDomains = present.filter((d) => leavesTryOut && d === TRY_OUT_DOMAIN && !wanted.includes(d));
+  const addedDomains = wanted.filter((domain) => !present.includes(domain));
+  const domains = [...present, ...addedDomains].filter((domain) => !removedDomains.includes(domain));
+
+  const root = await presentAuthority(parts);
+  const own = root.mayBeNamed && answers.authority?.kind === 'own' ? answers.authority : null;
+  const isNew = own && (['organization', 'country', 'crlUrl'] as const).some((key) => own[key] !== root[key]);
+  const isExample = leavesTryOut && !own && root.organization === EXAMPLE.ca.organization;
+
+  const text = refusing(() => settingsText(settings));
+  // Other domains of a working gateway may have other servers.
+  const situation = { text, domains: answers.domains ?? domains, staysTryOut, namesAuthority: own !== null };
+  const draft = guardedDraft(settings, answeredSettings(answers, situation));
+
+  const chosen = answers.rules ? bookOf(answers.rules) : null;
+  const book = isDeepStrictEqual(chosen, models.policy.published?.book) ? null : chosen;
+  const findings = [
+    ...(staysTryOut ? [] : gapsIn(draft.settings, answers, domains)),
+    ...(isExample ? [found('example-authority', root.name)] : []),
+  ];
+  const plan = {
+    ...{ leavesTryOut, settings: differenceOf(draft), addedDomains, removedDomains, findings },
+    authority: isNew ? authorityName(own.organization) : null,
+    book: (book && answers.rules?.book) ?? null,
+  };
+  return { plan, draft, book };
+}

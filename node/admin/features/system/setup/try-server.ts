@@ -1,0 +1,116 @@
+/** Talks to a mail server as `send` would, to see whether it answers, which TLS it has, and whose mail it takes. */
+
+import type { QuestionSession } from '#node/mail/receive/question-session.ts';
+import type { TlsLevel } from '#node/mail/send/tls/tls-levels.ts';
+import { bracketed } from '#node/platform/config/bracketed.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { type Finding, found } from './findings.ts';
+
+const ANSWER_MS = 15_000; // Exchange delays what it refuses by 5 s; somebody waits for it.
+
+export interface Server {
+  readonly host: string;
+  readonly port: number;
+  readonly tls: TlsLevel;
+}
+
+/** The gateway, by the name that it will have. */
+export type Asking = Pick<Settings, 'hostname' | 'send'>;
+
+export const serverName = ({ host, port }: Omit<Server, 'tls'>): string => `${bracketed(host)}:${port}`;
+
+async function open({ host, port, tls }: Server, { hostname, send }: Asking): Promise<QuestionSession> {
+  const { openQuestionSession } = await import('#node/mail/receive/question-session.ts');
+  const spec = { key: host, way: { kind: 'host', host }, port, tls, user: null, passwordFile: null } as const;
+  return openQuestionSession(spec, hostname, send, ANSWER_MS);
+}
+
+const causeOf = (error: unknown): string => (error as { reply?: string }).reply ?? (error as Error).message;
+
+function unreached(server: Server, error: unknown): Finding {
+  const [name, cause] = [serverName(server), causeOf(error).replace(`${server.host}:${server.port}: `, '')];
+  if (cause === 'ECONNREFUSED') return found('server-closed', name);
+  if (cause === 'ENOTFOUND') return found('name-unknown', server.host);
+  if (cause === 'EAI_AGAIN') return found('dns-silent', server.host, cause);
+  // Only a session has a kind of fault: the connection was there.
+  return found('kind' in (error as object) ? 'server-refuses' : 'server-silent', name, cause);
+}
+
+/** Null: a session of this level opens. */
+const faultAt = (server: Server, tls: TlsLevel, asking: Asking): Promise<unknown> =>
+  open({ ...server, tls }, asking).then(
+    (session) => {
+      session.quit();
+      return null;
+    },
+    (error: unknown) => error,
+  );
+
+async function tlsOf(server: Server, asking: Asking): Promise<Finding[]> {
+  const name = serverName(server);
+  const unverified = await faultAt(server, 'verified', asking);
+  if (unverified === null) return [found('tls-verified', name)];
+  const unusable = await faultAt(server, 'mandatory', asking);
+  const seen =
+    unusable === null
+      ? found('tls-unverified', name, causeOf(unverified))
+      : found('tls-none', name, causeOf(unusable));
+  const isEnough = server.tls !== 'verified' && (server.tls !== 'mandatory' || unusable === null);
+  return isEnough ? [seen] : [seen, found('tls-too-weak', name)];
+}
+
+async function takes(
+  server: Server,
+  asking: Asking,
+  sender: string,
+  to: readonly string[],
+): Promise<Finding[]> {
+  const session = await open(server, asking);
+  try {
+    const greeted = await session.ask(`MAIL FROM:<${sender}>`);
+    const all: Finding[] = [];
+    for (const address of to) {
+      const reply = greeted.startsWith('2') ? await session.ask(`RCPT TO:<${address}>`) : greeted;
+      all.push(reply.startsWith('2') ? found('takes', address) : found('takes-not', address, reply));
+    }
+    return all;
+  } finally {
+    session.quit();
+  }
+}
+
+/** No mail is sent. */
+export async function tryServer(
+  server: Server,
+  asking: Asking,
+  { sender, recipients }: { readonly sender: string; readonly recipients: readonly string[] },
+): Promise<Finding[]> {
+  const fault = await faultAt(server, 'none', asking);
+  if (fault !== null) return [unreached(server, fault)];
+  const seen = [found('server-answers', serverName(server)), ...(await tlsOf(server, asking))];
+  if (recipients.length === 0 || seen.some(({ tone }) => tone === 'bad')) return seen;
+  const taken = await takes(server, asking, sender, recipients).catch((error) => [unreached(server, error)]);
+  return [...seen, ...taken];
+}
+
+/** `lines` begin with no dot. Null: the server has taken it; else why not. */
+export async function handOver(
+  server: Server,
+  asking: Asking,
+  mail: { readonly sender: string; readonly recipient: string; readonly lines: readonly string[] },
+): Promise<string | null> {
+  let session: QuestionSession | null = null;
+  try {
+    session = await open(server, asking);
+    const envelope = [`MAIL FROM:<${mail.sender}>`, `RCPT TO:<${mail.recipient}>`];
+    for (const said of [...envelope, 'DATA', [...mail.lines, '.'].join('\r\n')]) {
+      const reply = await session.ask(said);
+      if (!reply.startsWith(said === 'DATA' ? '3' : '2')) return reply;
+    }
+    return null;
+  } catch (error) {
+    return causeOf(error);
+  } finally {
+    session?.quit();
+  }
+}

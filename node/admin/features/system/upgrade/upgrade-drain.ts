@@ -1,0 +1,104 @@
+/**
+ * The drain of a gateway for its upgrade, by what operators use, too: a departure, or the run level `draining`.
+ *
+ * It is told from an operator's by its actor, which is the gateway itself. An operator's is never ended here.
+ */
+import { randomUUID } from 'node:crypto';
+import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
+import type { Departure } from '#domain/cluster/departure.ts';
+import { type DrainWay, keepsDrained, type Upgrade } from '#domain/cluster/upgrade.ts';
+import type { StatusPort } from '#node/admin/features/monitoring/status/status-port.ts';
+import { actOnMachine, machineState } from '#node/admin/features/system/host/own-machine.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
+import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import { isDrained } from '#node/cluster/shadow/drain-protocol.ts';
+import { DONE, type StepOutcome } from '#node/host/upgrade/own-turn.ts';
+import { readRunLevel } from '#node/platform/levels/run-level.ts';
+
+const OBEYED_MS = 2000; // A run level counts within a second.
+
+export type DrainParts = PortParts & { readonly others: Pick<OthersClient, 'drain'> };
+
+/** What a gateway does for an upgrade is recorded with the operator's reason. */
+export function byGateway({ models }: PortParts, node: string): Actor {
+  const { version = '', reason = '' } = models.upgrade.last ?? {};
+  return {
+    actor: `node/${node}`,
+    reason: `upgrade to ${version}: ${reason}`,
+    requestId: randomUUID(),
+    atMs: Date.now(),
+  };
+}
+
+/** The departure that there is, by who has asked for it. */
+export async function departureBy({
+  models,
+  ledger,
+}: PortParts): Promise<Partial<Record<'upgrade' | 'operator', Departure>>> {
+  const { departure } = models.gateways;
+  if (departure === null) return {};
+  if (departure.aim === 'out') return { operator: departure };
+  const begun = (await ledger.readStream(CLUSTER_STREAM)).findLast(({ kind }) => kind === 'DepartureBegun');
+  return begun?.actor === `node/${departure.node}` ? { upgrade: departure } : { operator: departure };
+}
+
+/** Who has set a run level at which no mail is accepted; null: mail runs. */
+function pausedBy({ layout }: PortParts): 'upgrade' | 'operator' | null {
+  const set = readRunLevel(layout);
+  if (set === null || set.level === 'running') return null;
+  return set.actor.startsWith('node/') ? 'upgrade' : 'operator';
+}
+
+export async function isDrainedByOperator(parts: PortParts, node: string): Promise<boolean> {
+  const { operator } = await departureBy(parts);
+  return (operator?.node === node && operator.givenUp === '') || pausedBy(parts) === 'operator';
+}
+
+export function drainFor(parts: DrainParts, status: StatusPort, node: string) {
+  async function handOver({ revision }: Upgrade): Promise<StepOutcome> {
+    const isLeaving = (): boolean => parts.models.gateways.departure?.node === node;
+    if (!isLeaving()) {
+      // Once for this step: an operator who calls it off is not overruled.
+      const by = { ...byGateway(parts, node), requestId: `upgrade/${node}/${revision}` };
+      const command = { type: 'BeginDeparture', node, aim: 'empty', toPair: false, at: by.atMs } as const;
+      await perform(parts, clusterDecider, CLUSTER_STREAM, command, by);
+    }
+    if (!isLeaving()) return { kind: 'fault', why: 'an operator has called off its drain' };
+    const givenUp = parts.models.gateways.departure?.givenUp;
+    if (givenUp) return { kind: 'fault', why: givenUp };
+    const state = await parts.others.drain(node);
+    if (!state?.draining) return { kind: 'waits', why: 'it has not begun to hand over its mails' };
+    return isDrained(state) ? DONE : { kind: 'goes-on', why: `${state.left} mails are left` };
+  }
+
+  async function pause(): Promise<StepOutcome> {
+    if (pausedBy(parts) === null)
+      await actOnMachine(parts, { act: 'run-level', level: 'draining' }, byGateway(parts, node));
+    const { mails, runLevel } = await machineState(parts, { status: () => status.status({ quietly: true }) });
+    const left = mails.inLine + mails.fresh;
+    if (left > 0) return { kind: 'waits', why: `${left} mails are being worked on` };
+    return Date.now() - (runLevel?.sinceMs ?? 0) > OBEYED_MS
+      ? DONE
+      : { kind: 'waits', why: 'it stops accepting mail' };
+  }
+
+  return async (way: DrainWay, upgrade: Upgrade): Promise<StepOutcome> => {
+    if (way === 'none') return DONE;
+    return way === 'pause' ? pause() : handOver(upgrade);
+  };
+}
+
+/** Calls off the departure of `node` if an upgrade has begun it and needs it no more. */
+export async function endHandOver(parts: PortParts, node: string, by: Actor): Promise<void> {
+  if (parts.models.gateways.departure?.node !== node || keepsDrained(parts.models.upgrade.last, node)) return;
+  if (!(await departureBy(parts)).upgrade) return;
+  await perform(parts, clusterDecider, CLUSTER_STREAM, { type: 'CallOffDeparture', node, at: by.atMs }, by);
+}
+
+/** This gateway accepts mail again, unless the upgrade still needs it drained. */
+export async function endOwnDrain(parts: PortParts, node: string): Promise<void> {
+  await endHandOver(parts, node, byGateway(parts, node));
+  if (pausedBy(parts) === 'upgrade' && !keepsDrained(parts.models.upgrade.last, node))
+    await actOnMachine(parts, { act: 'run-level', level: 'running' }, byGateway(parts, node));
+}

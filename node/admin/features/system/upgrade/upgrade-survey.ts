@@ -1,0 +1,122 @@
+/** How the gateways are, for an upgrade: this one by its status, the others by their own word, through `peer`. */
+import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { isReady } from '#node/admin/features/monitoring/status/alarms.ts';
+import type { GatewayStatus, StatusPort } from '#node/admin/features/monitoring/status/status-port.ts';
+import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
+import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import { type SeenMember, seenMembers } from '#node/cluster/membership/member/seen-members.ts';
+import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import { type GatewayFacts, gatewayFacts, type Survey } from '#node/host/upgrade/gateway-facts.ts';
+import type { Installer } from '#node/host/upgrade/installer.ts';
+import { VERSION } from '#node/platform/runtime/version.ts';
+import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
+import { departureBy, isDrainedByOperator } from './upgrade-drain.ts';
+
+const FACTS_MS = 30_000; // The other one asks apt.
+
+export interface SurveyParts extends PortParts {
+  readonly cluster: Pick<ClusterClient, 'view' | 'details'>;
+  readonly others: Pick<OthersClient, 'waiting'>;
+}
+
+export interface Surveyor {
+  survey(): Promise<Survey>;
+  ownFacts(): Promise<GatewayFacts>;
+  unwell(): Promise<string>;
+  refusesMail(): Promise<string>;
+}
+
+/** Its calls reject as those of the ledger do. */
+export function surveyor(parts: SurveyParts, port: StatusPort, installer: Installer): Surveyor {
+  const { cluster, ledger, others, settings } = parts;
+
+  async function seen() {
+    const [view, { engine, settling }, log] = await Promise.all([
+      cluster.view(),
+      cluster.details(),
+      ledger.status(),
+    ]);
+    return { view, settling, members: seenMembers({ view, log, engine }) };
+  }
+
+  async function unwell(status: GatewayStatus): Promise<string> {
+    const down = status.processes.filter(({ state }) => state !== 'ready');
+    if (down.length > 0) return down.map(({ name, detail }) => `process ${name}: ${detail}`).join(', ');
+    if (status.hsm !== null && status.hsm !== 'ready')
+      return `its security module is not ready (${status.hsm})`;
+    if (!status.log?.writable)
+      return `it can make no changes (${status.log?.reason ?? 'its log does not answer'})`;
+    const { view, members } = await seen();
+    const told = view.members.find(({ node }) => node === view.self)?.version;
+    if (told !== VERSION) return `its processes run two versions, ${told} and ${VERSION}`;
+    const own = members.find(({ node }) => node === view.self);
+    return view.mode === 'single' || !own ? '' : lagOf(own);
+  }
+
+  async function ownFacts(): Promise<GatewayFacts> {
+    const [status, { self }] = await Promise.all([port.status({ quietly: true }), cluster.view()]);
+    const installing = await offered(installer);
+    return {
+      ...installing,
+      version: VERSION,
+      unwell: (await unwell(status)) || installing.unwell,
+      acceptsMail: isReady(status),
+      isDrained: await isDrainedByOperator(parts, self),
+      makesCopies: settings.spool.shadow !== 'off',
+    };
+  }
+
+  async function factsOf(node: string): Promise<GatewayFacts | null> {
+    const text = await others.waiting(node, JSON.stringify({ ask: 'upgrade-facts' }), FACTS_MS);
+    return text === null ? null : (gatewayFacts.safeParse(JSON.parse(text)).data ?? null);
+  }
+
+  return {
+    ownFacts,
+    unwell: async () => unwell(await port.status({ quietly: true })),
+    async refusesMail() {
+      if (await isDrainedByOperator(parts, (await cluster.view()).self)) return '';
+      const status = await port.status();
+      if (isReady(status)) return '';
+      return ['it accepts no mail', ...toldAlarms(status, Date.now()).map(({ code }) => code)].join(', ');
+    },
+    async survey() {
+      const { view, settling, members } = await seen();
+      const surveyed = members.map(async ({ node, name, role, alive }) => {
+        const isAsked = role !== 'witness' && alive !== false;
+        return {
+          node,
+          name,
+          role,
+          alive,
+          facts: isAsked ? await (node === view.self ? ownFacts() : factsOf(node)) : null,
+        };
+      });
+      const all = await Promise.all(surveyed);
+      const replaced = foldStream(replacementDecider, await ledger.readStream(REPLACEMENT_STREAM));
+      const { operator } = await departureBy(parts);
+      const departure = operator?.givenUp === '' ? operator : null;
+      const leaving = departure?.aim === 'out' ? 'a gateway is leaving the cluster' : '';
+      const busy = replaced ? `${replaced.name} is being replaced` : leaving || settling;
+      return { members: all, busy, hasDeparture: departure !== null };
+    },
+  };
+}
+
+function lagOf({ role, behind, engine }: SeenMember): string {
+  if (behind !== 0) return `it lacks ${behind} events of the log`;
+  return role !== 'voter' || (engine?.answers && engine.state === 'voter') ? '' : 'its etcd does not vote';
+}
+
+async function offered(
+  installer: Installer,
+): Promise<Pick<GatewayFacts, 'offers' | 'isInstalling' | 'unwell'>> {
+  if (!installer.isThere()) return { offers: null, isInstalling: false, unwell: '' };
+  try {
+    const isInstalling = (await installer.last())?.end === 'running';
+    return { offers: [...(await installer.offers())], isInstalling, unwell: '' };
+  } catch (error) {
+    return { offers: [], isInstalling: false, unwell: (error as Error).message };
+  }
+}

@@ -1,0 +1,87 @@
+/** What an entry of a directory says of the account behind a person. Pure. */
+
+import { addressesIn, oneLine } from '#domain/users/cell-values.ts';
+import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
+import { idKey } from '#domain/users/other-names.ts';
+import { accountKind } from '#node/admin/features/users/directory/account-kind.ts';
+import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
+
+export interface Account {
+  /** Stays when name, address and place in the directory change. */
+  readonly id: string;
+  readonly name: string;
+}
+
+/** What `isDisabled` looks at. */
+export const STATE_ATTRIBUTES = [
+  'userAccountControl',
+  'accountExpires',
+  'nsAccountLock',
+  'pwdAccountLockedTime',
+  'shadowExpire',
+];
+
+const ACCOUNT_DISABLED = 0x2; // ADS_UF_ACCOUNTDISABLE of userAccountControl, in [MS-ADTS].
+const LOCKED_FOR_GOOD = /^000001010000(?:00)?Z$/; // draft-behera-ldap-password-policy; any other time is that of wrong passwords.
+const WINDOWS_EPOCH_MS = Date.UTC(1601, 0, 1);
+const WINDOWS_TICKS_PER_MS = 10_000;
+const DAY_MS = 86_400_000;
+const NAME_CHARACTERS_MAX = 64; // As domain/users/person.ts has it: it goes into certificates.
+
+const firstOf = ({ attributes }: DirectoryEntry, name: string): Buffer =>
+  Buffer.from(attributes[name]?.[0] ?? []);
+const textOf = (entry: DirectoryEntry, name: string): string =>
+  oneLine(firstOf(entry, name).toString('utf8'));
+
+export function accountOf(entry: DirectoryEntry): Account {
+  const text = (name: string): string => textOf(entry, name);
+  return {
+    id: firstOf(entry, 'objectguid').toString('hex') || text('entryuuid') || entryKey(entry.dn),
+    name: [...(text('displayname') || text('cn'))].slice(0, NAME_CHARACTERS_MAX).join(''),
+  };
+}
+
+/** Switched off, locked by an administrator, or expired. */
+export function isDisabled(entry: DirectoryEntry, atMs: number): boolean {
+  if (accountKind(entry) === 'shared') return false;
+  const text = (name: string): string => textOf(entry, name);
+  // Never is 0 or 2^63-1 in the first ([MS-ADA1] 2.1), 0 or -1 in the second (shadow(5)).
+  const [ticks, days] = [Number(text('accountexpires')), Number(text('shadowexpire'))];
+  return (
+    (Number(text('useraccountcontrol')) & ACCOUNT_DISABLED) !== 0 ||
+    text('nsaccountlock').toLowerCase() === 'true' || // 389 Directory Server and FreeIPA.
+    LOCKED_FOR_GOOD.test(text('pwdaccountlockedtime')) ||
+    (ticks > 0 && WINDOWS_EPOCH_MS + ticks / WINDOWS_TICKS_PER_MS <= atMs) ||
+    (days > 0 && days * DAY_MS <= atMs)
+  );
+}
+
+export type EntriesByName = ReadonlyMap<string, DirectoryEntry>;
+
+/** By what lists know the entry by (`also` of a person). */
+export const entriesByName = (entries: readonly DirectoryEntry[]): EntriesByName =>
+  new Map(entries.map((entry) => [entryKey(oneLine(entry.dn)), entry]));
+
+/** Those that the person is made of. People may choose the name that is shown: that of another's entry does not make it theirs. */
+export function entriesOf({ name, also }: ListEntry, byName: EntriesByName): DirectoryEntry[] {
+  const named = also.flatMap((one) => byName.get(one) ?? []);
+  return named.length < 2 ? named : named.filter((entry) => addressesOf(entry).includes(entryKey(name)));
+}
+
+/** By them lists know the person again under another address. A place in the directory is none: it may go to somebody else. */
+export function withIds(person: ListEntry, byName: EntriesByName): ListEntry {
+  const ids = entriesOf(person, byName).flatMap((entry) => {
+    const { id } = accountOf(entry);
+    return id === entryKey(entry.dn) ? [] : [idKey(id)];
+  });
+  return { ...person, also: [...person.also, ...new Set(ids)] };
+}
+
+/** As in a list: the name to sign in with is an address only where there is no other. */
+export function addressesOf({ attributes }: DirectoryEntry): readonly string[] {
+  const { mail = [], proxyaddresses = [], userprincipalname = [] } = attributes;
+  const read = (values: readonly Uint8Array[]): readonly string[] =>
+    values.flatMap((value) => addressesIn(Buffer.from(value).toString('utf8')).addresses);
+  const own = read([...mail, ...proxyaddresses]);
+  return own.length > 0 ? own : read(userprincipalname);
+}

@@ -1,0 +1,44 @@
+/** Directories that somebody has to see to. Pure. */
+import { type Directory, endsRule } from '#domain/users/directories.ts';
+
+export interface DirectoryConcern {
+  readonly code:
+    | 'directory-waiting'
+    | 'directory-halted'
+    | 'directory-ends-rule'
+    | 'directory-silent'
+    | 'directory-stale'
+    | 'directory-unwritten';
+  readonly name: string;
+  /** Why it is silent or takes no certificates, or what would vanish. */
+  readonly why: string;
+  readonly hours: number;
+}
+
+const HOUR_MS = 3_600_000;
+
+/** Nothing is taken away then: people go on as they were known last. */
+export const isStale = ({ condition, settings }: Directory, nowMs: number): boolean =>
+  condition.kind === 'silent' && nowMs - condition.since > settings.patienceHours * HOUR_MS;
+
+export function directoryConcerns(directories: readonly Directory[], nowMs: number): DirectoryConcern[] {
+  return directories.flatMap((directory): DirectoryConcern[] => {
+    const { condition, isStarted } = directory;
+    const { name } = directory.settings;
+    if (!isStarted) return [{ code: 'directory-waiting', name, why: '', hours: 0 }];
+    if (condition.kind === 'silent') {
+      const hours = Math.floor((nowMs - condition.since) / HOUR_MS);
+      const code = isStale(directory, nowMs) ? 'directory-stale' : 'directory-silent';
+      return [{ code, name, why: condition.why, hours }];
+    }
+    if (condition.kind === 'well')
+      return condition.unwritten === undefined
+        ? []
+        : [{ code: 'directory-unwritten', name, why: condition.unwritten, hours: 0 }];
+    const why = condition.reasons
+      .map((one) => (one.what === 'rule' ? one.name : `${one.name}: ${one.before} → ${one.after}`))
+      .join('; ');
+    const code = endsRule(condition.reasons) ? 'directory-ends-rule' : 'directory-halted';
+    return [{ code, name, why, hours: 0 }];
+  });
+}

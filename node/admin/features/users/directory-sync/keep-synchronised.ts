@@ -1,0 +1,103 @@
+/**
+ * Reads each directory every so often, on one gateway of the cluster. One that does not answer is tried again after pauses that grow to
+ * the usual one; what is known stays.
+ */
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Directory, DirectoryCondition, DirectorySettings } from '#domain/users/directories.ts';
+import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { conditionAfter } from './publishing.ts';
+import type { Readings } from './readings.ts';
+import { type SyncEnd, type SyncParts, synchronise, tellCondition } from './synchronise.ts';
+
+const LOOK_MS = 20_000;
+const MINUTE_MS = 60_000;
+const FAILURES_TOLD_FROM = 2; // A domain controller that starts again is no news.
+
+export interface KeepingParts extends SyncParts {
+  readonly readings: Readings;
+  /** Whether this gateway does it, of all that could. */
+  readonly leads: () => Promise<boolean>;
+}
+
+interface Turn {
+  /** As it was read: changed ones are tried at once, so that a wrong password is not found out an hour later. */
+  readonly settings: DirectorySettings;
+  readonly dueMs: number;
+  readonly failures: number;
+  readonly answeredMs: number;
+}
+
+/** Gives the function that stops it; it resolves when nothing is under way. */
+export function keepSynchronised(parts: KeepingParts): () => Promise<void> {
+  const stopped = new AbortController();
+  const { signal } = stopped;
+  const look = directoriesLook(parts);
+  const running = (async () => {
+    while (!signal.aborted) {
+      await sleep(LOOK_MS, undefined, { signal }).catch(() => {});
+      if (!signal.aborted)
+        await look().catch((error: Error) =>
+          parts.log.warn({ error: error.message }, 'directories not read'),
+        );
+    }
+  })();
+  return async () => {
+    stopped.abort();
+    await running;
+  };
+}
+
+/** Reads those that are due. */
+export function directoriesLook(parts: KeepingParts): () => Promise<void> {
+  const { models, ledger, readings, nowMs, log } = parts;
+  const turns = new Map<string, Turn>();
+
+  async function read({ settings }: Directory, before: Turn): Promise<Turn> {
+    const { name, everyMinutes } = settings;
+    const by: Actor = {
+      actor: `node/${parts.settings.node}`,
+      reason: `directory ${name}`,
+      requestId: randomUUID(),
+      atMs: nowMs(),
+    };
+    const tell = (condition: DirectoryCondition): Promise<void> => tellCondition(parts, name, condition, by);
+    // Whatever it is that keeps it from being read, people and lists are getting old.
+    const end = await readings
+      .inTurn(() => synchronise(parts, name, false, by))
+      .catch((error: Error): SyncEnd => {
+        return { kind: 'silent', failure: { kind: 'failed', detail: error.message } };
+      });
+    const everyMs = everyMinutes * MINUTE_MS;
+    if (end.kind === 'silent') {
+      const failures = before.failures + 1;
+      const why = causeOf(end.failure).slice(0, 500);
+      log.warn({ directory: name, why }, 'directory does not answer');
+      if (failures >= FAILURES_TOLD_FROM) await tell({ kind: 'silent', since: before.answeredMs, why });
+      const pauseMs = Math.min(everyMs, MINUTE_MS * 2 ** (failures - 1));
+      return { ...before, failures, dueMs: nowMs() + pauseMs };
+    }
+    readings.note(name, by.atMs);
+    await tell(
+      end.kind === 'done' ? conditionAfter(end.preview) : { kind: 'halted', reasons: end.preview.halts },
+    );
+    return { settings, dueMs: by.atMs + everyMs, failures: 0, answeredMs: by.atMs };
+  }
+
+  return async () => {
+    const started = models.directories.all().filter(({ isStarted }) => isStarted);
+    if (started.length === 0 || !(await parts.leads()) || !(await ledger.status()).writable) return;
+    for (const directory of started) {
+      const { settings } = directory;
+      const { name } = settings;
+      const last = turns.get(name) ?? { settings, dueMs: 0, failures: 0, answeredMs: nowMs() };
+      const turn = last.settings === settings ? last : { ...last, settings, dueMs: 0, failures: 0 };
+      // An operator has found it silent: the warning does not stay for an hour after it is back.
+      const isNews = directory.condition.kind === 'silent' && turn.failures === 0;
+      if (nowMs() < (isNews ? Math.min(turn.dueMs, turn.answeredMs + MINUTE_MS) : turn.dueMs)) continue;
+      turns.set(name, { ...turn, dueMs: nowMs() + MINUTE_MS }); // Also where the log refuses it.
+      turns.set(name, await read(directory, turn));
+    }
+  };
+}

@@ -1,0 +1,126 @@
+/** Who gets a seat by a directory, who loses it, and who has another address. Pure. */
+import { addressKey } from '#domain/formats/address/address.ts';
+import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
+import type { ListEntry } from '#domain/users/list-entry.ts';
+import type { EnrolledPerson } from '#projections/people.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { type Account, accountOf, type EntriesByName, entriesOf, isDisabled } from './accounts.ts';
+
+export type SeatChange =
+  | { readonly kind: 'give' | 'link'; readonly address: string; readonly account: Account }
+  | {
+      readonly kind: 'rename';
+      readonly address: string;
+      readonly before: string;
+      readonly account: Account;
+      /** The seat at the new address is a matter of operators, or of another directory: it stays as it is. */
+      readonly isOthers: boolean;
+    }
+  | { readonly kind: 'retire'; readonly address: string };
+
+export interface SeatsPlan {
+  readonly changes: readonly SeatChange[];
+  /** Seats that the directory answers for, before and afterwards. */
+  readonly sizeBefore: number;
+  readonly size: number;
+  /** Whose seat is a matter of operators. */
+  readonly operators: readonly string[];
+  readonly strangers: number;
+}
+
+interface Wanted {
+  readonly address: string;
+  readonly account: Account;
+}
+
+export interface SeatSources {
+  readonly models: Pick<ReadModels, 'people' | 'directories'>;
+  readonly settings: DirectorySettings;
+  readonly people: ReadonlyMap<string, ListEntry>;
+  readonly accounts: EntriesByName;
+  readonly atMs: number;
+  /** Whether an entry of `people` is in a group that has seats. */
+  readonly isChosen: (key: string) => boolean;
+}
+
+export function planSeats(sources: SeatSources): SeatsPlan {
+  const { models, settings } = sources;
+  const directory = directoryKey(settings.name);
+  const { wanted, strangers } = wantedSeats(sources);
+  const addresses = new Set([...wanted.values()].map(({ address }) => addressKey(address)));
+  const held = new Map<string, EnrolledPerson>();
+  for (const person of models.people.people())
+    if (person.link?.directory === directory) held.set(person.link.id, person);
+  const changes: SeatChange[] = [];
+  const operators: string[] = [];
+  let size = 0;
+  for (const [id, one] of wanted) {
+    const found = changeFor(sources, one, held.get(id));
+    if (found === 'operators') operators.push(one.address);
+    else {
+      size += 1;
+      if (found) changes.push(found);
+    }
+  }
+  for (const [id, { address }] of held) {
+    // An account that was deleted and made again has another id.
+    if (!wanted.has(id) && !addresses.has(addressKey(address))) changes.push({ kind: 'retire', address });
+  }
+  return { changes, sizeBefore: held.size, size, operators, strangers };
+}
+
+function wantedSeats({ models, people, accounts, atMs, isChosen }: SeatSources): {
+  wanted: ReadonlyMap<string, Wanted>;
+  strangers: number;
+} {
+  const byAddress = new Map<string, Wanted & { readonly isMain: boolean }>();
+  let strangers = 0;
+  for (const [key, person] of people) {
+    const { name, also } = person;
+    const known = entriesOf(person, accounts)
+      .filter((entry) => !isDisabled(entry, atMs))
+      .map(accountOf);
+    if (known.length === 0 || !isChosen(key)) continue;
+    const address = [name, ...also].find((one) => one.includes('@') && models.people.domainOf(one));
+    if (address === undefined) {
+      strangers += 1;
+      continue;
+    }
+    // Several accounts may have one address, in any order: it stays with the one that has the seat.
+    const state = models.people.stateOf(addressKey(address));
+    const holder = known.find(({ id }) => state.status === 'enrolled' && state.link?.id === id);
+    const isMain = address === name;
+    const other = byAddress.get(addressKey(address));
+    if (!other || (isMain && !other.isMain) || (isMain === other.isMain && holder))
+      byAddress.set(addressKey(address), { address, account: holder ?? known[0]!, isMain });
+  }
+  return { wanted: new Map([...byAddress.values()].map((one) => [one.account.id, one])), strangers };
+}
+
+/** Null: all is as it should be. */
+function changeFor(
+  sources: SeatSources,
+  wanted: Wanted,
+  held: EnrolledPerson | undefined,
+): SeatChange | null | 'operators' {
+  const { models, settings } = sources;
+  const { address, account } = wanted;
+  if (held && addressKey(held.address) !== addressKey(address)) {
+    const isOthers = changeFor(sources, wanted, undefined) === 'operators';
+    return { kind: 'rename', address, before: held.address, account, isOthers };
+  }
+  const state = models.people.stateOf(addressKey(address));
+  if (state.status === 'removed' && !state.retired) return 'operators';
+  if (state.status !== 'enrolled') return { kind: 'give', address, account };
+  if (held) return isNamed(held, account) ? null : { kind: 'link', address, account };
+  const { link } = state;
+  const isOperators = link === undefined && models.people.person(addressKey(address))?.byOperator;
+  if (link === null || (isOperators && !settings.seats?.takesOver)) return 'operators';
+  // Another directory answers for the person, as long as it is there.
+  const isElsewhere = link && link.directory !== directoryKey(settings.name);
+  return isElsewhere && models.directories.named(link.directory)
+    ? 'operators'
+    : { kind: 'link', address, account };
+}
+
+const isNamed = (person: EnrolledPerson, { name }: Account): boolean => name === '' || person.name === name;

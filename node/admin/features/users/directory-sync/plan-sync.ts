@@ -1,0 +1,231 @@
+/** What a directory, as it was read, would change: the lists that rules ask, and who has a seat. Changes nothing. */
+
+import { groupsAsked } from '#domain/policy/groups-asked.ts';
+import {
+  type Directory,
+  type DirectorySettings,
+  directoryKey,
+  type HaltReason,
+} from '#domain/users/directories.ts';
+import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
+import type { Some } from '#node/admin/features/users/directory/directory-port.ts';
+import { tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
+import { type PlannedImport, planList } from '#node/admin/features/users/directory/plan-import.ts';
+import { readRows } from '#node/admin/features/users/directory/read-list.ts';
+import { publishingPreview } from '#node/admin/features/users/directory/write-certificates.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { entriesByName, withIds } from './accounts.ts';
+import type { ClientCertificatesPreview, SeatsPreview, SyncPreview } from './directories-port.ts';
+import { withGroupsOfFormerAddresses } from './former-addresses.ts';
+import { lostGroups } from './lost-groups.ts';
+import { membershipOf } from './membership.ts';
+import { type ClientCertificatesPlan, planClientCertificates } from './plan-client-certificates.ts';
+import { planSeats, type SeatsPlan } from './plan-seats.ts';
+import { type PublishingPlan, planPublishing } from './publishing.ts';
+import type { FoundEntries } from './read-entries.ts';
+
+const FIRST = 20; // Enough to see what it is about.
+const FEW = 2; // Two people may leave a small company, or a small group, on one day.
+
+export interface SyncPlan {
+  readonly people: PlannedImport;
+  readonly groups: PlannedImport | null;
+  readonly seats: SeatsPlan | null;
+  readonly certificates: ClientCertificatesPlan;
+  readonly publishing: PublishingPlan | null;
+  readonly preview: SyncPreview;
+}
+
+type Entries = ReadonlyMap<string, ListEntry>;
+const NOBODY: Entries = new Map();
+const ENCODING = { encoding: 'utf-8', isEncodingAssumed: false };
+const NO_GROUPS = {
+  kind: 'groups',
+  entries: [],
+  attributes: [],
+  leftOut: [],
+  problems: [],
+  withoutAddress: 0,
+} as const;
+
+export function planSync(
+  models: ReadModels,
+  { settings, isStarted }: Directory,
+  found: FoundEntries,
+  atMs: number,
+): SyncPlan {
+  const columns = [...settings.columns, ...Object.keys(models.directory.names().attributes)];
+  const { peopleList, groupsList } = settings;
+  const rows = tableOf(found.people, 'people', columns, models.directory);
+  const read = { ...readRows(rows, columns, models.directory), ...ENCODING };
+  const accounts = entriesByName(found.people);
+  const known = read.entries.map((person) => withIds(person, accounts));
+  const entries = withGroupsOfFormerAddresses(models, settings, known, accounts);
+  const people = planList(models, { ...read, entries }, { list: peopleList, isPartial: false });
+  // Members of groups are people whom the same reading has brought.
+  const directory = people.later;
+  const groups = planGroups({ directory, policy: models.policy }, settings, found);
+  const groupsBefore = models.directory.list(groupsList)?.entries ?? NOBODY;
+  const before = membershipOf(people.before, groupsBefore, models.directory);
+  const after = membershipOf(people.after, groups?.after ?? groupsBefore, directory);
+  const chosen = settings.seats?.groups.map(entryKey) ?? [];
+  const hasSeat = (groupsOf: ReadonlySet<string>): boolean =>
+    chosen.length === 0 || chosen.some((group) => groupsOf.has(group));
+  const seats =
+    settings.seats &&
+    planSeats({
+      ...{ models, settings, people: people.after, accounts, atMs },
+      isChosen: (key) => hasSeat(after(key)),
+    });
+  const certificates = planClientCertificates({
+    ...{ models, people: people.after, accounts, lists: directory, atMs },
+    entries: settings.readsCertificates ? found.certificates : [],
+    before: models.clientCertificates.holders(directoryKey(settings.name)),
+  });
+  const publishing = planPublishing(models, settings, found, atMs);
+  const emptyGroups = emptyOf(settings.seats?.groups ?? [], people.after, after);
+  const smaller = emptier(models, settings, people.before, before, after);
+  const lost = lostGroups({
+    ...{ empty: emptyGroups, found: found.groups, people: [...people.before.keys()], before },
+    unfiled: (groups === null ? (seats?.changes ?? []) : []).filter(
+      ({ kind, address }) => kind === 'retire' && !hasSeat(before(models.directory.personOf(address) ?? '')),
+    ).length,
+  });
+  const halts = [
+    ...vanishing(settings, people),
+    ...[...smaller, ...lost.filter(({ name }) => !smaller.some((one) => one.name === name))].map((halt) => {
+      const written = [...models.directory.names().groups, ...(settings.seats?.groups ?? [])];
+      return { ...halt, name: written.find((group) => entryKey(group) === halt.name) ?? halt.name };
+    }),
+    ...(seats ? unseated(settings, seats) : []),
+    ...uncertified(settings, certificates),
+    ...[...new Set([people, groups].flatMap((one) => one?.preview.idleRules ?? []))].map(
+      (name): HaltReason => ({ what: 'rule', name, before: 1, after: 0 }),
+    ),
+  ];
+  const preview: SyncPreview = {
+    ...{ name: settings.name, isStarted, halts, notAsked: found.notAsked },
+    people: people.preview,
+    groups: groups?.preview ?? null,
+    certificates:
+      settings.readsCertificates || certificates.sizeBefore > 0 ? certificatesPreview(certificates) : null,
+    published: publishing && publishingPreview(publishing, []),
+    seats: seats && { ...seatsPreview(seats), emptyGroups },
+  };
+  return { people, groups, seats, certificates, publishing, preview };
+}
+
+/** Null: the directory has no groups, and the list is not its own: what a file has brought stays, and counts. */
+function planGroups(
+  models: Pick<ReadModels, 'directory' | 'policy'>,
+  { name, groupsList: list }: DirectorySettings,
+  found: FoundEntries,
+): PlannedImport | null {
+  const { directory } = models;
+  const rows = tableOf(found.groups, 'groups', [], directory);
+  // Groups without a known member say nothing.
+  const hasGroups = rows[0]?.cells.includes('member');
+  const known = directory.list(list);
+  if (!hasGroups && (known?.directory !== directoryKey(name) || known.entries.size === 0)) return null;
+  const read = hasGroups ? readRows(rows, [], directory) : NO_GROUPS;
+  return planList(models, { ...read, ...ENCODING }, { list, isPartial: false });
+}
+
+function emptyOf(
+  wanted: readonly string[],
+  people: Entries,
+  groupsOf: (key: string) => ReadonlySet<string>,
+): string[] {
+  const empty = new Map(wanted.map((group) => [entryKey(group), group]));
+  for (const key of people.keys()) {
+    if (empty.size === 0) break;
+    for (const group of groupsOf(key)) empty.delete(group);
+  }
+  return [...empty.values()];
+}
+
+const isMany = (lost: number, size: number, { vanishPercentMax }: DirectorySettings): boolean =>
+  lost > (vanishPercentMax === 0 ? 0 : Math.max(FEW, (size * vanishPercentMax) / 100));
+
+/** People who are gone, or lose an attribute: the user of the gateway may not read it any more. */
+function vanishing(settings: DirectorySettings, { before, after, change }: PlannedImport): HaltReason[] {
+  const poorer = change.changed.filter(({ name, attributes }) =>
+    Object.keys(before.get(entryKey(name))?.attributes ?? {}).some((one) => !Object.hasOwn(attributes, one)),
+  );
+  const lost = change.gone.length + poorer.length;
+  if (!isMany(lost, before.size, settings)) return [];
+  return [
+    { what: 'people', name: settings.peopleList, before: before.size, after: after.size - poorer.length },
+  ];
+}
+
+/** Groups that rules ask about, or that have seats; nobody minds if another one is dissolved. */
+function emptier(
+  { policy }: ReadModels,
+  settings: DirectorySettings,
+  people: Entries,
+  before: (key: string) => ReadonlySet<string>,
+  after: (key: string) => ReadonlySet<string>,
+): HaltReason[] {
+  const asked = [...policy.allInForce()].map(({ book }) => groupsAsked(book));
+  const seated = new Set(settings.seats?.groups.map(entryKey));
+  const sizes = new Map<string, { before: number; lost: number }>();
+  for (const key of people.keys()) {
+    const [had, has] = [before(key), after(key)];
+    for (const group of had) {
+      const size = sizes.get(group) ?? { before: 0, lost: 0 };
+      size.before += 1;
+      if (!has.has(group)) size.lost += 1;
+      sizes.set(group, size);
+    }
+  }
+  return [...sizes].flatMap(([name, size]): HaltReason[] => {
+    if (!isMany(size.lost, size.before, settings)) return [];
+    if (!seated.has(name) && !asked.some((isAsked) => isAsked(name))) return [];
+    return [{ what: 'group', name, before: size.before, after: size.before - size.lost }];
+  });
+}
+
+function unseated(settings: DirectorySettings, { changes, sizeBefore }: SeatsPlan): HaltReason[] {
+  const retired = changes.filter(({ kind }) => kind === 'retire').length;
+  if (!isMany(retired, sizeBefore, settings)) return [];
+  return [{ what: 'seats', name: settings.name, before: sizeBefore, after: sizeBefore - retired }];
+}
+
+/** Their mail may be delivered in clear then. */
+function uncertified(
+  settings: DirectorySettings,
+  { vanished, sizeBefore }: ClientCertificatesPlan,
+): HaltReason[] {
+  if (!isMany(vanished, sizeBefore, settings)) return [];
+  return [{ what: 'certificates', name: settings.name, before: sizeBefore, after: sizeBefore - vanished }];
+}
+
+const some = <T>(all: readonly T[]): Some<T> => ({ count: all.length, first: all.slice(0, FIRST) });
+
+function seatsPreview({ changes, size, operators, strangers }: SeatsPlan): Omit<SeatsPreview, 'emptyGroups'> {
+  const addresses = (kind: 'give' | 'retire'): string[] =>
+    changes.flatMap((change) => (change.kind === kind ? [change.address] : []));
+  return {
+    size,
+    given: some(addresses('give')),
+    retired: some(addresses('retire')),
+    renamed: some(
+      changes.flatMap((change) =>
+        change.kind === 'rename' ? [{ from: change.before, to: change.address }] : [],
+      ),
+    ),
+    operators: some(operators),
+    strangers,
+  };
+}
+
+function certificatesPreview({
+  size,
+  changes,
+  passedOver,
+}: ClientCertificatesPlan): ClientCertificatesPreview {
+  const addresses = (hasSome: boolean): string[] =>
+    changes.flatMap(({ address, certificates }) => (certificates.length > 0 === hasSome ? [address] : []));
+  return { size, taken: some(addresses(true)), gone: some(addresses(false)), passedOver: some(passedOver) };
+}

@@ -1,0 +1,65 @@
+/** The gateway's certificates are written into a directory at each reading, with the user that reads it. */
+import type { DirectoryCondition, DirectorySettings } from '#domain/users/directories.ts';
+import type { CertificatesPreview } from '#node/admin/features/users/directory/directory-port.ts';
+import {
+  type CertificatesPlan,
+  planCertificates,
+} from '#node/admin/features/users/directory/plan-certificates.ts';
+import { publishingPreview, writePlanned } from '#node/admin/features/users/directory/write-certificates.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { SyncPreview } from './directories-port.ts';
+import { type FoundEntries, type ReadingPorts, requestTo, userOf } from './read-entries.ts';
+
+export type PublishingParts = PortParts &
+  ReadingPorts & { readonly fetch: Pick<FetchPort, 'changeDirectory'> };
+
+export interface PublishingPlan extends CertificatesPlan {
+  readonly settings: DirectorySettings;
+  /** The one that was read: another one may not have the same entries yet. */
+  readonly server: string;
+}
+
+/** Null: nothing is published there. */
+export function planPublishing(
+  models: ReadModels,
+  settings: DirectorySettings,
+  { server, people, certificates }: FoundEntries,
+  atMs: number,
+): PublishingPlan | null {
+  if (settings.publishes === 'no') return null;
+  const present = new Map(certificates.map(({ dn, attributes }) => [dn, attributes]));
+  const entries = people.map((entry) => {
+    const more = present.get(entry.dn);
+    return more ? { ...entry, attributes: { ...entry.attributes, ...more } } : entry;
+  });
+  return { ...planCertificates(models, entries, settings.publishes === 'outlook', atMs), settings, server };
+}
+
+/** Never rejects: people and seats are up to date, whatever becomes of this. */
+export async function publish(
+  parts: PublishingParts,
+  plan: PublishingPlan,
+  by: Actor,
+): Promise<CertificatesPreview> {
+  const { settings, server } = plan;
+  try {
+    const request = requestTo(server, settings, await userOf(parts, settings));
+    return await writePlanned(parts, request, plan, { ...by, requestId: `${by.requestId}|published` });
+  } catch (error) {
+    return publishingPreview(plan, [(error as Error).message]);
+  }
+}
+
+/** Of a directory that was read, and is not halted. */
+export function conditionAfter({ published, groups }: SyncPreview): DirectoryCondition {
+  const [first] = published?.refused.first ?? [];
+  const doubts = groups?.problems.count ?? 0;
+  return {
+    kind: 'well',
+    ...(first !== undefined && { unwritten: first.slice(0, 500) }),
+    ...(doubts > 0 && { doubts }),
+  };
+}

@@ -1,0 +1,119 @@
+/** Records who gets, keeps or loses a seat by a directory, each in the stream of the person. */
+import type { Draft } from '#consensus/event-log.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import type { Decider, Instant } from '#domain/kernel/decider.ts';
+import { reachDecider, reachStream } from '#domain/pki/partners/reach.ts';
+import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
+import { ownOpenPgpKeys } from '#node/mail/protect/answers/own-keys.ts';
+import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
+import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { SeatChange } from './plan-seats.ts';
+import { type PackParts, recordInPacks } from './record-in-packs.ts';
+
+export const recordSeats = (
+  parts: PackParts,
+  directory: string,
+  changes: readonly SeatChange[],
+  meta: CommandMeta,
+): Promise<void> =>
+  recordInPacks(
+    parts,
+    inOrder(changes),
+    { ...meta, requestId: `${meta.requestId}|seats` },
+    (change, own, first) => draftsOf(parts.models, directory, change, own, first),
+  );
+
+/** Who takes over the address of somebody else comes after that one has left it. */
+function inOrder(changes: readonly SeatChange[]): SeatChange[] {
+  const leaving = new Map<string, SeatChange>();
+  for (const change of changes) {
+    if (change.kind === 'rename') leaving.set(addressKey(change.before), change);
+    if (change.kind === 'retire') leaving.set(addressKey(change.address), change);
+  }
+  const sorted = new Set<SeatChange>();
+  for (const change of changes) {
+    const chain = new Set<SeatChange>();
+    let next: SeatChange | undefined = change;
+    // Two who exchange their addresses: the chain ends where it began.
+    while (next && !sorted.has(next) && !chain.has(next)) {
+      chain.add(next);
+      next = next.kind === 'retire' ? undefined : leaving.get(addressKey(next.address));
+    }
+    for (const one of [...chain].reverse()) sorted.add(one);
+  }
+  return [...sorted];
+}
+
+function draftsOf(
+  models: ReadModels,
+  directory: string,
+  change: SeatChange,
+  meta: CommandMeta,
+  first: number,
+): Draft[] {
+  const { people } = models;
+  const at = meta.atMs;
+  const drafts: Draft[] = [];
+  const decide = <C, E extends { readonly type: string }, S, R extends string>(
+    decider: Decider<C, E, S, R>,
+    stream: string,
+    state: S,
+    ...commands: readonly C[]
+  ): void => {
+    for (const command of commands) {
+      const decision = decider.decide(command, state);
+      if (decision.kind === 'refused') continue; // Somebody was quicker: the next reading sees it.
+      for (const event of decision.events) {
+        drafts.push(draftOf(decider, stream, event, meta, first + drafts.length));
+        state = decider.evolve(state, event);
+      }
+    }
+  };
+  const ofPerson = (address: string, ...commands: readonly PersonCommand[]): void =>
+    decide(personDecider, personStream(address), people.stateOf(addressKey(address)), ...commands);
+  const { address } = change;
+  if (change.kind === 'retire') {
+    ofPerson(address, { type: 'RetirePerson', directory, now: null, at });
+    return drafts;
+  }
+  const { id, name } = change.account;
+  const link = { directory, id };
+  const language = people.domainOf(address)?.settings.language ?? 'en';
+  const idAt = (one: string): string | null => {
+    const state = people.stateOf(addressKey(one));
+    return state.status === 'enrolled' && state.link?.directory === directory ? state.link.id : null;
+  };
+  // Whoever comes from another address is not the person who had this one: the keys are not taken over.
+  const isAnothers = change.kind === 'rename' && ![null, id].includes(idAt(address));
+  if (change.kind !== 'rename' || !change.isOthers)
+    ofPerson(
+      address,
+      ...(isAnothers ? [{ type: 'RetirePerson', directory, now: null, at } as const] : []),
+      { type: 'EnrolPerson', address: addressKey(address), name, language, link, at },
+      { type: 'LinkPerson', link, at },
+      ...(name === '' ? [] : [{ type: 'ChangePerson', name, language, at } as const]),
+    );
+  if (change.kind === 'rename') {
+    // Somebody else may have the address by now.
+    if (idAt(change.before) === id)
+      ofPerson(change.before, { type: 'RetirePerson', directory, now: addressKey(address), at });
+    const target = addressKey(address);
+    const assigned = keysOf(models, change.before).map((key) => assigning(target, key, at));
+    decide(reachDecider, reachStream(target), models.reach.of(target), ...assigned);
+  }
+  return drafts;
+}
+
+const assigning = (target: string, key: string, at: Instant) =>
+  ({ type: 'AssignKey', target, key, at }) as const;
+
+/** Partners go on with the certificate of the old name. */
+function keysOf(models: ReadModels, address: string): string[] {
+  const certificates = certifiedKeys(models, address).map(({ certificate }) => certificate.facts);
+  return [
+    ...certificates.filter(({ usages }) => usages.includes('encrypt')).map(({ sha256 }) => `smime/${sha256}`),
+    ...ownOpenPgpKeys(models, address).map(({ fingerprint }) => `openpgp/${fingerprint}`),
+    ...models.reach.keysFor(address, false).map(({ key }) => key),
+  ];
+}

@@ -1,0 +1,164 @@
+/**
+ * Reads a directory and records the difference: lists that rules ask, seats, and certificates of mail programs. Nothing changed, nothing recorded.
+ *
+ * Without an operator's word nothing happens the first time, or when more would vanish than operators have allowed.
+ */
+import {
+  DIRECTORIES_STREAM,
+  type DirectoriesCommand,
+  type DirectoryCondition,
+  directoriesDecider,
+  directoryKey,
+  endsRule,
+  type HaltReason,
+  isSameCondition,
+} from '#domain/users/directories.ts';
+import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
+import type { PlannedImport } from '#node/admin/features/users/directory/plan-import.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import {
+  metaOf,
+  type PortParts,
+  perform,
+  refusal,
+  seen,
+  unavailable,
+} from '#node/admin/server/api/port-parts.ts';
+import type { FetchFailure } from '#node/platform/fetch/port.ts';
+import { appendSurely, draftOf } from '#node/storage/ledger/execute.ts';
+import type { SyncPreview } from './directories-port.ts';
+import { planSync, type SyncPlan } from './plan-sync.ts';
+import { type PublishingParts, publish } from './publishing.ts';
+import { readEntries } from './read-entries.ts';
+import { recordClientCertificates } from './record-client-certificates.ts';
+import { recordSeats } from './record-seats.ts';
+
+export type SyncParts = PublishingParts & { readonly nowMs: () => number };
+
+export type SyncEnd =
+  | { readonly kind: 'done' | 'halted'; readonly preview: SyncPreview }
+  | { readonly kind: 'silent'; readonly failure: FetchFailure };
+
+export async function planned(
+  parts: SyncParts,
+  name: string,
+): Promise<SyncPlan | { readonly failure: FetchFailure }> {
+  const { directories } = parts.models;
+  const directory = directories.named(name);
+  if (directory === null) throw refusal('no-such-directory');
+  const found = await readEntries(parts, directory.settings).catch((error: Error) => {
+    throw unavailable(error);
+  });
+  if (found.kind !== 'ok') return { failure: found };
+  await seen(parts);
+  return planSync(parts.models, directories.named(name) ?? directory, found, parts.nowMs());
+}
+
+/** `confirmed`: an operator has seen the difference. */
+export async function synchronise(
+  parts: SyncParts,
+  name: string,
+  confirmed: boolean,
+  by: Actor,
+): Promise<SyncEnd> {
+  const plan = await planned(parts, name);
+  if ('failure' in plan) return { kind: 'silent', failure: plan.failure };
+  const { preview, people, groups, seats, certificates, publishing } = plan;
+  if (!confirmed && !(preview.isStarted && preview.halts.length === 0)) return { kind: 'halted', preview };
+  if (!preview.isStarted) await tell(parts, { type: 'StartDirectory', name, at: by.atMs }, by);
+  const directory = directoryKey(name);
+  const listed = new Set(
+    certificates.changes.map(({ address }) => address).filter((one) => people.before.has(one)),
+  );
+  const failed = (error: Error): never => {
+    throw unavailable(error);
+  };
+  const recordHolders = (areListed: boolean): Promise<void> => {
+    const changes = certificates.changes.filter(({ address }) => listed.has(address) === areListed);
+    const meta = { ...metaOf(by), requestId: `${by.requestId}|${areListed ? 'listed' : 'new'}` };
+    const unknown = areListed ? [] : certificates.unknown;
+    return recordClientCertificates(parts, directory, { unknown, changes }, meta).catch(failed);
+  };
+  // Certificates are at a new main address before the list leads there: no mail finds the person without them.
+  await recordHolders(false);
+  for (const list of groups ? [people, groups] : [people]) await importList(parts, directory, list, by);
+  await recordHolders(true);
+  if (seats) await recordSeats(parts, directory, seats.changes, metaOf(by)).catch(failed);
+  return {
+    kind: 'done',
+    preview: { ...preview, published: publishing && (await publish(parts, publishing, by)) },
+  };
+}
+
+const PART_ENTRIES = 10_000; // The log takes 7.5 MB at once: 750 octets for each of them.
+
+/**
+ * In parts, since nobody could divide a directory into several lists; who is gone goes last. The list is not read again for it: what
+ * the read models have is of the version that the log has to have.
+ */
+async function importList(
+  parts: PortParts,
+  directory: string,
+  planned: PlannedImport,
+  by: Actor,
+): Promise<void> {
+  const { change, preview } = planned;
+  const { list, kind, size } = preview;
+  const stream = peopleListStream(list);
+  const all = [...change.added, ...change.changed];
+  let state = parts.models.directory.list(list)?.state ?? peopleListDecider.zero;
+  let { version } = planned;
+  for (let from = 0; from < all.length || (from === 0 && change.gone.length > 0); from += PART_ENTRIES) {
+    const isLast = from + PART_ENTRIES >= all.length;
+    const command = {
+      type: 'ImportPeopleList' as const,
+      ...{ list, kind, version, size, directory, set: all.slice(from, from + PART_ENTRIES) },
+      ...{ gone: isLast ? change.gone : [], losing: change.losing.length, confirmed: true, at: by.atMs },
+    };
+    const decision = peopleListDecider.decide(command, state);
+    if (decision.kind === 'refused') throw refusal(decision.refusal);
+    const meta = { ...metaOf(by), requestId: `${by.requestId}|${kind}|${from}` };
+    const drafts = decision.events.map((event, n) => draftOf(peopleListDecider, stream, event, meta, n));
+    await appendSurely(parts.ledger, drafts, { stream, version }).catch((error: Error) => {
+      throw unavailable(error);
+    });
+    state = decision.events.reduce(peopleListDecider.evolve, state);
+    version = state.version;
+  }
+  await seen(parts);
+}
+
+export async function tellCondition(
+  parts: PortParts,
+  name: string,
+  condition: DirectoryCondition,
+  by: Actor,
+): Promise<void> {
+  const known = parts.models.directories.named(name)?.condition;
+  if (known && isSameCondition(known, condition)) return;
+  await tell(parts, { type: 'TellDirectoryCondition', name, condition, at: by.atMs }, by);
+}
+
+/** Each command of one request has ids of its own. */
+export async function tell(parts: PortParts, command: DirectoriesCommand, by: Actor): Promise<void> {
+  const own = { ...by, requestId: `${by.requestId}|${command.type}` };
+  await perform(parts, directoriesDecider, DIRECTORIES_STREAM, command, own);
+}
+
+export function haltRefusal({ isStarted, halts }: SyncPreview): AdminRefusal {
+  const why =
+    isStarted || endsRule(halts)
+      ? `It would take away too much: ${haltWords(halts)}`
+      : 'It was never read before';
+  const advice = endsRule(halts)
+    ? 'Change the rule first: mail that it protects now may otherwise leave unencrypted.'
+    : 'Look at the preview, and confirm it.';
+  return new AdminRefusal('not-allowed', `${why}. ${advice}`);
+}
+
+const haltWords = (halts: readonly HaltReason[]): string =>
+  halts
+    .map(({ what, name, before, after }) =>
+      what === 'rule' ? `nobody would meet the rule ${name}` : `${what} ${name}: ${before} → ${after}`,
+    )
+    .join('; ');

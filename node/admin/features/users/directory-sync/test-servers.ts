@@ -1,0 +1,98 @@
+/** Tries each server of a directory and says how far it was reached, so that an operator knows what to mend. */
+
+import { addressesIn, commonName } from '#domain/users/cell-values.ts';
+import type { DirectorySettings } from '#domain/users/directories.ts';
+import { isOfCertificate, searchServer } from '#node/admin/features/users/directory/read-server.ts';
+import type { FetchFailure } from '#node/platform/fetch/port.ts';
+import { isDisabled, STATE_ATTRIBUTES } from './accounts.ts';
+import type { DirectoryTest, ServerFinding, ServerTest } from './directories-port.ts';
+import { greet, type ReadingPorts, requestTo, searchGroups, userOf } from './read-entries.ts';
+
+type TestPorts = ReadingPorts & { readonly nowMs: () => number };
+
+const SHOWN = 20;
+
+/** Numbers are those of RFC 4511, appendix A. */
+const FINDINGS: Readonly<Record<string, ServerFinding>> = {
+  ...{ ENOTFOUND: 'no-such-name', EAI_AGAIN: 'no-such-name' },
+  ...{ ECONNREFUSED: 'no-connection', ECONNRESET: 'no-connection', EHOSTUNREACH: 'no-connection' },
+  ...{ ENETUNREACH: 'no-connection', ETIMEDOUT: 'no-connection' },
+  ...{
+    1: 'sign-in',
+    8: 'sign-in',
+    34: 'sign-in',
+    48: 'sign-in',
+    49: 'sign-in',
+    50: 'sign-in',
+    53: 'sign-in',
+  },
+  ...{ 10: 'base', 32: 'base' },
+};
+
+function findingOf(failure: FetchFailure): ServerFinding {
+  const { kind, code = '' } = failure;
+  if (kind === 'refused') return 'not-allowed';
+  if (kind === 'timeout') return 'no-connection';
+  if (isOfCertificate(failure)) return 'certificate';
+  return FINDINGS[code] ?? 'other';
+}
+
+export async function testServers(ports: TestPorts, settings: DirectorySettings): Promise<DirectoryTest> {
+  const user = await userOf(ports, settings);
+  const tests = await Promise.all(
+    settings.servers.map((server) => testServer(ports, settings, requestTo(server, settings, user))),
+  );
+  const first = tests.find(({ finding }) => finding === 'well') ?? {
+    ...{ people: [], groups: [], notAsked: [] },
+  };
+  return {
+    servers: tests.map(({ server, finding, detail }) => ({ server, finding, detail })),
+    people: first.people,
+    groups: first.groups,
+    notAsked: first.notAsked,
+  };
+}
+
+type Reached = ServerTest & Pick<DirectoryTest, 'people' | 'groups' | 'notAsked'>;
+
+async function testServer(
+  ports: TestPorts,
+  { peopleFilter, groupsFilter }: DirectorySettings,
+  asked: ReturnType<typeof requestTo>,
+): Promise<Reached> {
+  const { server } = asked;
+  const bad = (finding: ServerFinding, detail: string): Reached => {
+    return { server, finding, detail, people: [], groups: [], notAsked: [] };
+  };
+  const alive = await greet(ports, asked);
+  if (alive.kind !== 'ok') return bad(findingOf(alive), alive.detail);
+  const some = { ...asked, entriesMax: SHOWN };
+  const people = await searchServer(
+    ports.fetch,
+    { ...some, what: 'people', filter: peopleFilter },
+    STATE_ATTRIBUTES,
+  );
+  // It has let the user in: a name that is none (34) is that of the place.
+  if (people.kind !== 'ok') return bad(people.code === '34' ? 'base' : findingOf(people), people.detail);
+  if (people.entries.length === 0) return bad('nobody', '');
+  const groups = await searchGroups(ports, some, groupsFilter, people.entries);
+  if (groups.kind !== 'ok') return bad(findingOf(groups), groups.detail);
+  // References come whatever the filter is, and behind the last entry: a search for some people ends before them.
+  const others = await searchServer(ports.fetch, {
+    ...some,
+    what: 'groups',
+    filter: '(objectClass=referral)',
+  });
+  if (others.kind !== 'ok') return bad(findingOf(others), others.detail);
+  return {
+    ...{ server, finding: 'well', detail: '' },
+    people: people.entries.map((entry) => {
+      const { mail = [], proxyaddresses = [] } = entry.attributes;
+      const written = [...mail, ...proxyaddresses].map((value) => Buffer.from(value).toString('utf8'));
+      const [address = ''] = addressesIn(written.join(';')).addresses;
+      return { address, isDisabled: isDisabled(entry, ports.nowMs()) };
+    }),
+    groups: groups.entries.map(({ dn }) => commonName(dn)),
+    notAsked: others.notAsked ?? [],
+  };
+}

@@ -1,0 +1,172 @@
+/**
+ * People or groups of a directory server in the words of the file that it would export: as that file, or as the table that is read
+ * from it. What reads such files decides what each attribute is.
+ */
+
+import { DIRECTORY_ATTRIBUTES } from '#domain/users/attribute-names.ts';
+import { commonName } from '#domain/users/cell-values.ts';
+import { entryKey } from '#domain/users/list-entry.ts';
+import { accountKey, distinguishedKey } from '#domain/users/other-names.ts';
+import type { TableRow } from '#node/admin/server/api/read-table.ts';
+import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
+import { foreignId, securityId } from '#node/platform/fetch/security-id.ts';
+import { groupCalledLike, type KnownNames, type OwnGroups, whoHasAccount, whoIsAt } from './known-names.ts';
+
+type What = 'people' | 'groups';
+
+/** Photos and certificates would be nine tenths of an answer with everything. */
+export const EXPORTED: Readonly<Record<What, readonly string[]>> = {
+  people: [
+    ...['mail', 'proxyAddresses', 'memberOf', 'sAMAccountName', 'uid', 'displayName', 'cn'],
+    ...DIRECTORY_ATTRIBUTES,
+  ],
+  groups: [
+    'cn',
+    'mail',
+    'proxyAddresses',
+    'sAMAccountName',
+    'memberOf',
+    'member',
+    'uniqueMember',
+    'memberUid',
+  ],
+};
+
+/** As a column of a file is called that means the same. */
+const TITLES: Readonly<Record<string, string>> = {
+  uniquemember: 'member',
+  memberuid: 'member',
+};
+
+const VALUE_BYTES_MAX = 1500; // Nothing longer is the name of a department or a group.
+
+/** The titles stand first. */
+export function tableOf(
+  found: readonly DirectoryEntry[],
+  what: What,
+  columns: readonly string[],
+  known: KnownNames,
+): TableRow[] {
+  const places = new Map([['dn', 0]]);
+  const rows = exported(found, what, columns, known).map(({ dn, values }) => {
+    const cells = [dn];
+    for (const [title, value] of values) {
+      const place = places.get(title) ?? places.size;
+      places.set(title, place);
+      const text = Buffer.from(value).toString('utf8');
+      cells[place] = cells[place] ? `${cells[place]}\n${text}` : text;
+    }
+    return cells;
+  });
+  const titles = [...places.keys()];
+  return [titles, ...rows].map((cells, index) => ({
+    line: index + 1,
+    cells: Array.from(titles, (_, place) => cells[place] ?? ''),
+  }));
+}
+
+/** RFC 2849, all of it in Base64: whatever a value has in it. */
+export function fileOf(
+  found: readonly DirectoryEntry[],
+  what: What,
+  columns: readonly string[],
+  known: KnownNames,
+): Uint8Array {
+  const line = (name: string, value: Uint8Array): string =>
+    `${name}:: ${Buffer.from(value).toString('base64')}\n`;
+  const texts = exported(found, what, columns, known).map(({ dn, values }) =>
+    [line('dn', Buffer.from(dn)), ...values.map(([title, value]) => line(title, value))].join(''),
+  );
+  return Buffer.from(texts.join('\n'));
+}
+
+interface Exported {
+  readonly dn: string;
+  /** Each with the title of its column. */
+  readonly values: readonly (readonly [string, Uint8Array])[];
+}
+
+function exported(
+  found: readonly DirectoryEntry[],
+  what: What,
+  columns: readonly string[],
+  known: KnownNames,
+): Exported[] {
+  const titles = new Map([...EXPORTED[what], ...columns].map((name) => [name.toLowerCase(), name]));
+  for (const [name, title] of Object.entries(TITLES)) titles.set(name, title);
+  const entries = what === 'groups' ? withKnownMembers(found, known) : withMainAddresses(found);
+  return entries.map(({ dn, attributes }) => ({
+    dn,
+    values: Object.entries(attributes).flatMap(([name, values]) => {
+      const title = titles.get(name);
+      if (title === undefined) return [];
+      return values.filter(({ length }) => length <= VALUE_BYTES_MAX).map((value) => [title, value] as const);
+    }),
+  }));
+}
+
+function withMainAddresses(entries: readonly DirectoryEntry[]): DirectoryEntry[] {
+  const ofTeams = teamAddresses(entries);
+  return entries.map((entry) => withMainAddress(entry, ofTeams));
+}
+
+const textOf = (value: Uint8Array): string => Buffer.from(value).toString('utf8');
+
+/** As `info@`, which several people have beside an address of their own. */
+function teamAddresses(entries: readonly DirectoryEntry[]): ReadonlySet<string> {
+  const seen = new Set<string>();
+  const shared = new Set<string>();
+  for (const { attributes } of entries) {
+    const { mail = [] } = attributes;
+    if (mail.length < 2) continue;
+    for (const address of mail.map((value) => textOf(value).toLowerCase()))
+      (seen.has(address) ? shared : seen).add(address);
+  }
+  return shared;
+}
+
+/** `SMTP:` is the address that Exchange writes as the sender's, `smtp:` are others; what else stands there is for no mail. */
+function withMainAddress({ dn, attributes }: DirectoryEntry, ofTeams: ReadonlySet<string>): DirectoryEntry {
+  const { mail: given = [], proxyaddresses = [], objectsid = [], ...others } = attributes;
+  const isOfTeam = (value: Uint8Array): number => Number(ofTeams.has(textOf(value).toLowerCase()));
+  // Values of an attribute have no order (RFC 4511 §4.1.7): one of a team must not make several people one.
+  const mail = given.length < 2 ? given : given.toSorted((a, b) => isOfTeam(a) - isOfTeam(b));
+  const written = proxyaddresses.map(textOf);
+  const main = written.filter((value) => value.startsWith('SMTP:'));
+  const also = written.filter((value) => value.startsWith('smtp:'));
+  const addresses = [...main, ...mail.map((value) => `smtp:${textOf(value)}`), ...also];
+  return {
+    dn,
+    attributes: {
+      ...(main.length === 0 ? { mail } : {}),
+      proxyaddresses: addresses.map((value) => Buffer.from(value)),
+      objectsid: objectsid.flatMap((value) => Buffer.from(securityId(value) ?? [])),
+      ...others,
+    },
+  };
+}
+
+const MEMBERS = ['member', 'uniquemember'];
+
+/**
+ * Accounts of programs and people without a mail address are members, too: no rule can ask about them. Somebody of another forest may
+ * be one whom rules ask about, so an unknown one stays, and is told; so does one of whom it is not sure who is meant.
+ */
+function withKnownMembers(entries: readonly DirectoryEntry[], known: KnownNames): DirectoryEntry[] {
+  const own: OwnGroups = {
+    byName: new Map(),
+    byPlace: new Map(entries.map(({ dn }) => [distinguishedKey(dn), dn])),
+    placed: new Set(entries.map(({ dn }) => entryKey(commonName(dn)))),
+  };
+  const isKnown = (value: Uint8Array): boolean => {
+    const name = textOf(value);
+    return (foreignId(name) ?? whoIsAt(name, own, known) ?? groupCalledLike(name, own, known)) !== null;
+  };
+  return entries.map(({ dn, attributes }) => {
+    const members = MEMBERS.map((name) => [name, (attributes[name] ?? []).filter(isKnown)] as const);
+    const memberuid = (attributes.memberuid ?? [])
+      .map((uid) => accountKey(textOf(uid)))
+      .flatMap((key) => (whoHasAccount(key, known) ? [Buffer.from(key)] : []));
+    return { dn, attributes: { ...attributes, ...Object.fromEntries(members), memberuid } };
+  });
+}

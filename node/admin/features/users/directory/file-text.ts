@@ -1,0 +1,51 @@
+/** The text of a list that an operator gives: packed or not, in the encoding that it shows or that the operator names. */
+import { gunzipSync } from 'node:zlib';
+import { decodeText } from '#domain/kernel/text/decode-text.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+
+/** Beside UTF-8 and UTF-16, which a file shows by itself: what Windows calls "ANSI" in Europe. */
+export const ENCODINGS = [
+  'windows-1252',
+  'windows-1250',
+  'windows-1251',
+  'windows-1253',
+  'windows-1254',
+] as const;
+export type Encoding = (typeof ENCODINGS)[number];
+
+const FILE_BYTES_MAX = 100 * 1024 * 1024; // 100,000 people with twenty groups each.
+
+interface FileText {
+  readonly text: string;
+  readonly encoding: string;
+  /** The file does not say it, and other letters could be meant. */
+  readonly isAssumed: boolean;
+}
+
+export function fileText(given: Uint8Array, chosen: Encoding | null): FileText {
+  const octets = unpacked(given);
+  if (chosen) return { text: new TextDecoder(chosen).decode(octets), encoding: chosen, isAssumed: false };
+  const read = decodeText(octets);
+  if (read.kind === 'text') return { text: read.text, encoding: read.encoding, isAssumed: false };
+  if (octets.includes(0) || isPartlyUtf8(octets))
+    throw new AdminRefusal('malformed', `line ${read.line}: ${read.reason}`);
+  return { text: new TextDecoder(ENCODINGS[0]).decode(octets), encoding: ENCODINGS[0], isAssumed: true };
+}
+
+/** Two files of different encodings, joined: each reading of it would spoil some names. */
+const isPartlyUtf8 = (octets: Uint8Array): boolean =>
+  /[\u0080-\ufffc\u{10000}-\u{10ffff}]/u.test(new TextDecoder('utf-8').decode(octets));
+
+/** The page and the command line pack what they send: a list of people becomes twenty times smaller. */
+function unpacked(given: Uint8Array): Uint8Array {
+  if (given[0] !== 0x1f || given[1] !== 0x8b) return given;
+  try {
+    return gunzipSync(given, { maxOutputLength: FILE_BYTES_MAX });
+  } catch (error) {
+    const isLarge = (error as { code?: string }).code === 'ERR_BUFFER_TOO_LARGE';
+    throw new AdminRefusal(
+      'malformed',
+      isLarge ? 'The file is larger than 100 MB.' : 'The packed file is damaged.',
+    );
+  }
+}

@@ -1,0 +1,35 @@
+/** Names of groups as rules have them: the common name of a distinguished one. Tells where two groups have the same. */
+
+import { commonName, namesIn } from '#domain/users/cell-values.ts';
+import { entryKey } from '#domain/users/list-entry.ts';
+import type { LineProblem } from './listed-table.ts';
+
+export interface GroupNames {
+  in(cell: string, line: number): string[];
+  readonly problems: readonly LineProblem[];
+}
+
+export function groupNames(): GroupNames {
+  const wholeNames = new Map<string, string>();
+  const problems: LineProblem[] = [];
+  return {
+    problems,
+    in(cell, line) {
+      return namesIn(cell).map((whole) => {
+        const name = commonName(whole);
+        if (name === whole) return name;
+        const key = entryKey(name);
+        const known = wholeNames.get(key);
+        if (known === undefined) wholeNames.set(key, entryKey(whole));
+        else if (known !== entryKey(whole) && known !== '') {
+          problems.push({
+            line,
+            message: `there are several groups with the name ${name}; they count as one`,
+          });
+          wholeNames.set(key, ''); // Told once.
+        }
+        return name;
+      });
+    },
+  };
+}

@@ -1,0 +1,77 @@
+/** LDIF as directories export it (RFC 2849) as a table: a column for each attribute, several values in lines of one cell. */
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { TableRow } from '#node/admin/server/api/read-table.ts';
+
+const BASE64_CHARS_MAX = 2000; // Photos and certificates are no names of departments.
+
+export const isLdif = (text: string): boolean => /^(?:version: *1|dn::? )/im.test(text.slice(0, 10_000));
+
+/** The titles stand first, as in a spreadsheet. */
+export function ldifRows(text: string): TableRow[] {
+  const places = new Map<string, number>();
+  const titles: string[] = [];
+  const rows: { line: number; cells: string[] }[] = [];
+  let row: (typeof rows)[number] | null = null;
+  for (const { line, text: whole } of wholeLines(text)) {
+    const [, name, sign, value = ''] = /^([\w.;-]+)(::?)(?!<) *(.*)$/.exec(whole) ?? [];
+    if (name === undefined) {
+      if (whole === '') row = null;
+      continue;
+    }
+    const key = name.toLowerCase();
+    refuseUnlessEntries(line, key, value, row === null);
+    if (row === null && BETWEEN_ENTRIES.includes(key)) continue;
+    if (row === null || key === 'dn') {
+      row = { line, cells: [] };
+      rows.push(row);
+    }
+    const place = places.get(key) ?? titles.push(name) - 1;
+    places.set(key, place);
+    const before = row.cells[place];
+    const read = sign === '::' ? decoded(value) : value;
+    row.cells[place] = before ? `${before}\n${read}` : read;
+  }
+  return [
+    { line: 1, cells: titles },
+    ...rows.map(({ line, cells }) => ({ line, cells: Array.from(titles, (_, place) => cells[place] ?? '') })),
+  ];
+}
+
+/** What `ldapsearch` writes about its search. */
+const BETWEEN_ENTRIES = [
+  'version',
+  'search',
+  'result',
+  'text',
+  'matcheddn',
+  'ref',
+  'control',
+  'pagedresults',
+];
+
+function refuseUnlessEntries(line: number, key: string, value: string, isBetween: boolean): void {
+  if (isBetween && key === 'result' && !/^0\b/.test(value))
+    throw new AdminRefusal(
+      'malformed',
+      `line ${line}: the server has not given everything to this export (${value}). Export it again, with a user who may read all.`,
+    );
+  if (key === 'changetype' && !/add\s*$/i.test(value))
+    throw new AdminRefusal(
+      'malformed',
+      `line ${line}: this file has changes (changetype: ${value}), not the entries. Export the entries.`,
+    );
+}
+
+const decoded = (base64: string): string =>
+  base64.length > BASE64_CHARS_MAX ? '' : Buffer.from(base64, 'base64').toString('utf8');
+
+/** A line that begins with a space goes on with the one before. */
+function wholeLines(text: string): { line: number; text: string }[] {
+  const found: { line: number; text: string }[] = [];
+  for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
+    const last = found.at(-1);
+    if (line.startsWith(' ') && last) last.text += line.slice(1);
+    else found.push({ line: index + 1, text: line });
+  }
+  return found.filter((one) => !one.text.startsWith('#'));
+}

@@ -1,0 +1,129 @@
+/**
+ * Which certificates of our people are missing in the entries of a directory, and which of ours are of no use there any more. Those
+ * of others stay. Changes nothing.
+ *
+ * Outlook encrypts to `userSMIMECertificate` where something stands in it, else to `userCertificate`.
+ */
+import { createHash } from 'node:crypto';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { addressesIn } from '#domain/users/cell-values.ts';
+import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
+import { ownCertificate } from '#node/mail/protect/answers/own-keys.ts';
+import { ownKeyFor, smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
+import type { DirectoryChange, DirectoryEntry } from '#node/platform/fetch/port.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+export const CERTIFICATE_ATTRIBUTES = ['userCertificate', 'userSMIMECertificate'];
+
+export interface PlannedEntry {
+  /** The person's address, or the name of the entry. */
+  readonly name: string;
+  readonly change: DirectoryChange;
+  /** Hex SHA-256. */
+  readonly added: readonly string[];
+  readonly removed: readonly string[];
+}
+
+export interface CertificatesPlan {
+  readonly entries: readonly PlannedEntry[];
+  /** They have a certificate, and no entry. */
+  readonly absent: readonly string[];
+  /** Outlook takes another certificate of `userSMIMECertificate` first. */
+  readonly hidden: readonly string[];
+}
+
+/** `alsoSmime`: ours are written to `userSMIMECertificate`, too. */
+export function planCertificates(
+  models: ReadModels,
+  found: readonly DirectoryEntry[],
+  alsoSmime: boolean,
+  atMs: number,
+): CertificatesPlan {
+  const entries: PlannedEntry[] = [];
+  const hidden: string[] = [];
+  const met = new Set<string>();
+  for (const entry of found) {
+    const people = addressesOf(entry).flatMap((address) => models.people.person(address) ?? []);
+    for (const { address } of people) met.add(address.toLowerCase());
+    const present = people.flatMap(({ address }) => encryptionCertificate(models, address, atMs) ?? []);
+    const planned = planEntry(models, entry, present, alsoSmime, atMs);
+    const name = people[0]?.address ?? entry.dn;
+    if (planned) entries.push({ name, ...planned });
+    const others = (entry.attributes.usersmimecertificate ?? []).filter(
+      (file) => !isOurs(models, leafOf(file), null),
+    );
+    if (present.length > 0 && others.length > 0) hidden.push(name);
+  }
+  const absent = [...models.people.people()].flatMap(({ address }) =>
+    !met.has(address.toLowerCase()) && encryptionCertificate(models, address, atMs) ? [address] : [],
+  );
+  return { entries, absent, hidden };
+}
+
+function planEntry(
+  models: ReadModels,
+  { dn, attributes }: DirectoryEntry,
+  present: readonly KnownCertificate[],
+  alsoSmime: boolean,
+  atMs: number,
+): Omit<PlannedEntry, 'name'> | null {
+  const plain = attributes.usercertificate ?? [];
+  const wanted = new Map(present.map(({ facts }) => [facts.sha256, fromBase64Url(facts.der)]));
+  const has = new Set(plain.map(sha256));
+  const added = [...wanted].filter(([id]) => !has.has(id));
+  const removed = plain.filter((der) => isOurs(models, sha256(der), atMs) && !wanted.has(sha256(der)));
+  const files = attributes.usersmimecertificate ?? [];
+  const leaves = new Set(files.map(leafOf));
+  const newFiles = alsoSmime ? present.filter(({ facts }) => !leaves.has(facts.sha256)) : [];
+  const oldFiles = files.filter((file) => isOurs(models, leafOf(file), atMs) && !wanted.has(leafOf(file)));
+  if (added.length + removed.length + newFiles.length + oldFiles.length === 0) return null;
+  // Active Directory has it as octets; others as certificates, which travel as `;binary` only (RFC 4523 §2.1).
+  const attribute = attributes.objectsid ? 'userCertificate' : 'userCertificate;binary';
+  const asFile = (one: KnownCertificate): Uint8Array => {
+    const { certificate, chain } = ownCertificate(models, one, '');
+    return certificatesOnly([certificate, ...chain]);
+  };
+  const values = [
+    { attribute, add: added.map(([, der]) => der), remove: removed },
+    // Octets everywhere: OpenLDAP refuses `;binary` here.
+    { attribute: 'userSMIMECertificate', add: newFiles.map(asFile), remove: oldFiles },
+  ].filter(({ add, remove }) => add.length + remove.length > 0);
+  return {
+    change: { dn, values },
+    added: [...new Set([...added.map(([id]) => id), ...newFiles.map(({ facts }) => facts.sha256)])],
+    removed: [...new Set([...removed.map(sha256), ...oldFiles.map(leafOf)])],
+  };
+}
+
+const sha256 = (der: Uint8Array): string => createHash('sha256').update(der).digest('hex');
+
+/** Of the certificate that stands first in a P7B; empty: it has none. */
+function leafOf(file: Uint8Array): string {
+  try {
+    const [first] = certificatesInFile(file);
+    return first ? sha256(first.der) : '';
+  } catch {
+    return '';
+  }
+}
+
+const addressesOf = ({ attributes }: DirectoryEntry): readonly string[] => {
+  const { mail = [], proxyaddresses = [] } = attributes;
+  return addressesIn(
+    [...mail, ...proxyaddresses].map((value) => Buffer.from(value).toString('utf8')).join('\n'),
+  ).addresses;
+};
+
+function encryptionCertificate(models: ReadModels, address: string, atMs: number): KnownCertificate | null {
+  const equipment = smimeEquipmentOf(models, address, atMs, 0);
+  return equipment && models.certificates.get(equipment.encryption.certificate);
+}
+
+/** `endedAtMs`: only those that nobody should encrypt to any more at that time. */
+function isOurs(models: ReadModels, id: string, endedAtMs: number | null): boolean {
+  const known = models.certificates.get(id);
+  if (known === null || (known.facts.keyId === null && ownKeyFor(models, known.facts) === null)) return false;
+  return endedAtMs === null || known.status === 'revoked' || known.facts.notAfter <= endedAtMs;
+}

@@ -1,0 +1,155 @@
+/** What a file would change in the directory of people, before anything is changed. */
+import { directoryKey } from '#domain/users/directories.ts';
+import { entryKey, type ListChange, type ListEntry, listChange } from '#domain/users/list-entry.ts';
+import { withoutKind } from '#domain/users/other-names.ts';
+import { type ListKind, takesMany } from '#domain/users/people-list.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { ImportPreview, ImportRequest, Some } from './directory-port.ts';
+import { directoryWith, importOutcome } from './import-outcome.ts';
+import { type ReadList, readList } from './read-list.ts';
+
+const FIRST = 20; // Enough to see what it is about.
+
+export interface PlannedImport {
+  readonly change: ListChange;
+  /** Events of the list that it was planned for. */
+  readonly version: number;
+  /** The whole list before and afterwards, by `entryKey`. */
+  readonly before: ReadonlyMap<string, ListEntry>;
+  readonly after: ReadonlyMap<string, ListEntry>;
+  /** All lists afterwards. */
+  readonly later: Models['directory'];
+  readonly preview: ImportPreview;
+}
+
+type Models = Pick<ReadModels, 'directory' | 'policy'>;
+type FileModels = Models & Pick<ReadModels, 'directories'>;
+
+export function planImport(models: FileModels, request: ImportRequest): PlannedImport {
+  const { directory } = models;
+  // An attribute that somebody has is wanted again, without being named each time.
+  const columns = [...request.columns, ...Object.keys(directory.names().attributes)];
+  const read = readList({ ...request, columns }, directory);
+  return planList(models, read, { ...request, list: listOfFile(models, request.list, read.kind) });
+}
+
+/** Never one that a connected directory fills: each would take away what the other one has brought. */
+function listOfFile(models: FileModels, named: string, kind: ListKind): string {
+  if (named === '') {
+    const beside = `${kind} of files`;
+    return models.directory.list(beside)?.state.kind || fillerOf(models, kind) ? beside : kind;
+  }
+  const filler = fillerOf(models, named);
+  if (filler === null) return named;
+  throw new AdminRefusal(
+    'not-allowed',
+    `The directory ${filler} fills the list ${named}, and would undo this import. Give the list another name.`,
+  );
+}
+
+/** Name of the directory. One without groups leaves its list of groups to files. */
+function fillerOf({ directory, directories }: FileModels, list: string): string | null {
+  const isIt = (name: string): boolean => name.toLowerCase() === list.toLowerCase();
+  const known = directory.list(list);
+  const last = known?.entries.size ? known.directory : null;
+  const found = directories
+    .all()
+    .find(({ isStarted, settings: { name, peopleList, groupsList } }) =>
+      last === directoryKey(name) ? isIt(peopleList) || isIt(groupsList) : isStarted && isIt(peopleList),
+    );
+  return found?.settings.name ?? null;
+}
+
+export function planList(
+  models: Models,
+  read: ReadList,
+  request: Pick<ImportRequest, 'list' | 'isPartial'>,
+): PlannedImport {
+  const { directory } = models;
+  const { list } = request;
+  const known = directory.list(list);
+  if (known?.state.kind && known.state.kind !== read.kind)
+    throw new AdminRefusal(
+      'not-allowed',
+      `The list ${known.name} has ${known.state.kind}, the file has ${read.kind}. Give the list another name.`,
+    );
+  const before = known?.entries ?? new Map<string, ListEntry>();
+  const change = listChange(before, read.entries, request);
+  // Most readings of a directory change nothing: its index is not made again for them.
+  const isSame = change.added.length + change.changed.length + change.gone.length === 0;
+  const after = isSame ? before : changed(before, change);
+  const later = isSame ? directory : directoryWith(directory, list, after);
+  const preview = previewOf(list, read, before, change, after, importOutcome(models, later));
+  return { change, version: known?.state.version ?? 0, before, after, later, preview };
+}
+
+function changed(before: ReadonlyMap<string, ListEntry>, change: ListChange): Map<string, ListEntry> {
+  const after = new Map(before);
+  for (const name of change.gone) after.delete(entryKey(name));
+  for (const entry of [...change.added, ...change.changed]) after.set(entryKey(entry.name), entry);
+  return after;
+}
+
+function previewOf(
+  list: string,
+  read: ReadList,
+  before: ReadonlyMap<string, ListEntry>,
+  { added, changed: other, gone, losing }: ListChange,
+  after: ReadonlyMap<string, ListEntry>,
+  told: Pick<ImportPreview, 'idleRules' | 'circles'>,
+): ImportPreview {
+  return {
+    list,
+    kind: read.kind,
+    sizeBefore: before.size,
+    size: after.size,
+    added: some(added.map(({ name }) => name)),
+    changed: {
+      count: other.length,
+      first: other.slice(0, FIRST).map((entry) => {
+        return { name: entry.name, what: difference(before.get(entryKey(entry.name)), entry) };
+      }),
+    },
+    gone: some(gone),
+    losing: some(losing),
+    mustConfirm: takesMany(losing.length, before.size) || told.idleRules.length > 0,
+    attributes: read.attributes,
+    leftOut: read.leftOut,
+    encoding: read.encoding,
+    sample: read.isEncodingAssumed ? sampleOf(read.entries) : null,
+    problems: some(read.problems),
+    withoutAddress: read.withoutAddress,
+    ...told,
+  };
+}
+
+const some = <T>(all: readonly T[]): Some<T> => ({ count: all.length, first: all.slice(0, FIRST) });
+
+function sampleOf(entries: readonly ListEntry[]): string | null {
+  for (const { name, also, attributes, groups } of entries) {
+    const found = [...Object.values(attributes).flat(), ...groups, ...also.map(withoutKind), name].find(
+      (text) => /[^\x00-\x7f]/.test(text),
+    );
+    if (found !== undefined) return found;
+  }
+  return null;
+}
+
+/** Signs instead of words: the page and the command line show it in every language. */
+function difference(before: ListEntry | undefined, after: ListEntry): string {
+  if (!before) return '';
+  const names = new Set([...Object.keys(before.attributes), ...Object.keys(after.attributes)]);
+  const valuesOf = ({ attributes }: ListEntry, name: string): string =>
+    (Object.hasOwn(attributes, name) ? (attributes[name] ?? []) : []).join(', ');
+  const attributes = [...names]
+    .filter((name) => valuesOf(before, name) !== valuesOf(after, name))
+    .map((name) => `${name}: ${valuesOf(before, name) || '–'} → ${valuesOf(after, name) || '–'}`);
+  const has = ({ groups }: ListEntry): Set<string> => new Set(groups.map(entryKey));
+  const [had, now] = [has(before), has(after)];
+  return [
+    ...attributes,
+    ...after.groups.filter((group) => !had.has(entryKey(group))).map((group) => `+ ${group}`),
+    ...before.groups.filter((group) => !now.has(entryKey(group))).map((group) => `− ${group}`),
+  ].join('; ');
+}

@@ -1,0 +1,147 @@
+/** A list of groups: each line has a group and one member or several, which may be groups themselves. */
+
+import {
+  addressesIn,
+  commonName,
+  isDistinguished,
+  isOfDirectory,
+  namesIn,
+  oneLine,
+} from '#domain/users/cell-values.ts';
+import { entryKey } from '#domain/users/list-entry.ts';
+import { accountKey, distinguishedKey, groupAddressKey } from '#domain/users/other-names.ts';
+import { isPlaceTitle, plainTitle } from './file-titles.ts';
+import { groupNames } from './group-names.ts';
+import {
+  groupCalledLike,
+  type KnownNames,
+  type Meant,
+  type OwnGroups,
+  unknownMember,
+  whoHasAccount,
+  whoIsAt,
+  whoIsCalled,
+} from './known-names.ts';
+import type { LineProblem, ListedTable, Row } from './listed-table.ts';
+import type { ReadEntries } from './read-people.ts';
+
+/** Of the columns that may name a group, the best first: people know `Board`, not `CN=Board,OU=Groups`. */
+const NAME_TITLES = ['cn', 'name', 'displayname', 'samaccountname', 'dn', 'distinguishedname'];
+
+interface GroupRow {
+  readonly row: Row;
+  readonly group: string | null;
+  /** Those of the group itself. */
+  readonly addresses: readonly string[];
+}
+
+export function readGroups({ rows, columns }: ListedTable, known: KnownNames): ReadEntries {
+  const hasMembers = columns.some(({ job }) => job === 'members');
+  const problems: LineProblem[] = [];
+  const above = groupNames();
+  const named = rows.map((row): GroupRow => {
+    // Beside members, an address is that of the group.
+    const cells = hasMembers ? row.cells('address', 'other-address') : [];
+    return { row, group: groupOf(row), addresses: cells.flatMap(({ text }) => addressesIn(text).addresses) };
+  });
+  const own = ownGroups(named);
+  const marks = new Map<string, string[]>();
+  const found = new Map<string, { name: string; groups: Map<string, string> }>();
+  const put = (name: string, group: string): void => {
+    const entry = found.get(entryKey(name)) ?? { name, groups: new Map() };
+    found.set(entryKey(name), entry);
+    entry.groups.set(entryKey(group), group);
+  };
+  for (const { row, group, addresses } of named) {
+    if (group === null) {
+      problems.push({ line: row.line, message: 'names no group' });
+      continue;
+    }
+    for (const address of addresses.filter((one) => one !== entryKey(group))) {
+      put(address, group);
+      marks.set(address, [groupAddressKey(group)]);
+    }
+    for (const { text } of row.cells('member-of'))
+      for (const upper of above.in(text, row.line)) put(group, upper);
+    for (const { title, text } of row.cells(hasMembers ? 'members' : 'address')) {
+      if (/;range=\d+-\d+$/i.test(title))
+        problems.push({ line: row.line, message: `has only a part of the members of ${group} (${title})` });
+      const meant = plainTitle(title) === 'memberuid' ? accountsIn(text, known) : membersIn(text, own, known);
+      for (const { members, problem } of meant) {
+        for (const member of members) put(member, group);
+        if (problem !== undefined) problems.push({ line: row.line, message: problem });
+      }
+    }
+  }
+  const entries = [...found.values()].map(({ name, groups }) => {
+    return { name, also: marks.get(name) ?? [], attributes: {}, groups: [...groups.values()] };
+  });
+  return { entries, problems: [...problems, ...above.problems], withoutAddress: 0 };
+}
+
+function ownGroups(named: readonly GroupRow[]): OwnGroups {
+  const own = {
+    byName: new Map<string, string>(),
+    byPlace: new Map<string, string>(),
+    placed: new Set<string>(),
+  };
+  for (const { row, group, addresses } of named) {
+    if (group === null) continue;
+    for (const address of addresses) own.byName.set(address, group);
+    for (const { title, text } of row.cells('known-as'))
+      if (!isPlaceTitle(title)) own.byName.set(entryKey(text), group);
+    for (const upper of row.cells('member-of').flatMap(({ text }) => namesIn(text).filter(isDistinguished)))
+      if (!own.byPlace.has(distinguishedKey(upper)))
+        own.byPlace.set(distinguishedKey(upper), commonName(upper));
+    const places = [
+      ...row.cells('group'),
+      ...row.cells('known-as').filter(({ title }) => isPlaceTitle(title)),
+    ];
+    for (const place of places.map(({ text }) => oneLine(text)).filter(isOfDirectory)) {
+      own.byPlace.set(distinguishedKey(place), group);
+      own.placed.add(entryKey(group));
+    }
+  }
+  // Last: what one group is called besides does not take the place of another one.
+  for (const { group } of named) if (group !== null) own.byName.set(entryKey(group), group);
+  return own;
+}
+
+function groupOf(row: Row): string | null {
+  const [given] = row.cells('group');
+  if (given) return commonName(oneLine(given.text));
+  const names = row.cells('known-as');
+  const texts = NAME_TITLES.flatMap(
+    (title) => names.find((name) => plainTitle(name.title) === title)?.text ?? [],
+  );
+  const [best] = texts;
+  if (best === undefined) return null;
+  // A renamed group may keep its old `cn` beside the new one: its distinguished name has the one that counts.
+  return commonName(oneLine((best.includes('\n') && texts.find(isDistinguished)) || best));
+}
+
+const accountsIn = (cell: string, known: KnownNames): Meant[] =>
+  namesIn(cell).map((uid) => whoHasAccount(accountKey(uid), known) ?? unknownMember(uid));
+
+function membersIn(cell: string, own: OwnGroups, known: KnownNames): Meant[] {
+  const meant: Meant[] = [];
+  // A line that is the name of somebody is not taken apart, whatever signs it has.
+  const rest = cell.split('\n').map((line) => {
+    const whole = line.includes('=') ? whoIsAt(oneLine(line), own, known) : null;
+    if (whole) meant.push(whole);
+    return whole ? '' : line;
+  });
+  return [...meant, ...namesIn(rest.join('\n')).flatMap((name) => whoIsMeant(name, own, known))];
+}
+
+function whoIsMeant(name: string, own: OwnGroups, known: KnownNames): Meant | Meant[] {
+  if (/^uid=[^,]*$/i.test(name))
+    return whoHasAccount(accountKey(name.slice('uid='.length)), known) ?? unknownMember(name);
+  if (isOfDirectory(name))
+    return whoIsAt(name, own, known) ?? groupCalledLike(name, own, known) ?? unknownMember(commonName(name));
+  if (!name.includes('@')) return whoIsCalled(name, own, known) ?? unknownMember(name);
+  const group = own.byName.get(entryKey(name));
+  if (group !== undefined) return { members: [group] };
+  const { addresses, wrong } = addressesIn(name);
+  return [{ members: addresses }, ...wrong.map(unknownMember)];
+}

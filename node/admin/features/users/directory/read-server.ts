@@ -1,0 +1,166 @@
+/** People or groups as a directory server has them now (LDAP, Active Directory). */
+
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { baseOf, domainAbove } from '#node/platform/fetch/directory-base.ts';
+import type {
+  DirectoryEnd,
+  DirectoryEntry,
+  DirectoryServer,
+  FetchFailure,
+  FetchPort,
+} from '#node/platform/fetch/port.ts';
+import { PRIMARY_GROUP_ATTRIBUTES, withPrimaryGroups } from '#node/platform/fetch/primary-groups.ts';
+import { accountKind, KIND_ATTRIBUTES } from './account-kind.ts';
+import { EXPORTED, fileOf } from './exported-entries.ts';
+import type { KnownNames } from './known-names.ts';
+
+export interface ServerRequest {
+  /** `ldap://host:port` or `ldaps://host:port`. */
+  readonly server: string;
+  readonly startTls: boolean;
+  /** PEM; null: a public authority. */
+  readonly authority: string | null;
+  /** Null: anonymous. Nothing of it is kept. */
+  readonly user: { readonly dn: string; readonly password: string } | null;
+  /** As `DirectorySearch` has it. */
+  readonly follow: readonly string[];
+  /** Empty: where the directory says that its entries are. */
+  readonly base: string;
+  /** RFC 4515; empty: everybody with a mail address, or all groups. */
+  readonly filter: string;
+  readonly what: 'people' | 'groups';
+  /** Attributes that are taken besides the usual ones; what is no name of one is passed over. */
+  readonly columns: readonly string[];
+}
+
+const ENTRIES_MAX = 200_000;
+const ANSWER_BYTES_MAX = 48 * 1024 * 1024; // Of 100,000 people with five groups each; what processes say to each other ends at 64 MB.
+const TIMEOUT_MS = 60_000;
+
+/** No `!`: of a class that OpenLDAP does not know, it makes the whole filter match nobody. */
+const FILTERS = {
+  people: '(&(|(objectClass=person)(objectClass=user))(|(mail=*)(proxyAddresses=*)))',
+  logins: '(&(|(objectClass=person)(objectClass=user))(|(mail=*)(proxyAddresses=*)(userPrincipalName=*)))',
+  groups:
+    '(|(objectClass=group)(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))',
+};
+
+/** What is read of people besides, and stands in no file. */
+const ALSO = { people: [...KIND_ATTRIBUTES, ...PRIMARY_GROUP_ATTRIBUTES], groups: [] };
+
+export interface ReadFile {
+  readonly file: Uint8Array;
+  /** Other servers that the directory refers to for more, and that `follow` does not name. */
+  readonly notAsked: readonly string[];
+}
+
+export async function readServer(
+  fetch: Pick<FetchPort, 'searchDirectory'>,
+  request: ServerRequest,
+  known: KnownNames,
+): Promise<ReadFile> {
+  const { what, base, columns } = request;
+  const end = await searchServer(fetch, request);
+  if (end.kind !== 'ok') throw noAnswer(end);
+  if (end.entries.length === 0)
+    throw new AdminRefusal('unknown', `The directory has no ${what} that fit below ${base || 'its root'}.`);
+  return { file: fileOf(end.entries, what, columns, known), notAsked: end.notAsked ?? [] };
+}
+
+export const serverOf = ({
+  server,
+  startTls,
+  authority,
+  user,
+}: Pick<ServerRequest, 'server' | 'startTls' | 'authority' | 'user'>): DirectoryServer => ({
+  server: server.replace(/\/$/, ''),
+  startTls,
+  ...(authority !== null && { trust: authority }),
+  ...(user && { user }),
+  timeoutMs: TIMEOUT_MS,
+  bytesMax: ANSWER_BYTES_MAX,
+});
+
+/** `also`: attributes that are no columns of the file. */
+export async function searchServer(
+  fetch: Pick<FetchPort, 'searchDirectory'>,
+  request: ServerRequest & { /** Only so many of them. */ readonly entriesMax?: number },
+  also: readonly string[] = [],
+): Promise<DirectoryEnd> {
+  const { what, columns, entriesMax, follow } = request;
+  const common = { ...serverOf(request), follow, entriesMax: entriesMax ?? ENTRIES_MAX };
+  const base = await baseOf(request.base, common, fetch);
+  if (typeof base !== 'string') return base;
+  const hasLogins = what === 'people' && columns.some((name) => name.toLowerCase() === 'userprincipalname');
+  const attributes = [
+    ...[...EXPORTED[what], ...ALSO[what], ...also],
+    ...(what === 'people' ? columns.filter(isAttribute) : []),
+  ];
+  const end = await fetch.searchDirectory({
+    ...common,
+    base,
+    scope: 'sub',
+    filter: request.filter || FILTERS[hasLogins ? 'logins' : what],
+    attributes: [...new Set(attributes)],
+    inPages: entriesMax === undefined,
+  });
+  if (end.kind !== 'ok' || what === 'groups') return end;
+  const people = end.entries.filter((entry) => ['person', 'shared'].includes(accountKind(entry)));
+  const groups = {
+    ...common,
+    base: domainAbove(base),
+    scope: 'sub',
+    inPages: entriesMax === undefined,
+  } as const;
+  const read = await withPrimaryGroups(people, (filter, wanted) =>
+    fetch.searchDirectory({ ...groups, filter, attributes: wanted }),
+  );
+  return read.kind === 'ok' ? { ...end, entries: read.entries } : read;
+}
+
+const FIRST_CHARACTERS = [...'abcdefghijklmnopqrstuvwxyz0123456789'];
+
+/** Entries that have certificates, with these and `also` alone. More than one answer holds are asked for by the first letter of `mail`. */
+export async function searchCertificates(
+  fetch: Pick<FetchPort, 'searchDirectory'>,
+  request: Omit<ServerRequest, 'what'>,
+  also: readonly string[],
+): Promise<DirectoryEnd> {
+  const common = { ...serverOf(request), follow: request.follow, entriesMax: ENTRIES_MAX };
+  const base = await baseOf(request.base, common, fetch);
+  if (typeof base !== 'string') return base;
+  const people = request.filter.replace(/^(?!\().+/, '($&)');
+  const search = (part: string): Promise<DirectoryEnd> =>
+    fetch.searchDirectory({
+      ...{ ...common, base, scope: 'sub', inPages: true },
+      filter: `(&${people}(|(userCertificate=*)(userSMIMECertificate=*))${part})`,
+      attributes: ['userCertificate', 'userSMIMECertificate', ...KIND_ATTRIBUTES, ...also],
+    });
+  const whole = await search('');
+  if (whole.kind !== 'too-large') return whole;
+  const parts = FIRST_CHARACTERS.map((first) => `(mail=${first}*)`);
+  const entries = new Map<string, DirectoryEntry>();
+  for (const part of [...parts, `(!(|${parts.join('')}))`]) {
+    const end = await search(part);
+    if (end.kind !== 'ok') return end;
+    for (const entry of end.entries) entries.set(entry.dn, entry);
+  }
+  return { kind: 'ok', entries: [...entries.values()] };
+}
+
+const isAttribute = (name: string): boolean => /^[a-z][a-z0-9-]{0,99}$/i.test(name); // RFC 4512 §1.4
+
+/** As Node and OpenSSL name what is wrong with a certificate. */
+export const isOfCertificate = ({ code = '' }: FetchFailure): boolean =>
+  /CERT|ISSUER|SIGNATURE|ALTNAME/.test(code);
+
+export const causeOf = (failure: FetchFailure): string =>
+  isOfCertificate(failure)
+    ? `its certificate is not trusted: give your own authority (--authority), and the name that stands in it (${failure.detail})`
+    : failure.detail;
+
+export const noAnswer = (failure: FetchFailure): AdminRefusal =>
+  new AdminRefusal(
+    failure.kind === 'refused' || failure.kind === 'too-large' ? 'not-allowed' : 'unavailable',
+    `The directory gave no answer: ${causeOf(failure)}`,
+  );

@@ -1,0 +1,48 @@
+/** An export of a whole directory (`slapcat`, `ldifde`, `csvde`) has people and groups: it is a list of people, each with all groups. */
+import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
+import { withGroupsAbove } from '#domain/users/nested-groups.ts';
+import { isGroupAddress } from '#domain/users/other-names.ts';
+import { plainTitle } from './file-titles.ts';
+import { type KnownNames, UNKNOWN_MEMBER } from './known-names.ts';
+import type { ListedTable, Row } from './listed-table.ts';
+import { readGroups } from './read-groups.ts';
+import { type ReadEntries, readPeople } from './read-people.ts';
+
+const PERSON_CLASS = /(?:^|[;\n])\s*(?:\w*person|user|contact)\s*(?:$|[;\n])/i;
+
+const isPerson = (row: Row): boolean =>
+  row
+    .cells('other', 'attribute')
+    .some(({ title, text }) => plainTitle(title) === 'objectclass' && PERSON_CLASS.test(text));
+
+/** Null: it has no people with an address beside its groups. */
+export function readWholeDirectory(table: ListedTable): ReadEntries | null {
+  const people = readPeople({ ...table, rows: table.rows.filter(isPerson) });
+  if (people.entries.length === 0) return null;
+  const rows = table.rows.filter((row) => !isPerson(row) && row.cells('members', 'member-of').length > 0);
+  // A member whom the file does not know has no mail address: no rule can ask about it.
+  const members = readGroups({ ...table, rows }, namesOf(people.entries));
+  const groups = new Map(members.entries.map((member) => [entryKey(member.name), member.groups]));
+  const groupsOf = (key: string): readonly string[] => groups.get(key) ?? [];
+  const taken = new Set(people.entries.flatMap(({ name, also }) => [name, ...also]));
+  const ofGroups = members.entries.filter((one) => isGroupAddress(one) && !taken.has(one.name));
+  const entries = [...people.entries, ...ofGroups].map((person) => ({
+    ...person,
+    groups: withGroupsAbove([...person.groups, ...groupsOf(entryKey(person.name))], groupsOf),
+  }));
+  return {
+    ...people,
+    entries,
+    problems: [
+      ...people.problems,
+      ...members.problems.filter(({ message }) => !message.startsWith(UNKNOWN_MEMBER)),
+    ],
+  };
+}
+
+function namesOf(people: readonly ListEntry[]): KnownNames {
+  const names = new Map<string, string[]>();
+  for (const { name, also } of people)
+    for (const other of also) names.set(other, [...(names.get(other) ?? []), name]);
+  return { peopleNamed: (key) => names.get(entryKey(key)) ?? [], isGroup: () => false };
+}

@@ -1,0 +1,53 @@
+/**
+ * People out of a list that a directory or a spreadsheet has written: LDIF (RFC 2849), or a table with a line of titles above
+ * it or none.
+ */
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { readTable, textOf } from '#node/admin/server/api/read-table.ts';
+
+export interface ListedPerson {
+  /** As it stands there; not judged yet. */
+  readonly address: string;
+  readonly name: string;
+}
+
+/** Titles in English, German, Dutch and as Active Directory and Exchange write them. */
+const ADDRESS_TITLE =
+  /^(?:e-?mail(?:[- ]?(?:address|adresse|adres))?|mail|smtp|primarysmtpaddress|userprincipalname|upn)$/i;
+const NAME_TITLE =
+  /^(?:name|display ?name|displayname|cn|full ?name|anzeigename|vollständiger name|weergavenaam|naam)$/i;
+
+export function peopleIn(octets: Uint8Array): ListedPerson[] {
+  const text = textOf(octets);
+  const people = /^(?:version: *1|dn::? )/m.test(text) ? ofLdif(text) : ofTable(readTable(octets));
+  if (people.length > 0) return people;
+  throw new AdminRefusal('malformed', 'There is no mail address in this list.');
+}
+
+function ofTable(rows: readonly (readonly string[])[]): ListedPerson[] {
+  const trimmed = rows.map((row) => row.map((cell) => cell.trim()));
+  const at = trimmed.findIndex((row) => row.some((cell) => ADDRESS_TITLE.test(cell)));
+  const titles = at < 0 ? [] : trimmed[at]!;
+  const addressColumn = titles.findIndex((title) => ADDRESS_TITLE.test(title));
+  const nameColumn = titles.findIndex((title) => NAME_TITLE.test(title));
+  return trimmed.slice(at + 1).flatMap((row) => {
+    const column = addressColumn >= 0 ? addressColumn : row.findIndex((cell) => cell.includes('@'));
+    const address = row[column] ?? '';
+    // Without titles the name stands beside the address.
+    const name = nameColumn >= 0 ? row[nameColumn] : at < 0 ? row.find((_, index) => index !== column) : '';
+    return address === '' ? [] : [{ address, name: name ?? '' }];
+  });
+}
+
+function ofLdif(text: string): ListedPerson[] {
+  const unfolded = text.replace(/\r\n?/g, '\n').replace(/\n /g, '');
+  return unfolded.split(/\n{2,}/).flatMap((entry) => {
+    const fieldOf = (name: string): string => {
+      const found = new RegExp(`^${name}(::?) *(.*)$`, 'im').exec(entry);
+      const value = found?.[2] ?? '';
+      return found?.[1] === '::' ? Buffer.from(value, 'base64').toString('utf8') : value.trim();
+    };
+    const address = fieldOf('mail');
+    return address === '' ? [] : [{ address, name: fieldOf('displayName') || fieldOf('cn') }];
+  });
+}

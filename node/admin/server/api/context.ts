@@ -1,0 +1,53 @@
+/**
+ * What every procedure of the management finds beside its input.
+ *
+ * Each topic adds what its procedures ask for (`declare module`, beside them): so a topic can be read, added and removed in
+ * its own folder, and the compiler still asks whoever starts the management for all of them.
+ */
+import type { Role } from '#domain/admin/operators/role.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+
+/** Who calls a procedure. */
+export interface Caller {
+  /** As it goes into events: `operator/<id>` or `cli`. */
+  readonly actor: string;
+  readonly name: string;
+  /** Of `cli`: the user of the machine, as the command says it. */
+  readonly systemUser?: string;
+  readonly roles: readonly Role[];
+  readonly ownRoles?: readonly string[] | undefined;
+  /** All that he may call: what his roles allow within his organisation. */
+  readonly procedures: ReadonlySet<string>;
+  /** The one that he sees and changes; null: all, and the gateway itself. */
+  readonly organisation: string | null;
+  /** Nothing but a new password may be set. */
+  readonly mustChange: boolean;
+  /** Nothing but a second factor may be set up. */
+  readonly mustSetUpFactor?: boolean;
+  /** Absent for the command line and for API tokens. */
+  readonly session?: {
+    readonly id: string;
+    /** The operator has proven who they are within the last minutes. */
+    readonly isRecent: boolean;
+    /** The policy asks for that before the procedures of `dangerous.ts`. */
+    readonly confirmsDangerous: boolean;
+  };
+}
+
+// biome-ignore lint/suspicious/noEmptyInterface: the topics fill it.
+export interface AdminPorts {}
+
+export interface AdminContext {
+  readonly ports: AdminPorts;
+  readonly log: Log;
+  /** Of a change: the ids that its events are recorded under, for its line in the operators' log. */
+  readonly requestIds?: string[];
+  /** Null before sign-in. */
+  readonly caller: Caller | null;
+  readonly address: string;
+  /** The past moment that the request asks about, as it was written. */
+  readonly at?: string | undefined;
+  readonly token: string | null;
+  /** Sets (or with null removes) the session cookie of the answer. */
+  setToken(token: string | null): void;
+}

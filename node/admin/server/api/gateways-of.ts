@@ -1,0 +1,19 @@
+/** The gateways that hold keys, today or at a past moment. A witness holds none. */
+import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
+import type { PortParts } from './port-parts.ts';
+
+export async function gatewaysOf(
+  parts: PortParts & { readonly cluster: Pick<ClusterClient, 'view'> },
+): Promise<readonly { readonly node: string; readonly name: string }[]> {
+  const { past, models, ledger, settings, cluster } = parts;
+  const { members } = past ? models.gateways : await cluster.view();
+  if (!past || members.length > 0) return members.filter(({ role }) => role !== 'witness');
+  // A gateway on its own is in no list of members, but it has signed every event.
+  return (await ledger.read(models.position, 1)).map(({ node }) => {
+    const { members: today } = past.today.gateways;
+    return {
+      node,
+      name: today.length === 0 ? settings.node : (past.today.gateways.member(node)?.name ?? node),
+    };
+  });
+}

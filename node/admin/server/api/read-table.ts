@@ -1,0 +1,60 @@
+/** A table as a spreadsheet saves it: in any separator and encoding that it marks, or refused with its line. */
+import { CsvError, parse } from 'csv-parse/sync';
+import { decodeText } from '#domain/kernel/text/decode-text.ts';
+import { AdminRefusal } from './admin-request.ts';
+
+const SEPARATORS = [',', ';', '\t'];
+
+export interface TableRow {
+  /** Where it begins; counts from 1. */
+  readonly line: number;
+  readonly cells: readonly string[];
+}
+
+export function textOf(octets: Uint8Array): string {
+  const read = decodeText(octets);
+  if (read.kind === 'text') return read.text;
+  throw new AdminRefusal('malformed', `line ${read.line}: ${read.reason}`);
+}
+
+export const readTable = (octets: Uint8Array): string[][] =>
+  rowsOf(textOf(octets)).map(({ cells }) => [...cells]);
+
+/** Empty lines are left out. */
+export function rowsOf(given: string): TableRow[] {
+  // One kind of line end, since tables that were joined have several. Excel's own first line is none of the table.
+  const text = given.replace(/\r\n?/g, '\n').replace(/^sep=.(?=\n)/i, '');
+  try {
+    const rows = parse(text, {
+      delimiter: separatorOf(text),
+      relax_column_count: true,
+      relax_quotes: true,
+      skip_empty_lines: true,
+      info: true,
+    }) as unknown as { record: string[]; info: { lines: number } }[];
+    return rows.map(({ record, info }) => ({
+      line: info.lines - record.reduce((breaks, cell) => breaks + cell.split('\n').length - 1, 0),
+      cells: record,
+    }));
+  } catch (error) {
+    if (!(error instanceof CsvError)) throw error;
+    throw new AdminRefusal('malformed', `The table cannot be read: ${error.message}`);
+  }
+}
+
+/**
+ * Spreadsheets write another separator in each country. It is the one that most lines have: names of a directory hold more
+ * commas than a table has columns. What stands in quotes does not count.
+ */
+function separatorOf(text: string): string {
+  const lines = text.replace(/"(?:[^"]|"")*"/g, '').split('\n');
+  const scored = SEPARATORS.map((separator) => {
+    const having = lines.filter((line) => line.includes(separator));
+    return {
+      separator,
+      lines: having.length,
+      all: having.reduce((n, line) => n + line.split(separator).length, 0),
+    };
+  });
+  return scored.toSorted((a, b) => b.lines - a.lines || b.all - a.all)[0]!.separator;
+}

@@ -1,0 +1,23 @@
+/** For a session, token or password that another gateway may have recorded a moment ago, as behind a load balancer. */
+import { setTimeout as wait } from 'node:timers/promises';
+import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
+
+const WAIT_MS = 5_000; // A cluster that is well takes milliseconds; one that is not must not keep operators out.
+
+interface Parts {
+  readonly ledger: {
+    head(level: 'quorum'): Promise<{ readonly position: bigint }>;
+    status(): Promise<{ readonly writable: boolean }>;
+  };
+  readonly feed: Pick<ModelsFeed, 'reached'>;
+}
+
+/** Resolves, always: when the read models have all that any gateway has confirmed, or when that cannot be known. */
+export async function seenInCluster({ ledger, feed }: Parts): Promise<void> {
+  const reach = async (): Promise<void> => {
+    if ((await ledger.status()).writable) await feed.reached((await ledger.head('quorum')).position);
+  };
+  const over = new AbortController();
+  await Promise.race([reach(), wait(WAIT_MS, null, { signal: over.signal })]).catch(() => {});
+  over.abort();
+}

@@ -1,0 +1,145 @@
+/** The API for machines as an OpenAPI 3.1 document, made from the schemas that check the procedures' input and those of their answers. */
+import assert from 'node:assert/strict';
+import { z } from 'zod';
+import { PROCEDURE_ACCESS } from '#node/admin/server/api/roles.ts';
+import { VERSION } from '#node/platform/runtime/version.ts';
+import { problemSchema } from './problem.ts';
+import type { ListedProcedure } from './procedure-list.ts';
+import { isOpenToTokens, scopeWordsFor } from './token-scope.ts';
+
+export const API_ROOT = '/api/v1';
+export const IDEMPOTENCY_KEY = /^[!-~]{1,255}$/;
+export const COMPONENTS = '#/components/schemas/';
+
+const CONTROLS = '\\x00-\\x1f\\x7f-\\x9f';
+
+export type Schema = Record<string, unknown>;
+
+export interface AnswerSchemas {
+  /** By the name of the procedure. */
+  readonly answers: Readonly<Record<string, Schema>>;
+  /** The named types that they refer to. */
+  readonly components: Readonly<Record<string, Schema>>;
+}
+
+const ABOUT =
+  'The procedures of the admin page, for machines. Times are milliseconds since 1970; positions in the log are decimal strings. ' +
+  'The gateway checks more than a schema can say, and trims text first. Answers may gain fields, and their enums values. ' +
+  'Patterns are those of ECMAScript with the flag u.';
+
+export function openApiDocument(procedures: readonly ListedProcedure[], told: AnswerSchemas): object {
+  const schemas: Record<string, Schema> = { ...told.components };
+  const named = (name: string, schema: z.ZodType | Schema): Schema => {
+    assert(!Object.hasOwn(schemas, name), `two schemas are called ${name}`);
+    Object.assign(schemas, schema instanceof z.ZodType ? components(name, schema) : { [name]: schema });
+    return { $ref: `${COMPONENTS}${name}` };
+  };
+  const open = procedures.filter(isOpenToTokens);
+  const paths = open.map((one) => [
+    `/${one.name.replaceAll('.', '/')}`,
+    { post: operation(one, told.answers[one.name], named) },
+  ]);
+  const problem = { 'application/problem+json': { schema: named('Problem', problemSchema) } };
+  return {
+    openapi: '3.1.0',
+    info: {
+      title: 'Sealgate',
+      version: VERSION,
+      description: ABOUT,
+      license: { name: 'Apache 2.0', identifier: 'Apache-2.0' },
+    },
+    servers: [{ url: API_ROOT }],
+    security: [{ token: [] }],
+    tags: [...new Set(open.map(({ name }) => name.split('.')[0]))].map((name) => ({ name })),
+    paths: Object.fromEntries(paths),
+    components: {
+      schemas,
+      securitySchemes: {
+        token: { type: 'http', scheme: 'bearer', description: 'From: sealgate tokens make' },
+      },
+      responses: {
+        Problem: { description: 'What went wrong, and what to do (RFC 9457).', content: problem },
+      },
+      parameters: {
+        IdempotencyKey: {
+          name: 'Idempotency-Key',
+          in: 'header',
+          description: 'The same key and input is done once, on whichever gateway. Another input is refused.',
+          schema: { type: 'string', pattern: IDEMPOTENCY_KEY.source },
+        },
+      },
+    },
+  };
+}
+
+function operation(
+  procedure: ListedProcedure,
+  answer: Schema | undefined,
+  named: (name: string, schema: z.ZodType | Schema) => Schema,
+): object {
+  const { name, changes, input } = procedure;
+  assert(answer, `the answer of ${name} is not described`);
+  const [topic, ...steps] = name.split('.');
+  const operationId = name.replace(/\.(.)/g, (_dot, letter: string) => letter.toUpperCase());
+  const access = PROCEDURE_ACCESS[name] ?? [];
+  const roles = typeof access === 'string' ? 'all' : ['administrator', ...access].join(', ');
+  const json = (schema: Schema) => ({ 'application/json': { schema } });
+  const problem = { $ref: '#/components/responses/Problem' };
+  return {
+    operationId,
+    tags: [topic],
+    summary: `${topic}: ${steps.join(' ').replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}`,
+    description: `${changes ? 'A change.' : 'Changes nothing.'} Scopes: ${scopeWordsFor(procedure).join(', ')}. Roles of the maker: ${roles}.`,
+    ...(changes && { parameters: [{ $ref: '#/components/parameters/IdempotencyKey' }] }),
+    ...(input && {
+      requestBody: {
+        required: !input.safeParse({}).success,
+        content: json(named(`${operationId}Input`, input)),
+      },
+    }),
+    responses: {
+      200: {
+        description: 'Done.',
+        content: json(answer.type === 'null' ? answer : named(`${operationId}Answer`, answer)),
+      },
+      '4XX': problem,
+      '5XX': problem,
+    },
+  };
+}
+
+/** A schema, and the parts of it that contain themselves: in the document, `#` is the document and not the schema. */
+function components(name: string, schema: z.ZodType): Record<string, Schema> {
+  const text = JSON.stringify(
+    z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any', override: withoutFlaggedPattern }),
+  );
+  const partName = (part: string): string => `${name}_${part.replace(/\W|^_+/g, '')}`;
+  const {
+    $schema: _,
+    $defs = {},
+    ...whole
+  } = JSON.parse(text, (key, value: unknown) => {
+    // Few languages beside JavaScript know the class by its name; it only stands within brackets.
+    if (key === 'pattern' && typeof value === 'string') return value.replaceAll('\\p{Cc}', CONTROLS);
+    if (key !== '$ref' || typeof value !== 'string') return value;
+    return `${COMPONENTS}${value === '#' ? name : partName(value.replace('#/$defs/', ''))}`;
+  }) as Schema & { $defs?: Record<string, Schema> };
+  const parts = Object.entries($defs).map(([part, inner]) => [partName(part), inner]);
+  return { [name]: whole, ...Object.fromEntries(parts) };
+}
+
+/** JSON Schema has no flags: a pattern that ignores case would refuse there what the gateway takes. */
+function withoutFlaggedPattern({
+  zodSchema,
+  jsonSchema,
+}: {
+  zodSchema: z.core.$ZodType;
+  jsonSchema: Schema;
+}): void {
+  const patterns = (zodSchema._zod.def.checks ?? []).map(
+    (check) => (check._zod.def as { pattern?: RegExp }).pattern,
+  );
+  if (!patterns.some((pattern) => pattern && /[ims]/.test(pattern.flags))) return;
+  delete jsonSchema.pattern;
+  delete jsonSchema.allOf;
+}

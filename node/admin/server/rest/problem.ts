@@ -1,0 +1,96 @@
+/** Errors of the API for machines (RFC 9457): a word for programs, what happened, and what to do. */
+import { TRPCError } from '@trpc/server';
+import { getHTTPStatusCodeFromError } from '@trpc/server/http';
+import { z } from 'zod';
+import { AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
+
+/** Status, and what to do. */
+const OWN_PROBLEMS = {
+  'no-token': [401, 'Make a token under Operators, Tokens, and send it as "Authorization: Bearer TOKEN".'],
+  'out-of-scope': [403, 'Use a token whose scope has this procedure, and whose maker may call it.'],
+  'for-persons': [403, 'Do this on the admin page or with the command line.'],
+  'no-such-procedure': [404, 'Look it up in /api/v1/openapi.json.'],
+  'wrong-method': [405, 'Send POST, with the input as JSON.'],
+  'invalid-input': [400, 'Correct the input; /api/v1/openapi.json describes it.'],
+  'too-large': [413, 'Send less at once.'],
+  'not-json': [415, 'Send "Content-Type: application/json".'],
+  'key-reused': [422, 'Take a new Idempotency-Key for each new request.'],
+  'under-way': [409, 'Send the same request again in a moment.'],
+  'answer-not-kept': [
+    409,
+    'Do not repeat it. If you need the password or file that it made, ask for a new one with a new key.',
+  ],
+  'outcome-unknown': [409, 'Look at the present state. If something is missing, ask for it with a new key.'],
+  fault: [
+    500,
+    'Look for "fault" in the log of the web process. Check the present state before you repeat a change.',
+  ],
+} as const;
+
+const ASK_AGAIN = 'Send the same request again later. sealgate status says what is wrong.';
+const REMEDIES: Readonly<Partial<Record<RefusalCode, string>>> = {
+  unknown: 'Check the name or id against the list of this topic.',
+  'already-known': 'Nothing needs to be added. Change what is there, if it differs.',
+  conflict: 'Read the present state, then decide again.',
+  'needs-consent': 'Have another operator approve the request, then send the same again.',
+  'last-administrator': 'Add another administrator first.',
+  unavailable: ASK_AGAIN,
+  'not-writable': ASK_AGAIN,
+};
+const CHANGE_REQUEST = 'The same request is refused again. Change what the detail names.';
+
+export const problemSchema = z.object({
+  title: z.string(),
+  status: z.number().int(),
+  code: z.string().describe('A word for programs that does not change.'),
+  detail: z.string().describe('What happened.'),
+  remedy: z.string().describe('What to do.'),
+  errors: z
+    .array(z.object({ pointer: z.string().describe('JSON Pointer into the input.'), detail: z.string() }))
+    .optional(),
+});
+type ProblemBody = Omit<z.infer<typeof problemSchema>, 'title'>;
+
+/** A request that the API itself refuses, before or in place of the procedure. */
+export class Problem extends Error {
+  readonly code: keyof typeof OWN_PROBLEMS;
+  constructor(code: keyof typeof OWN_PROBLEMS, detail: string) {
+    super(detail);
+    this.code = code;
+  }
+}
+
+function own(code: Problem['code'], detail: string): ProblemBody {
+  const [status, remedy] = OWN_PROBLEMS[code];
+  return { status, code, detail, remedy };
+}
+
+/** RFC 6901 §3. */
+const pointerOf = (path: readonly PropertyKey[]): string =>
+  path.map((step) => `/${String(step).replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
+
+/** A fault says nothing of itself. */
+export function problemOf(error: unknown): ProblemBody {
+  if (error instanceof Problem) return own(error.code, error.message);
+  const cause = error instanceof TRPCError && error.code === 'BAD_REQUEST' ? error.cause : null;
+  if (cause instanceof z.ZodError) {
+    const errors = cause.issues.map(({ path, message }) => ({ pointer: pointerOf(path), detail: message }));
+    const detail = errors.map(({ pointer, detail }) => `${pointer || 'input'}: ${detail}`).join('; ');
+    return { ...own('invalid-input', detail), errors };
+  }
+  if (error instanceof TRPCError && error.code !== 'INTERNAL_SERVER_ERROR') {
+    const code = error.cause instanceof AdminRefusal ? error.cause.code : 'not-allowed';
+    const status = getHTTPStatusCodeFromError(error);
+    return { status, code, detail: error.message, remedy: REMEDIES[code] ?? CHANGE_REQUEST };
+  }
+  if (error instanceof AdminRefusal) {
+    // The log did not take the idempotency key: the procedure has not run.
+    return { status: 503, code: error.code, detail: error.message, remedy: ASK_AGAIN };
+  }
+  // Of the HTTP server. Its texts may quote the body.
+  const { statusCode } = error as { statusCode?: number };
+  if (statusCode === 413) return own('too-large', 'The request is too large.');
+  if (statusCode === 415) return own('not-json', 'The body is not marked as JSON.');
+  if (statusCode === 400) return own('invalid-input', 'The body is not JSON.');
+  return own('fault', 'The gateway has failed.');
+}

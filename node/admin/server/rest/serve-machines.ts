@@ -1,0 +1,120 @@
+/**
+ * The API for machines: `POST /api/v1/<topic>/<procedure>` with JSON and a token, over the procedures of the page (docs/api.md).
+ *
+ * It never looks at a cookie, so another site cannot make a browser call it. The token is checked before a body is read.
+ */
+import { STATUS_CODES } from 'node:http';
+import { TRPCError } from '@trpc/server';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { AdminContext, AdminPorts, Caller } from '#node/admin/server/api/context.ts';
+import { BODY_BYTES_MAX } from '#node/admin/server/api/request-guard.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { API_ROOT, IDEMPOTENCY_KEY } from './openapi-document.ts';
+import { Problem, problemOf } from './problem.ts';
+import type { ListedProcedure } from './procedure-list.ts';
+import { type TokenCaller, tokenCaller } from './token-caller.ts';
+import { isOpenToTokens } from './token-scope.ts';
+
+export interface MachineParts {
+  readonly procedures: readonly ListedProcedure[];
+  /** The OpenAPI document. */
+  describe(): Promise<object>;
+  readonly ports: AdminPorts;
+  readonly log: Log;
+  contextOf(caller: Caller, request: FastifyRequest): AdminContext | Promise<AdminContext>;
+  /** For the description, which the page offers. */
+  isSignedIn(request: FastifyRequest): Promise<boolean>;
+}
+
+export function serveMachines(app: FastifyInstance, parts: MachineParts): void {
+  const byPath = new Map(parts.procedures.map((one) => [one.name.replaceAll('.', '/'), one]));
+  const admitted = new WeakMap<FastifyRequest, { holder: TokenCaller; procedure: ListedProcedure }>();
+  const holderOf = async ({ headers }: FastifyRequest): Promise<TokenCaller> => {
+    const holder = await tokenCaller(parts.ports, parts.procedures, headers.authorization);
+    if (holder instanceof Problem) throw holder;
+    return holder;
+  };
+  const admit = async (request: FastifyRequest): Promise<void> => {
+    const holder = await holderOf(request);
+    const procedure = byPath.get((request.params as { '*': string })['*']);
+    if (!procedure) throw new Problem('no-such-procedure', 'There is no procedure at this address.');
+    if (request.method !== 'POST') throw new Problem('wrong-method', 'Procedures are called with POST.');
+    const { actor, procedures } = holder.caller;
+    if (!procedures.has(procedure.name)) {
+      parts.log.warn({ actor, address: request.ip, procedure: procedure.name }, 'call refused');
+      throw isOpenToTokens(procedure)
+        ? new Problem('out-of-scope', `This token may not call ${procedure.name}.`)
+        : new Problem('for-persons', `No token may call ${procedure.name}.`);
+    }
+    admitted.set(request, { holder, procedure });
+  };
+  let document: string | null = null;
+
+  app.register(async (api) => {
+    api.removeAllContentTypeParsers();
+    const parseJson = api.getDefaultJsonParser('error', 'error');
+    api.addContentTypeParser('application/json', { parseAs: 'string' }, (request, text, done) =>
+      text.length === 0 ? done(null, undefined) : parseJson(request, String(text), done),
+    );
+    api.addHook('onRequest', async (_request, reply) => {
+      reply.header('cache-control', 'no-store');
+    });
+    api.setErrorHandler((error: Error, request, reply) => sendProblem(error, request, reply, parts.log));
+    api.get(`${API_ROOT}/openapi.json`, async (request, reply) => {
+      if (request.headers.authorization !== undefined || !(await parts.isSignedIn(request)))
+        await holderOf(request);
+      document ??= JSON.stringify(await parts.describe());
+      return reply.type('application/json').send(document);
+    });
+    api.all(`${API_ROOT}/*`, { bodyLimit: BODY_BYTES_MAX, onRequest: admit }, async (request, reply) => {
+      const { holder, procedure } = admitted.get(request)!;
+      const { json, isReplay } = await answer(parts, holder, procedure, request);
+      if (isReplay) reply.header('idempotent-replayed', 'true');
+      return reply.type('application/json').send(json);
+    });
+  });
+}
+
+async function answer(
+  parts: MachineParts,
+  { caller, token }: TokenCaller,
+  procedure: ListedProcedure,
+  request: FastifyRequest,
+): Promise<{ json: string; isReplay: boolean }> {
+  const input = request.body ?? {};
+  if (procedure.input === null && JSON.stringify(input) !== '{}')
+    throw new Problem('invalid-input', `${procedure.name} takes no input.`);
+  const context = await parts.contextOf(caller, request);
+  const run = async (): Promise<string> => JSON.stringify((await procedure.call(context, input)) ?? null);
+  const given = request.headers['idempotency-key'];
+  if (given === undefined || !procedure.changes) return { json: await run(), isReplay: false };
+
+  // The draft of the IETF writes it in quotes; most clients do not.
+  const key = String(given).replace(/^"(.*)"$/, '$1');
+  if (!IDEMPOTENCY_KEY.test(key))
+    throw new Problem('invalid-input', 'An Idempotency-Key has 1 to 255 ASCII characters and no space.');
+  // A slip in the input does not use up the key.
+  const checked = await procedure.input?.safeParseAsync(input);
+  if (checked?.error) throw new TRPCError({ code: 'BAD_REQUEST', cause: checked.error });
+  return parts.ports.tokens.once({ token, key, actor: caller.actor, procedure: procedure.name, input }, run);
+}
+
+function sendProblem(error: Error, request: FastifyRequest, reply: FastifyReply, log: Log): FastifyReply {
+  const problem = problemOf(error);
+  if (problem.code === 'fault') {
+    const { stack } = error.cause instanceof Error ? error.cause : error;
+    log.error({ procedure: (request.params as { '*'?: string })['*'], error: error.message, stack }, 'fault');
+  }
+  if (problem.code === 'no-token') {
+    // RFC 6750 §3.1: no error code for a request without a token.
+    const hasToken = /^Bearer /i.test(request.headers.authorization ?? '');
+    reply.header('www-authenticate', `Bearer realm="sealgate"${hasToken ? ', error="invalid_token"' : ''}`);
+    if (hasToken) log.warn({ address: request.ip }, 'token refused');
+  }
+  if (problem.code === 'out-of-scope')
+    reply.header('www-authenticate', 'Bearer realm="sealgate", error="insufficient_scope"');
+  if (problem.code === 'wrong-method') reply.header('allow', 'POST');
+  // RFC 9457 §4.2.1: without a type, the title is the phrase of the status.
+  const body = JSON.stringify({ title: STATUS_CODES[problem.status], ...problem });
+  return reply.code(problem.status).type('application/problem+json').send(body);
+}

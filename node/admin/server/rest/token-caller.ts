@@ -1,0 +1,66 @@
+/** Who calls with a token (RFC 6750 §2.1): its maker as of now, narrowed by the token's scope and organisation. */
+import { tokenActor } from '#domain/admin/api-tokens/token-actor.ts';
+import type { AdminPorts, Caller } from '#node/admin/server/api/context.ts';
+import { proceduresOf } from '#node/admin/server/api/may-call.ts';
+import { Problem } from './problem.ts';
+import { METRICS_SCOPE, type ScopedProcedure, scopeWordsFor } from './token-scope.ts';
+import type { TokenRow } from './tokens-port.ts';
+
+export interface TokenCaller {
+  readonly caller: Caller;
+  readonly token: string;
+  readonly mayReadMetrics: boolean;
+}
+
+const ENDED: Readonly<Record<Exclude<TokenRow['state'], 'valid'>, string>> = {
+  expired: 'This token has expired.',
+  revoked: 'This token is revoked.',
+  'maker-disabled': 'This token ended when its maker was disabled.',
+};
+
+const MACHINE = { roles: ['administrator'], organisation: null, enabled: true } as const;
+
+/** A Problem says why nobody calls. */
+export async function tokenCaller(
+  ports: Pick<AdminPorts, 'tokens' | 'operators'>,
+  procedures: readonly ScopedProcedure[],
+  authorization: string | undefined,
+): Promise<TokenCaller | Problem> {
+  const token = /^Bearer +(\S+) *$/i.exec(authorization ?? '')?.[1];
+  if (token === undefined) return new Problem('no-token', 'The request has no token.');
+  const row = await ports.tokens.find(token);
+  if (row === null) return new Problem('no-token', 'This token is not known.');
+  if (row.state !== 'valid') return new Problem('no-token', ENDED[row.state]);
+  const maker =
+    row.maker === 'cli' ? MACHINE : await ports.operators.credential(row.maker.replace('operator/', ''));
+  if (!maker?.enabled) return new Problem('no-token', ENDED['maker-disabled']);
+  const organisation = row.organisation ?? maker.organisation;
+  if (maker.organisation !== null && maker.organisation !== organisation)
+    return new Problem('no-token', 'The maker of this token no longer sees its organisation.');
+  const ofMaker = proceduresOf({ ...maker, organisation });
+  const allowed = procedures.filter(
+    (one) => ofMaker.has(one.name) && scopeWordsFor(one).some((word) => row.scope.includes(word)),
+  );
+  return {
+    token,
+    mayReadMetrics:
+      organisation === null && [METRICS_SCOPE, 'read', 'all'].some((word) => row.scope.includes(word)),
+    caller: {
+      actor: tokenActor(row.id, row.maker),
+      name: `token/${row.id}`,
+      roles: [], // What asks for a role instead of a procedure is for persons.
+      procedures: new Set(allowed.map(({ name }) => name)),
+      organisation,
+      mustChange: false,
+    },
+  };
+}
+
+/** For `/metrics`, which is no procedure. */
+export async function mayReadMetrics(
+  ports: Pick<AdminPorts, 'tokens' | 'operators'>,
+  authorization: string | undefined,
+): Promise<boolean> {
+  const holder = await tokenCaller(ports, [], authorization);
+  return !(holder instanceof Problem) && holder.mayReadMetrics;
+}

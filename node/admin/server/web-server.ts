@@ -1,0 +1,296 @@
+/**
+ * The management over HTTP: the page and its API for signed-in operators, and the same API for the command line over a
+ * Unix socket that only the gateway's own user can open.
+ */
+
+import type { Server as HttpsServer } from 'node:https';
+import { fileURLToPath } from 'node:url';
+import { fastifyTRPCPlugin } from '@trpc/server/adapters/fastify';
+import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import type { SessionParts } from '#node/admin/features/access/operators/sessions.ts';
+import { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
+import type { Reach } from '#node/admin/features/access/organisations/scoped-ports.ts';
+import { serveLogDownload } from '#node/admin/features/audit/log-export/log-download.ts';
+import type { AllTraces } from '#node/admin/features/mail/messages/all-traces.ts';
+import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
+import type { AdminContext, AdminPorts, Caller } from '#node/admin/server/api/context.ts';
+import { proceduresOf } from '#node/admin/server/api/may-call.ts';
+import { AT_HEADER } from '#node/admin/server/api/past-answers.ts';
+import {
+  ANONYMOUS_BODY_BYTES_MAX,
+  BODY_BYTES_MAX,
+  CODE_HEADER,
+  IDLE_HEADER,
+  refuseForged,
+  SYSTEM_USER_HEADER,
+} from '#node/admin/server/api/request-guard.ts';
+import { serveMachines } from '#node/admin/server/rest/serve-machines.ts';
+import { mayReadMetrics } from '#node/admin/server/rest/token-caller.ts';
+import { type Publications, servePublications } from '#node/partners/key-server/lists/serve-publications.ts';
+import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { OpenConnections } from '#node/pki/tls/open-connections.ts';
+import { securityHeaders } from '#node/platform/http/security-headers.ts';
+import { ownSocket } from '#node/platform/ipc/own-socket.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { ADMIN_PROCEDURES, adminRouter } from './admin-router.ts';
+import { serveHealth } from './health.ts';
+import { NO_ROUTE_SCHEMAS } from './no-route-schemas.ts';
+import { servePage } from './page.ts';
+
+const REQUEST_TIMEOUT_MS = 30_000; // An import of 10 MB over a slow line.
+const USER_CHARS_MAX = 64; // Of a user of the machine; Linux takes 32.
+const BATCH_CALLS_MAX = 20; // A page asks for five things at once.
+const PARAMETER_CHARS_MAX = 4_000; // The names of a batch of calls are one parameter of the path.
+
+const PAGE_ROOT = fileURLToPath(new URL('../../../admin-ui/dist', import.meta.url));
+
+export interface WebParts {
+  readonly ports: AdminPorts;
+  readonly trace: AllTraces;
+  /** For the metrics. */
+  readonly flow: Pick<FlowTally, 'totals'>;
+  readonly signIn: SessionParts;
+  readonly publications: Publications;
+  /** Folder of the built page; the one of this tree by default. */
+  readonly pageRoot?: string;
+  /** What operators of one organisation reach. */
+  readonly within: (organisation: string) => Reach;
+}
+
+export interface WebServer {
+  /** Where the page is, with the port that was really taken. */
+  readonly url: string;
+  stop(): Promise<void>;
+}
+
+/** The command line on this machine: whoever may open the socket owns the gateway's files anyway. */
+const COMMAND_LINE: Caller = {
+  actor: 'cli',
+  name: 'cli',
+  roles: ['administrator'],
+  procedures: proceduresOf({ roles: ['administrator'], organisation: null }),
+  organisation: null,
+  mustChange: false,
+};
+
+/** Metrics are of all organisations, and not for a session that may only finish its sign-in. */
+const seesWholeGateway = (caller: Caller | null): boolean =>
+  caller?.organisation === null && !caller.mustChange && !caller.mustSetUpFactor;
+
+/** How a request proves who it is: by a session cookie, or by having come over the socket. */
+interface Entrance {
+  readonly tls: boolean;
+  tokenOf(request: FastifyRequest): string | null;
+  callerOf(request: FastifyRequest): Promise<Caller | null>;
+  setToken(reply: FastifyReply, token: string | null): void;
+}
+
+export async function startWebServer(context: ProcessContext, parts: WebParts): Promise<WebServer> {
+  const { settings, layout, log } = context;
+  const signIn = new SignIn(parts.signIn, parts.ports.operators);
+  const { address, port, trustedProxies } = settings.web;
+  const certificate = await listenerCertificate(context, 'web');
+  const https = certificate.first && { ...certificate.first, minVersion: 'TLSv1.2' as const };
+  const page = newApp(https, trustedProxies);
+  const cookies = cookieEntrance(signIn, https !== null);
+  serveApi(page, cookies, signIn, context, parts);
+  serveTokenApi(page, cookies, signIn, context, parts);
+  servePublications(page, '/crl/*', parts.publications);
+  await servePage(page, parts.pageRoot ?? PAGE_ROOT, https !== null);
+
+  const connections = new OpenConnections({ most: Infinity, perNetwork: Infinity });
+  connections.admitThoseOf(page.server);
+  page.addHook('preClose', async () => connections.end());
+
+  const local = newApp(null, []);
+  serveApi(local, socketEntrance(signIn), signIn, context, parts);
+  await local.ready();
+  const socket = await ownSocket(layout.webSocket, {
+    onConnection: (connection) => local.server.emit('connection', connection),
+    onLoss: (error) => log.error({ error: error.message }, 'socket of the command line'),
+  });
+
+  certificate.onNew((renewed) => (page.server as HttpsServer).setSecureContext(renewed));
+  const listening = await page.listen({ host: address, port });
+  const url = listening.replace('//[::1]', '//localhost').replace('//127.0.0.1', '//localhost');
+  log.info({ url }, 'management page');
+  if (https === null && !isLoopback(address)) {
+    log.warn(
+      { address },
+      'the management page is open to the network without TLS: passwords can be read on the way',
+    );
+  }
+  return {
+    url,
+    async stop() {
+      certificate.stop();
+      await Promise.all([page.close(), socket.close()]);
+      await local.close();
+    },
+  };
+}
+
+/** What never leaves the machine needs no TLS. */
+function isLoopback(address: string): boolean {
+  return address === 'localhost' || address === '::1' || address.startsWith('127.');
+}
+
+function newApp(
+  https: { cert: Buffer; key: Buffer; minVersion: 'TLSv1.2' } | null,
+  trustedProxies: readonly string[],
+): FastifyInstance {
+  const options = {
+    bodyLimit: ANONYMOUS_BODY_BYTES_MAX, // Nothing but the API takes more.
+    requestTimeout: REQUEST_TIMEOUT_MS,
+    trustProxy: trustedProxies.length > 0 ? [...trustedProxies] : false,
+    forceCloseConnections: true,
+    schemaController: NO_ROUTE_SCHEMAS,
+    routerOptions: { maxParamLength: PARAMETER_CHARS_MAX },
+  };
+  // The type of an app over TLS differs in its raw server only, which nobody here touches.
+  return https ? (fastify({ ...options, https }) as unknown as FastifyInstance) : fastify(options);
+}
+
+function serveApi(
+  app: FastifyInstance,
+  entrance: Entrance,
+  signIn: SignIn,
+  { log }: ProcessContext,
+  { ports, trace, flow, within }: WebParts,
+): void {
+  app.addHook('onRequest', async (_request, reply) => {
+    reply.headers(securityHeaders(entrance.tls, null));
+  });
+  app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
+    const status = error.statusCode ?? 500;
+    if (status >= 500) log.error({ error: error.message, route: request.routeOptions.url }, 'request failed');
+    return reply.code(status).send({ error: status >= 500 ? 'internal error' : error.message });
+  });
+  serveLogDownload(app, ports.logExport);
+  serveHealth(app, {
+    status: ports.status,
+    flow,
+    signIn,
+    isSignedIn: async (request) =>
+      (await mayReadMetrics(ports, request.headers.authorization)) ||
+      seesWholeGateway(await entrance.callerOf(request)),
+  });
+  app.register(async (api) => {
+    // They belong to the routes, however a request writes their path.
+    api.addHook('onRoute', (route) => {
+      route.bodyLimit = BODY_BYTES_MAX;
+    });
+    api.addHook('onRequest', async (request, reply) => {
+      reply.header('cache-control', 'no-store');
+      await refuseForged(request, reply, async () => (await entrance.callerOf(request)) !== null);
+    });
+    api.register(fastifyTRPCPlugin, {
+      prefix: '/trpc',
+      trpcOptions: {
+        router: adminRouter,
+        maxBatchSize: BATCH_CALLS_MAX,
+        createContext: async ({
+          req,
+          res,
+        }: {
+          req: FastifyRequest;
+          res: FastifyReply;
+        }): Promise<AdminContext> => {
+          const caller = await entrance.callerOf(req);
+          const organisation = caller?.organisation ?? null;
+          return {
+            ...(organisation === null ? { ports, trace } : within(organisation)),
+            signIn,
+            log,
+            caller,
+            address: req.ip ?? 'local',
+            at: req.headers[AT_HEADER]?.toString(),
+            token: entrance.tokenOf(req),
+            setToken: (token) => entrance.setToken(res, token),
+          };
+        },
+        onError: ({ error, path }: { error: Error & { code?: string }; path: string | undefined }) => {
+          if (error.code === 'INTERNAL_SERVER_ERROR') {
+            log.error(
+              {
+                procedure: path,
+                error: error.message,
+                stack: error.cause instanceof Error ? error.cause.stack : undefined,
+              },
+              'fault',
+            );
+          }
+        },
+      },
+    });
+  });
+}
+
+function serveTokenApi(
+  app: FastifyInstance,
+  entrance: Entrance,
+  signIn: SignIn,
+  { log }: ProcessContext,
+  { ports, trace, within }: WebParts,
+): void {
+  serveMachines(app, {
+    ...{ procedures: ADMIN_PROCEDURES, ports, log },
+    describe: async () => (await import('./describe-api.ts')).describeApi(),
+    isSignedIn: async (request) => (await entrance.callerOf(request)) !== null,
+    contextOf: (caller, { ip, headers }) => ({
+      ...(caller.organisation === null ? { ports, trace } : within(caller.organisation)),
+      ...{ signIn, log, caller, address: ip, token: null, setToken: () => {} },
+      at: headers[AT_HEADER]?.toString(),
+    }),
+  });
+}
+
+function cookieEntrance(signIn: SignIn, tls: boolean): Entrance {
+  // The prefix makes a browser refuse the cookie from anything but this host over TLS (RFC 6265bis §4.1.3.2).
+  // A trusted proxy that ends TLS says so in X-Forwarded-Proto.
+  const cookieFor = ({ protocol }: FastifyRequest) =>
+    tls || protocol === 'https'
+      ? { name: '__Host-sealgate', more: '; Secure' }
+      : { name: 'sealgate', more: '' };
+  const tokenOf = (request: FastifyRequest): string | null => {
+    for (const pair of (request.headers.cookie ?? '').split(';')) {
+      const [key, value] = pair.trim().split('=');
+      if (key === cookieFor(request).name && value) return value;
+    }
+    return null;
+  };
+  return {
+    tls,
+    tokenOf,
+    async callerOf(request) {
+      const token = tokenOf(request);
+      return token === null ? null : signIn.callerOf(token, request.headers[IDLE_HEADER] === undefined);
+    },
+    setToken(reply, token) {
+      const { name, more } = cookieFor(reply.request);
+      reply.header(
+        'set-cookie',
+        `${name}=${token ?? ''}; Path=/; HttpOnly; SameSite=Strict${more}${token === null ? '; Max-Age=0' : ''}`,
+      );
+    },
+  };
+}
+
+function socketEntrance(signIn: SignIn): Entrance {
+  return {
+    tls: false,
+    tokenOf: () => null,
+    async callerOf({ headers: { authorization, [SYSTEM_USER_HEADER]: user, [CODE_HEADER]: shown } }) {
+      if (authorization === undefined)
+        return typeof user === 'string'
+          ? { ...COMMAND_LINE, systemUser: user.slice(0, USER_CHARS_MAX) }
+          : COMMAND_LINE;
+      // RFC 7617 §2: the first colon ends the name.
+      const [, name = '', password = ''] =
+        /^([^:]*):(.*)$/s.exec(Buffer.from(authorization.replace(/^Basic /, ''), 'base64').toString()) ?? [];
+      const [run, code] = shown?.toString().split(' ') ?? [];
+      return signIn.callerBy(name, password, run && code ? { run, code } : null);
+    },
+    setToken: () => {},
+  };
+}

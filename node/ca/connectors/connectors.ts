@@ -1,7 +1,0 @@
-/** Which connector speaks which protocol. */
-import type { ExternalIssuer } from '#domain/certificates/external-issuers.ts';
-import { acme } from './acme.ts';
-import type { Connector } from './connector.ts';
-import { est } from './est.ts';
-
-export const CONNECTORS: Readonly<Record<ExternalIssuer['protocol'], Connector>> = { acme, est };

@@ -1,0 +1,74 @@
+/** Keys of the cluster that a removed gateway knows: one gateway replaces them, the others take the new ones. */
+import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
+import {
+  KEY_HOME_STREAM,
+  type KeyHomeState,
+  keyHomeDecider,
+  secretSeries,
+} from '#domain/cluster/key-home.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
+import { clusterKeyHolders } from '#node/pki/keys/cluster-key-holders.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { GatewaysProjection } from '#projections/gateways.ts';
+
+export interface KnownKeysPorts {
+  readonly log: Log;
+  readonly keys: Pick<KeysPort, 'replaceClusterKey' | 'refreshSecrets'>;
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+  readonly gateways: Pick<GatewaysProjection, 'removedKeyIsKnown'>;
+  file(): ClusterFile;
+  leads(job: string): Promise<boolean>;
+}
+
+type Formed = Extract<Cluster, { status: 'formed' }>;
+
+export class KnownKeys {
+  readonly #ports: KnownKeysPorts;
+  /** Of the cluster's secrets: how many removals they have outlived. */
+  #seriesTaken = 0;
+
+  constructor(ports: KnownKeysPorts) {
+    this.#ports = ports;
+  }
+
+  /** Rejects with the errors of the log, the engine and the keys; what could not be done is done at a later look. */
+  async look(cluster: Formed): Promise<void> {
+    await this.#replace(cluster);
+    await this.#takeNew(cluster);
+  }
+
+  /** A removed gateway knows the cluster key: the others get another one. */
+  async #replace({ members, removed }: Formed): Promise<void> {
+    const { gateways, keys, ledger } = this.#ports;
+    const file = this.#ports.file();
+    const last = removed.at(-1);
+    const mayDo = members.some(({ node }) => node === file.node) && gateways.removedKeyIsKnown;
+    if (!mayDo || last === undefined || !(await this.#ports.leads('key-replacement'))) return;
+    const replacement = `after-${removed.length}`;
+    const home = await this.#home();
+    const holders = clusterKeyHolders(members, home);
+    await keys.replaceClusterKey({ replacement, series: secretSeries(home, removed.length), holders });
+    const atMs = Date.now();
+    const meta = { requestId: `key-replacement|${replacement}`, actor: `node/${file.node}`, atMs };
+    const command = { type: 'RecordKeyRotation', rotation: replacement, at: atMs } as const;
+    const reason = `${last} was removed`;
+    await execute(ledger, clusterDecider, CLUSTER_STREAM, command, { ...meta, reason });
+    this.#ports.log.info({ replacement }, 'the cluster key was replaced');
+  }
+
+  /** Another gateway may have begun another series of them after a removal: mails are to be sealed to it. */
+  async #takeNew({ removed }: Formed): Promise<void> {
+    const { gateways, keys } = this.#ports;
+    if (gateways.removedKeyIsKnown || this.#seriesTaken === removed.length) return;
+    await keys.refreshSecrets({ series: secretSeries(await this.#home(), removed.length) });
+    this.#seriesTaken = removed.length;
+  }
+
+  async #home(): Promise<KeyHomeState> {
+    return foldStream(keyHomeDecider, await this.#ports.ledger.readStream(KEY_HOME_STREAM));
+  }
+}

@@ -1,0 +1,171 @@
+/**
+ * The log of a member of a cluster, as its file says it is:
+ *
+ *   removed ─────────────────────────────▶ frozen
+ *   a new generation is asked for ───────▶ frozen, until it has begun here
+ *   others know a newer generation ──────▶ adopted first; refused there: removed
+ *   otherwise ───────────────────────────▶ run-member.ts
+ */
+
+import { gatewayTls } from '#node/cluster/membership/authorities/node-certificates.ts';
+import {
+  type ClusterFile,
+  readClusterFile,
+  writeClusterFile,
+} from '#node/cluster/membership/cluster-file.ts';
+import { engineHasData } from '#node/cluster/membership/engine/own-engine.ts';
+import { adoptGeneration, moveLogAside } from '#node/cluster/membership/generation/adopt-generation.ts';
+import { beginGeneration } from '#node/cluster/membership/generation/begin-generation.ts';
+import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
+import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { keysClient } from '#node/pki/keys/client.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import type { RecoverRequest } from '#node/storage/ledger/cluster-administration.ts';
+import { ClusterError } from '#node/storage/ledger/cluster-error.ts';
+import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
+import type { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
+import type { OpenedLedger } from '#node/storage/ledger/log/opened-ledger.ts';
+import { foldLog } from './member-log.ts';
+import { type FrozenLedger, openFrozen } from './open-frozen.ts';
+import { runMember } from './run-member.ts';
+
+const AGAIN_MS = 5000; // What could not be done for a new generation is tried again.
+
+export async function openMember(
+  context: ProcessContext,
+  identity: LedgerIdentity,
+  file: ClusterFile,
+  reopen: () => void,
+): Promise<OpenedLedger> {
+  const { layout, log: told } = context;
+  moveLogAside(layout, file);
+  const client = peersOf(context);
+  const { ring, head } = await foldLog(layout.ledger, identity, file);
+  const openRemoved = async (removed: string): Promise<OpenedLedger> => {
+    writeClusterFile(layout, { ...file, removed });
+    return withClient(client, await openFrozen(context, identity, file, ring, ['fenced', removed]));
+  };
+  if (file.removed !== '')
+    return withClient(client, await openFrozen(context, identity, file, ring, ['fenced', file.removed]));
+  if (file.recovering && file.generation < file.recovering.generation) {
+    return openRecovering(context, identity, file, { ring, client, reopen });
+  }
+  const newer = file.pending ? null : await newerGeneration(client, file);
+  if (!newer) return runMember({ context, identity, file, ring, client, reopen });
+  if (newer === 'removed') return openRemoved('this gateway was removed from the cluster');
+  told.warn({ newer: newer.generation, own: file.generation }, 'the cluster has begun a newer generation');
+  const adopted = await adoptGeneration({ layout, client, head, file }, newer);
+  if (adopted === 'removed') {
+    return openRemoved(
+      `this gateway was removed with generation ${newer.generation} of the cluster; what it recorded since is kept here only`,
+    );
+  }
+  if (adopted) {
+    client.close();
+    return openMember(context, identity, adopted, reopen);
+  }
+  const waiting = `generation ${newer.generation} of the cluster has begun; its gateways cannot take this one in yet`;
+  const frozen = await openFrozen(context, identity, file, ring, ['fenced', waiting]);
+  const again = setTimeout(reopen, AGAIN_MS);
+  return withClient(client, {
+    ...frozen,
+    async close() {
+      clearTimeout(again);
+      await frozen.close();
+    },
+  });
+}
+
+/** By the file as it is now: members join while the log is open. */
+function peersOf({ layout }: ProcessContext): PeerClient {
+  const members = () => readClusterFile(layout)?.members ?? [];
+  return peerClient({
+    tls: () => gatewayTls(layout),
+    addressOf: (node) => members().find((member) => member.node === node)?.peerAddress || null,
+  });
+}
+
+function withClient(client: PeerClient, opened: OpenedLedger): OpenedLedger {
+  return {
+    ...opened,
+    async close() {
+      client.close();
+      await opened.close();
+    },
+  };
+}
+
+/** Frozen, with the new generation under way behind it; opened anew when it has begun. */
+async function openRecovering(
+  context: ProcessContext,
+  identity: LedgerIdentity,
+  file: ClusterFile,
+  { ring, client, reopen }: { ring: ClusterKeyRing; client: PeerClient; reopen: () => void },
+): Promise<OpenedLedger> {
+  const making = 'a new generation is being made';
+  const frozen = await openFrozen(context, identity, file, ring, ['no-quorum', making]);
+  const keys = keysClient(context.layout);
+  const stop = new AbortController();
+  // An attempt before a restart may have gone so far.
+  const votes = file.members.some(({ node, role }) => node === file.node && role === 'voter');
+  let isLate = votes && !engineHasData(context.layout, file.generation);
+  const running = begin(frozen);
+
+  function pointOfNoReturn(): void {
+    if (stop.signal.aborted) throw new Error('it was called off');
+    isLate = true;
+  }
+
+  async function callOff({ cancel }: RecoverRequest): Promise<void> {
+    if (!cancel) throw new ClusterError('no-quorum', 'a new generation is being made');
+    if (isLate) {
+      throw new ClusterError(
+        'refused',
+        'It is too late: the old engine has been set aside, the new one is started.',
+      );
+    }
+    stop.abort();
+    writeClusterFile(context.layout, { ...file, recovering: null });
+    reopen();
+  }
+
+  async function begin({ local, tell }: FrozenLedger): Promise<void> {
+    const { settings, layout, log } = context;
+    while (!stop.signal.aborted) {
+      try {
+        await beginGeneration({
+          ...{ settings, layout, log, keys, client, local, ring, file, tell, pointOfNoReturn },
+          signer: identity.signer,
+        });
+        reopen();
+        return;
+      } catch (error) {
+        const problem = (error as Error).message;
+        log.error({ problem }, 'the new generation has not begun yet');
+        tell(`a new generation is being made; it is tried again: ${problem}`);
+      }
+      await new Promise<void>((resolve) => {
+        const timer = setTimeout(resolve, AGAIN_MS);
+        stop.signal.addEventListener('abort', () => {
+          clearTimeout(timer);
+          resolve();
+        });
+      });
+    }
+  }
+
+  return withClient(client, {
+    ...frozen,
+    administration: {
+      ...frozen.administration,
+      recover: callOff,
+      details: async () => ({ ...(await frozen.administration.details()), mayCallOff: !isLate }),
+    },
+    async close() {
+      stop.abort();
+      keys.close();
+      await running;
+      await frozen.close();
+    },
+  });
+}

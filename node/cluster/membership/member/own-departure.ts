@@ -1,0 +1,92 @@
+/**
+ * This gateway was told to leave the cluster (domain/cluster/departure.ts). Its `peer` process sees that by itself and
+ * gives away the mails (node/cluster/shadow/drain.ts); here it is looked after: with nothing left the gateway takes itself out, as
+ * `remove` of any member does; when nothing moves it gives up and accepts mail again.
+ *
+ * All that counts is in the log and on disk: a restart goes on where it was, with another minute of patience.
+ */
+import { randomUUID } from 'node:crypto';
+import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
+import type { ClusterCommand } from '#domain/cluster/cluster-messages.ts';
+import type { Departure } from '#domain/cluster/departure.ts';
+import { type DrainState, isDrained } from '#node/cluster/shadow/drain-protocol.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { refusedBecause } from '#node/storage/ledger/cluster-error.ts';
+import { type Execution, execute } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+
+const STILL_MS = 60_000; // Longer than a first attempt at a next server that answers, and than a copy that is made anew.
+
+export interface OwnDeparturePorts {
+  /** Of this gateway. */
+  readonly node: string;
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+  readonly log: Log;
+  /** How far its mails are; null: `peer` does not answer. */
+  drained(): Promise<DrainState | null>;
+  nowMs(): number;
+}
+
+type Done = Execution<unknown, Cluster, string>;
+
+export class OwnDeparture {
+  readonly #ports: OwnDeparturePorts;
+  /** Of which departure the rest is known. */
+  #begun = 0;
+  /** When it was looked at last; another number of mails shows that something moves. */
+  #left = Number.POSITIVE_INFINITY;
+  #movedMs = 0;
+
+  constructor(ports: OwnDeparturePorts) {
+    this.#ports = ports;
+  }
+
+  /** Rejects with the errors of the log; what could not be done is done at a later look. */
+  async look(departure: Departure | null): Promise<void> {
+    const { node, drained } = this.#ports;
+    if (departure?.node !== node || departure.givenUp !== '') return;
+    if (departure.at !== this.#begun) this.#moved(Number.POSITIVE_INFINITY);
+    this.#begun = departure.at;
+    const state = await drained();
+    if (state === null || !state.draining) return this.#moved(Number.POSITIVE_INFINITY);
+    if (isDrained(state)) {
+      this.#moved(Number.POSITIVE_INFINITY); // Mails of a gateway that dies now may still become its own.
+      if (departure.aim === 'out') await this.#leave(departure);
+      return;
+    }
+    if (state.left !== this.#left) this.#moved(state.left);
+    else if (this.#ports.nowMs() - this.#movedMs > STILL_MS) await this.#giveUp(departure, stillText(state));
+  }
+
+  #moved(left: number): void {
+    this.#left = left;
+    this.#movedMs = this.#ports.nowMs();
+  }
+
+  async #leave({ node, at: begun }: Departure): Promise<void> {
+    const done = await this.#execute((at) => ({ type: 'CompleteDeparture', node, begun, at }));
+    // Others have gone since it was told to.
+    if (done.kind === 'refused')
+      await this.#giveUp({ node, at: begun }, refusedBecause(done.refusal).message);
+    else if (done.events.length > 0) this.#ports.log.warn({}, 'has left the cluster');
+  }
+
+  async #giveUp({ node, at: begun }: Pick<Departure, 'node' | 'at'>, why: string): Promise<void> {
+    await this.#execute((at) => ({ type: 'GiveUpDeparture', node, begun, why, at }));
+    this.#ports.log.warn({ why }, 'does not leave the cluster');
+  }
+
+  async #execute(command: (at: number) => ClusterCommand): Promise<Done> {
+    const { ledger, node } = this.#ports;
+    const stored = await ledger.readStream(CLUSTER_STREAM);
+    const reason = stored.findLast(({ kind }) => kind === 'DepartureBegun')?.reason ?? '';
+    const atMs = Date.now();
+    const meta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs };
+    return execute(ledger, clusterDecider, CLUSTER_STREAM, command(atMs), meta);
+  }
+}
+
+function stillText({ left, inLine, queued, held, waitsFor }: DrainState): string {
+  const why = waitsFor === '' ? '' : `; ${waitsFor}`;
+  return `${left} mails are left (${inLine} in the line, ${queued} queued, ${held} held)${why}, and nothing has moved for a minute`;
+}

@@ -1,0 +1,32 @@
+/** How other machines reach this gateway, from its settings (docs/configuration.md, `cluster`). */
+import type { MemberAddresses } from '#domain/cluster/cluster-messages.ts';
+import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
+import { bracketed } from '#node/platform/config/bracketed.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+
+/** What the certificates of a member must name. */
+export interface MemberHosts {
+  readonly node: string;
+  /** As other gateways, and as clients and members of the engine dial it. */
+  readonly peerHost: string;
+  readonly etcdHosts: readonly string[];
+}
+
+export function ownAddresses({ cluster }: Settings): MemberAddresses {
+  const { peer, etcd, site } = cluster;
+  const host = bracketed(etcd.advertiseHost ?? etcd.address);
+  return {
+    site,
+    peerAddress: peer.advertise ?? `${bracketed(peer.address)}:${peer.port}`,
+    etcdClient: `https://${host}:${etcd.clientPort}`,
+    etcdPeer: `https://${host}:${etcd.peerPort}`,
+  };
+}
+
+export function hostsOfMember(
+  node: string,
+  { peerAddress, etcdClient, etcdPeer }: MemberAddresses,
+): MemberHosts {
+  const etcdHosts = [etcdClient, etcdPeer].map((url) => splitAddress(url.slice('https://'.length))[0]);
+  return { node, peerHost: splitAddress(peerAddress)[0], etcdHosts: [...new Set(etcdHosts)] };
+}

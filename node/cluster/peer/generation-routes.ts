@@ -1,0 +1,37 @@
+/**
+ * `GET generation`: which one this gateway is in, and whether the gateway `?about=` was removed; told to anybody, so that a gateway which was removed meanwhile learns
+ * that it must not go on. `POST generation`: a member of an older one wants to go on in this one.
+ */
+import { readmitRequestSchema } from '#node/cluster/membership/readmit-protocol.ts';
+import { jsonAnswer, jsonBody, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
+
+const BODY_BYTES_MAX = 64 * 1024; // Four public keys.
+
+export function generationRoutes(cluster: Pick<ClusterClient, 'view' | 'readmit'>, log: Log): PeerRoute[] {
+  return [
+    {
+      method: 'GET',
+      prefix: 'generation',
+      open: true,
+      async handle({ query }) {
+        const { generation, self, former } = await cluster.view();
+        const removed = former.some(({ node }) => node === query.get('about'));
+        return jsonAnswer({ generation, node: self, removed });
+      },
+    },
+    {
+      method: 'POST',
+      prefix: 'generation',
+      async handle({ from, body }) {
+        const request = readmitRequestSchema.safeParse(await jsonBody(body, BODY_BYTES_MAX));
+        if (!request.success) return { status: 400 };
+        const readmission = await cluster.readmit(from, request.data);
+        if (readmission.kind === 'refused') return jsonAnswer(readmission, 503);
+        log.info({ member: from, onChain: readmission.onChain }, 'a member goes on in this generation');
+        return jsonAnswer({ answer: readmission.answer, onChain: readmission.onChain });
+      },
+    },
+  ];
+}

@@ -1,0 +1,109 @@
+/**
+ * Keys in hardware security modules (HSM) between gateways: `POST resident-key` has this gateway's `keys` do one operation, and
+ * `askResidentKey` asks others for one.
+ *
+ * Answers: 200 with what it gave, 409 with the `code` of a refusal. Neither depends on what a ciphertext holds.
+ */
+
+import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { jsonAnswer, type PeerRoute, wholeBody } from '#node/cluster/peer/link/peer-route.ts';
+import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
+import { type AskGateways, answerMs, type ResidentAnswer } from '#node/pki/keys/resident-port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { ipcClient } from '#node/platform/ipc/client.ts';
+import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
+import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
+
+const BODY_BYTES_MAX = 16 * 1024 * 1024; // A revocation list of 400,000 serials is signed.
+const UNDER_WAY_MAX = 256; // More than a module does in the time of an answer is refused at once.
+
+export interface ResidentKeyRoute {
+  readonly route: PeerRoute;
+  close(): void;
+}
+
+export function residentKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): ResidentKeyRoute {
+  const keys = ipcClient(layout.keysGatewaysSocket, tokenFileOf(layout.keysGatewaysSocket));
+  let underWay = 0;
+  return {
+    route: {
+      method: 'POST',
+      prefix: 'resident-key',
+      async handle({ from, body }) {
+        if (underWay >= UNDER_WAY_MAX) return jsonAnswer({ code: 'unavailable', message: 'too busy' }, 409);
+        underWay += 1;
+        try {
+          const octets = await wholeBody(body, BODY_BYTES_MAX);
+          const operation = octets && messageIn(octets);
+          if (!operation) return { status: 400 };
+          const answer = await keys.call<ResidentAnswer>('operateFor', { gateway: from, operation });
+          return { status: 200, body: encodeFrame({ answer }) };
+        } catch (error) {
+          const { code, message } = error as Error & { readonly code?: string };
+          return jsonAnswer({ code: code === 'disconnected' ? 'unavailable' : code, message }, 409);
+        } finally {
+          underWay -= 1;
+        }
+      },
+    },
+    close: () => keys.close(),
+  };
+}
+
+/** The other gateways of the cluster, never a removed one; first those that are known to run, since a dead one costs seconds. */
+export function gatewaysToAsk(
+  view: {
+    readonly self: string;
+    readonly members: readonly Pick<ClusterMember, 'node' | 'role' | 'alive'>[];
+  } | null,
+): string[] {
+  const others = view?.members.filter(({ node, role }) => node !== view.self && role !== 'witness') ?? [];
+  return others.toSorted((a, b) => Number(b.alive) - Number(a.alive)).map(({ node }) => node);
+}
+
+/**
+ * One after the other, until one has done it. `members`: all others. Rejects with KeysError: `unavailable` when none can now, else what
+ * is wrong with the request.
+ */
+export async function askResidentKey(
+  client: Pick<PeerClient, 'request'>,
+  members: readonly string[],
+  { gateways, operation }: AskGateways,
+): Promise<ResidentAnswer> {
+  const untilMs = performance.now() + answerMs(operation);
+  const asked = gateways === null ? members : members.filter((node) => gateways.includes(node));
+  const body = encodeFrame(operation);
+  const reasons: string[] = [];
+  let lacking = 0; // Modules that cannot do it with this key: another one may.
+  for (const [index, node] of asked.entries()) {
+    // One that hangs leaves time for the others.
+    const timeoutMs = Math.max(1, Math.round((untilMs - performance.now()) / (asked.length - index)));
+    try {
+      const answer = await client.request(node, { method: 'POST', path: '/resident-key', body, timeoutMs });
+      if (answer.status === 200) return (messageIn(answer.body) as { answer: ResidentAnswer }).answer;
+      const { code, message } = answer.status === 409 ? JSON.parse(answer.body.toString('utf8')) : {};
+      if (code === 'wrong-key-type') lacking += 1;
+      if (code === 'malformed' || lacking === asked.length) throw new KeysError(code, message);
+      reasons.push(`${node}: ${message ?? `status ${answer.status}`}`); // 404: an older version.
+    } catch (error) {
+      if (error instanceof KeysError) throw error;
+      reasons.push(`${node}: ${(error as Error).message}`);
+    }
+  }
+  const tried = reasons.length === 0 ? IN_NO_TOKEN : reasons.join('; ');
+  throw new KeysError('unavailable', `the key is in the HSM of another gateway: ${tried}`);
+}
+
+/** Null for what is no frame. */
+function messageIn(octets: Buffer): unknown {
+  let found: unknown = null;
+  try {
+    frameReader((message) => {
+      found = message;
+    })(octets);
+  } catch {
+    return null;
+  }
+  return found;
+}

@@ -1,0 +1,176 @@
+/**
+ * Makes copies of another gateway's mails own mails: noted as adopted, then moved into the spool of the mail line, under
+ * the same name. What is derived from a mail is named by its spool id, so it is the same as the owner would have made.
+ *
+ * Only the gateway that has the owner's spool decides (takeover.ts): another holder asks it for a grant. A crash in
+ * between is harmless: noted mails still lie among the copies and are moved by the next look; a moved one is a spooled
+ * mail like any other.
+ */
+
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { FolderSync } from '#node/storage/spool/folder-sync.ts';
+import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
+import type { CopyStore } from './copy-store.ts';
+import { writeDone } from './done-recipients.ts';
+import type { Admission } from './leftovers.ts';
+import type { OperatorActs } from './operator-acts.ts';
+import type { OwnerNotes } from './owner-notes.ts';
+import type { Progress } from './shadow-protocol.ts';
+import type { SpoolStand } from './takeover.ts';
+
+const AT_ONCE = 200; // Mails between two syncs.
+const ADMIT_TRIES = 25; // Of a handover; with the pauses, half of the time that the owner waits for its answer.
+const ADMIT_PAUSE_MS = 100;
+
+export interface Grant {
+  /** The asking holder adopts these. */
+  readonly granted: readonly string[];
+  /** These are with another gateway; the copies are void. */
+  readonly taken: readonly string[];
+}
+
+export interface AdoptionPorts {
+  readonly layout: Layout;
+  readonly self: () => string;
+  readonly store: CopyStore;
+  readonly notesOf: (owner: string) => OwnerNotes;
+  /** Asks the gateway that has the owner's spool; null: no answer. */
+  readonly askGrant: (
+    claimant: string,
+    owner: string,
+    epoch: number,
+    ids: readonly string[],
+    copyEpoch: number,
+  ) => Promise<Grant | null>;
+  readonly admit: (ids: readonly string[]) => Promise<Admission>;
+  readonly actsOn: (id: string) => Promise<OperatorActs>;
+  /** They are own mails from now on, without a copy. Said before the line sees them, which is quick to be done with one. */
+  readonly onAdopting: (mails: readonly Progress[]) => void;
+  readonly log: Log;
+}
+
+export interface Adoption {
+  /** What is held of this epoch, as far as it is this gateway's to adopt. */
+  adopt(owner: string, epoch: number, stand: SpoolStand): Promise<void>;
+  /** These alone, of whatever epoch; gives those that are this gateway's now. */
+  take(owner: string, ids: readonly string[]): Promise<string[]>;
+  close(): Promise<void>;
+}
+
+export function adoption(ports: AdoptionPorts): Adoption {
+  const { layout, store, notesOf, log } = ports;
+  let ready: Promise<FolderSync> | null = null;
+  let last: Promise<unknown> = Promise.resolve();
+
+  /** One at a time: a repeated request must not move a message that is being moved. */
+  function serially<T>(run: () => Promise<T>): Promise<T> {
+    const result = last.then(run);
+    last = result.catch(() => {});
+    return result;
+  }
+
+  const heldOf = (owner: string, epoch: number): ReadonlySet<string> =>
+    store.epochsOf(owner).find((one) => one.epoch === epoch)?.ids ?? new Set();
+
+  /** Returns how many were moved; the others keep their copies. */
+  async function moveAdmitted(
+    owner: string,
+    epoch: number,
+    ids: readonly string[],
+    claim: number,
+  ): Promise<number> {
+    const admission = await ports.admit(ids);
+    const held = heldOf(owner, epoch);
+    const owned = admission.owned.filter((id) => held.has(id));
+    await notesOf(owner).noteAdopted(owned, claim, ports.self());
+    await store.discard(owner, owned);
+    const admitted = admission.ready.filter((id) => held.has(id));
+    await move(owner, epoch, admitted.sort(), claim); // Oldest first: the ids begin with the time.
+    return admitted.length;
+  }
+
+  async function move(owner: string, epoch: number, ids: readonly string[], claim: number): Promise<void> {
+    const notes = notesOf(owner);
+    mkdirSync(layout.spoolReady, { recursive: true, mode: FOLDER_MODE });
+    ready ??= FolderSync.open(layout.spoolReady);
+    for (let at = 0; at < ids.length; at += AT_ONCE) {
+      const batch = ids.slice(at, at + AT_ONCE);
+      await notes.noteAdopted(batch, claim, ports.self());
+      const acts = await Promise.all(batch.map(ports.actsOn));
+      const mails = batch.map((spoolId, n): Progress => {
+        const { recipients = [], left = [] } = notes.progressOf(spoolId) ?? {};
+        const { deleted, deletedQueueIds, released } = acts[n]!;
+        return {
+          spoolId,
+          recipients: [...recipients, ...deleted],
+          left: [...left, ...deletedQueueIds, ...released],
+        };
+      });
+      ports.onAdopting(mails);
+      for (const [n, mail] of mails.entries()) {
+        const { bounced } = acts[n]!;
+        if (mail.recipients.length + mail.left.length + bounced.length > 0) writeDone(layout, mail, bounced);
+        store.moveOut(
+          owner,
+          epoch,
+          mail.spoolId,
+          join(layout.spoolReady, `${mail.spoolId}${SPOOL_FILE_SUFFIX}`),
+        );
+      }
+      await (await ready).sync();
+      await store.syncMoves(owner, epoch);
+      notes.forgetProgress(batch);
+    }
+  }
+
+  /** The copies of this epoch that are this gateway's now; the others' copies are removed. */
+  async function decided(owner: string, epoch: number, stand: SpoolStand): Promise<readonly string[]> {
+    const held = [...heldOf(owner, epoch)];
+    const notes = notesOf(owner);
+    const own = held.filter((id) => notes.adopterOf(id) === ports.self());
+    const open = held.filter((id) => notes.adopterOf(id) === null);
+    if (open.length === 0 || stand.owner === owner) return own;
+    if (stand.owner === ports.self()) return [...own, ...open];
+    const grant = await ports.askGrant(stand.owner, owner, stand.epoch, open, epoch);
+    if (grant === null) return own;
+    await store.discard(owner, grant.taken);
+    return [...own, ...grant.granted];
+  }
+
+  return {
+    async adopt(owner, epoch, stand) {
+      const ids = await decided(owner, epoch, stand);
+      if (ids.length === 0) return;
+      const mails = await serially(() => moveAdmitted(owner, epoch, ids, stand.epoch));
+      if (mails > 0) log.warn({ owner, epoch, mails }, 'mails of another gateway adopted');
+    },
+    take: (owner, ids) =>
+      serially(async () => {
+        for (const { epoch, ids: held } of store.epochsOf(owner)) {
+          for (let tries = 0; tries < ADMIT_TRIES && ids.some((id) => held.has(id)); tries++) {
+            if (tries > 0) await wait(ADMIT_PAUSE_MS);
+            await moveAdmitted(
+              owner,
+              epoch,
+              ids.filter((id) => held.has(id)),
+              epoch,
+            );
+          }
+        }
+        // Includes those of an earlier request whose answer was lost.
+        const taken = ids.filter((id) => notesOf(owner).adopterOf(id) === ports.self());
+        const isMoved = store.epochsOf(owner).every((one) => !taken.some((id) => one.ids.has(id)));
+        if (!isMoved) throw new Error('adopted messages cannot enter the spool yet');
+        return taken;
+      }),
+    async close() {
+      await last;
+      await (await ready)?.close();
+    },
+  };
+}

@@ -1,0 +1,138 @@
+/**
+ * Brings copies to a holder. Small ones that come while a request is under way go together in the next: a request costs
+ * both gateways more than the octets of a small mail, and the holder syncs its folder once for all of them.
+ *
+ * Shape:  one copy → the answer that `PUT shadow/<spoolId>` has for it (shadow-protocol.ts), however it went.
+ * Time:   a copy waits for nothing when no request is under way, otherwise for GATHER_MS at most.
+ * Errors: those of the client, for all that went together.
+ */
+import type { Readable } from 'node:stream';
+import type { PeerClient, PeerResponse } from '#node/cluster/peer/link/peer-client.ts';
+import {
+  COPIES_BYTES_MAX,
+  COPIES_HEADER,
+  COPIES_MAX,
+  EPOCH_HEADER,
+  OWNED_HEADER,
+  SIZE_HEADER,
+  STATUSES_HEADER,
+} from './shadow-protocol.ts';
+import { COPY_BYTES_PER_MS, GATHER_MS, HOLDER_MS } from './timing.ts';
+
+export interface CopyRequest {
+  readonly node: string;
+  readonly epoch: number;
+  readonly spoolId: string;
+  readonly sizeBytes: number;
+  readonly body: Uint8Array | Readable;
+  readonly timeoutMs: number;
+  /** The message was accepted earlier, and no other gateway can have adopted it since it came here. */
+  readonly isOwned?: boolean;
+}
+
+export type CopyResponse = Pick<PeerResponse, 'status' | 'body'>;
+
+interface Waiting {
+  readonly copy: CopyRequest;
+  readonly bytes: Uint8Array;
+  resolve(answer: CopyResponse | Promise<CopyResponse>): void;
+}
+
+/** To one holder under one epoch. */
+interface Line {
+  waiting: Waiting[];
+  waitingBytes: number;
+  underWay: number;
+  cancel: (() => void) | null;
+}
+
+const OLDER_MS = 60_000; // A holder of a release that takes copies one by one is asked so for this long.
+
+export function copyRequests(
+  client: Pick<PeerClient, 'request'>,
+): (copy: CopyRequest) => Promise<CopyResponse> {
+  const lines = new Map<string, Line>();
+  const olderUntilMs = new Map<string, number>();
+
+  function alone({
+    node,
+    epoch,
+    spoolId,
+    sizeBytes,
+    body,
+    timeoutMs,
+    isOwned,
+  }: CopyRequest): Promise<CopyResponse> {
+    const headers = {
+      [EPOCH_HEADER]: String(epoch),
+      [SIZE_HEADER]: String(sizeBytes),
+      ...(isOwned && { [OWNED_HEADER]: '1' }),
+    };
+    return client.request(node, { method: 'PUT', path: `/shadow/${spoolId}`, headers, body, timeoutMs });
+  }
+
+  /** In their order. */
+  async function together(group: readonly Waiting[]): Promise<(CopyResponse | Promise<CopyResponse>)[]> {
+    const { node, epoch } = group[0]!.copy;
+    const body = Buffer.concat(group.map(({ bytes }) => bytes));
+    const copies = group.map(({ copy, bytes }) => `${copy.spoolId} ${bytes.length}`).join(',');
+    const answer = await client.request(node, {
+      method: 'POST',
+      path: '/shadow/copies',
+      headers: { [EPOCH_HEADER]: String(epoch), [COPIES_HEADER]: copies },
+      body,
+      timeoutMs: HOLDER_MS + Math.ceil(body.length / COPY_BYTES_PER_MS),
+    });
+    if (answer.status === 404) {
+      olderUntilMs.set(node, performance.now() + OLDER_MS);
+      return group.map(({ copy }) => alone(copy));
+    }
+    if (answer.status !== 204) return group.map(() => answer);
+    const statuses = (answer.headers[STATUSES_HEADER] ?? '').split(',').map(Number);
+    // 500 is a fault there: the copy may be held or not.
+    return group.map((_, n) => ({ status: statuses[n] || 500, body: answer.body }));
+  }
+
+  function send(key: string, line: Line): void {
+    const group = line.waiting;
+    line.cancel?.();
+    Object.assign(line, { waiting: [], waitingBytes: 0, cancel: null });
+    line.underWay += 1;
+    const answers = group.length === 1 ? alone(group[0]!.copy).then((one) => [one]) : together(group);
+    for (const [n, { resolve }] of group.entries()) resolve(answers.then((all) => all[n]!));
+    const ended = (): void => {
+      line.underWay -= 1;
+      if (line.waiting.length > 0) send(key, line);
+      else if (line.underWay === 0) lines.delete(key);
+    };
+    answers.then(ended, ended);
+  }
+
+  function plan(key: string, line: Line): void {
+    if (line.underWay > 0) {
+      const timer = setTimeout(send, GATHER_MS, key, line);
+      line.cancel = () => clearTimeout(timer);
+    } else {
+      const immediate = setImmediate(send, key, line); // Behind what this turn still brings.
+      line.cancel = () => clearImmediate(immediate);
+    }
+  }
+
+  return (copy) => {
+    const { node, epoch, body: bytes, sizeBytes, timeoutMs } = copy;
+    const isOlder = performance.now() < (olderUntilMs.get(node) ?? 0);
+    const isSmall =
+      bytes instanceof Uint8Array && bytes.length === sizeBytes && sizeBytes <= COPIES_BYTES_MAX;
+    if (!isSmall || isOlder || copy.isOwned || timeoutMs < HOLDER_MS) return alone(copy);
+    const key = `${node} ${epoch}`;
+    const line = lines.get(key) ?? { waiting: [], waitingBytes: 0, underWay: 0, cancel: null };
+    lines.set(key, line);
+    if (line.waiting.length === COPIES_MAX || line.waitingBytes + sizeBytes > COPIES_BYTES_MAX)
+      send(key, line);
+    return new Promise((resolve) => {
+      line.waiting.push({ copy, bytes, resolve });
+      line.waitingBytes += sizeBytes;
+      if (line.cancel === null) plan(key, line);
+    });
+  };
+}

@@ -1,0 +1,275 @@
+/**
+ * What the owners of mails may ask of the holder of their copies (shadow-protocol.ts).
+ *
+ * The asking gateway is the one its certificate names; it reaches its own copies only. What it asks under an epoch that
+ * is over is refused with 409 and who has taken over.
+ */
+import type { Readable } from 'node:stream';
+import type { z } from 'zod';
+import {
+  jsonAnswer,
+  type PeerAnswer,
+  type PeerRequest,
+  type PeerRoute,
+  wholeBody,
+} from '#node/cluster/peer/link/peer-route.ts';
+import { isSpoolId } from '#node/storage/spool/spool-id.ts';
+import type { Adoption } from './adoption.ts';
+import { type CopyBody, CopyError, type CopyStore } from './copy-store.ts';
+import type { OwnerNotes } from './owner-notes.ts';
+import type { Promises } from './promises.ts';
+import {
+  adoptedSchema,
+  BODY_BYTES_MAX,
+  COPIES_BYTES_MAX,
+  COPIES_HEADER,
+  COPIES_MAX,
+  discardSchema,
+  EPOCH_HEADER,
+  grantSchema,
+  heldSchema,
+  notClaimedSchema,
+  OWNED_HEADER,
+  progressBodySchema,
+  SIZE_HEADER,
+  STATUSES_HEADER,
+  STILL_HERE,
+  takenOverSchema,
+  takeSchema,
+} from './shadow-protocol.ts';
+import type { Takeover } from './takeover.ts';
+
+export interface CopyRoutesPorts {
+  readonly self: () => string;
+  readonly store: CopyStore;
+  readonly notesOf: (owner: string) => OwnerNotes;
+  readonly takeover: Takeover;
+  readonly promises: Promises;
+  readonly adoption: Pick<Adoption, 'take'>;
+  /** The message is in this gateway's own spool, or it is still open whether it is. */
+  readonly isHere: (id: string) => boolean;
+  /** This gateway owns the message and has not finished it. */
+  readonly owns: (id: string) => boolean;
+  /** Another gateway was restored from a backup, so it has lost copies of this one's messages. */
+  readonly onRestored: () => void;
+}
+
+const NO_CONTENT: PeerAnswer = { status: 204 };
+
+export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
+  const { store, notesOf, takeover, promises, adoption } = ports;
+
+  function refusal(owner: string, epoch: number): PeerAnswer | null {
+    const stand = takeover.refusalOf(owner, epoch);
+    return stand === null ? null : jsonAnswer(stand, 409);
+  }
+
+  async function put(request: PeerRequest): Promise<PeerAnswer> {
+    const [id = ''] = request.path;
+    const epoch = numberIn(request, EPOCH_HEADER);
+    const sizeBytes = numberIn(request, SIZE_HEADER);
+    if (!isSpoolId(id) || epoch === null || sizeBytes === null) return { status: 400 };
+    const refused = refusal(request.from, epoch);
+    if (refused !== null) return refused;
+    if (request.headers[OWNED_HEADER] === '1' && !ports.isHere(id)) await notesOf(request.from).noteBack(id);
+    return { status: await hold(request.from, epoch, id, request.body, sizeBytes) };
+  }
+
+  async function putAll(request: PeerRequest): Promise<PeerAnswer> {
+    const epoch = numberIn(request, EPOCH_HEADER);
+    const copies = copiesIn(request);
+    if (epoch === null || copies === null) return { status: 400 };
+    const refused = refusal(request.from, epoch);
+    if (refused !== null) return refused;
+    const totalBytes = copies.at(-1)!.end;
+    const whole = wholeBody(request.body, totalBytes).catch(() => null);
+    const holding = copies.map(({ id, start, end }) => {
+      const bytes = whole.then((all) => (all?.length === totalBytes ? all.subarray(start, end) : null));
+      return hold(request.from, epoch, id, bytes, end - start);
+    });
+    return { status: 204, headers: { [STATUSES_HEADER]: (await Promise.all(holding)).join(',') } };
+  }
+
+  /** The status of one copy. */
+  async function hold(
+    owner: string,
+    epoch: number,
+    id: string,
+    body: CopyBody,
+    size: number,
+  ): Promise<number> {
+    if (ports.isHere(id) || notesOf(owner).adopterOf(id) === ports.self()) return STILL_HERE;
+    try {
+      await store.put(owner, epoch, id, body, size);
+    } catch (error) {
+      if (!(error instanceof CopyError)) throw error;
+      return error.code === 'full' ? 507 : 400;
+    }
+    return 204;
+  }
+
+  /** Owners that are back and have asked what was adopted, with their epoch then: nothing more is granted of theirs. */
+  const askedUnder = new Map<string, number>();
+
+  /**
+   * An owner that comes back asks: what is here below its new epoch is adopted, if not yet then soon. Noted before it is
+   * said, since the owner drops those mails.
+   */
+  async function adoptedOf(
+    owner: string,
+    { since, epoch, ids }: z.infer<typeof adoptedSchema>,
+  ): Promise<PeerAnswer> {
+    const notes = notesOf(owner);
+    askedUnder.set(owner, epoch);
+    const held = new Set<string>();
+    for (const one of store.epochsOf(owner)) if (one.epoch < epoch) for (const id of one.ids) held.add(id);
+    const open = ids.filter((id) => held.has(id));
+    await notes.noteAdopted(open, epoch, ports.self());
+    const adopted = notes.adoptedSince(since, ids);
+    const byNode = Map.groupBy(adopted, (id) => notes.adopterOf(id) ?? '');
+    byNode.delete(ports.self());
+    const granted = [...byNode].map(([node, its]) => ({ node, ids: its }));
+    return jsonAnswer({ ids: adopted, claimants: notes.claimantsSince(since), granted });
+  }
+
+  /** 503: this gateway has not the say about these mails, or not any more. */
+  async function grantTo(
+    holder: string,
+    { of, epoch, ids }: z.infer<typeof grantSchema>,
+    copyEpoch: number,
+  ): Promise<PeerAnswer> {
+    const stand = takeover.standOf(of);
+    const isMine = stand !== null && stand.owner === ports.self() && stand.epoch === epoch;
+    if (!isMine || (askedUnder.get(of) ?? 0) > epoch) return { status: 503 };
+    const notes = notesOf(of);
+    const held = new Set<string>();
+    for (const one of store.epochsOf(of)) for (const id of one.ids) held.add(id);
+    const granted = ids.filter(
+      (id) => !held.has(id) && (notes.adopterOf(id, copyEpoch) ?? holder) === holder,
+    );
+    await notes.noteAdopted(granted, epoch, holder, copyEpoch);
+    const given = new Set(granted);
+    return jsonAnswer({ granted, taken: ids.filter((id) => !given.has(id)) });
+  }
+
+  /** 503 until the takeover has dealt with all copies of these messages here. */
+  async function takenOver({ of, since, ids }: z.infer<typeof takenOverSchema>): Promise<PeerAnswer> {
+    const isHeld = (id: string): boolean => store.epochsOf(of).some((one) => one.ids.has(id));
+    if (ids.some(isHeld)) return { status: 503 };
+    // The gateway that took a message over first may have been removed since, with its notes.
+    const taken = ids.filter((id) => notesOf(of).adopterOf(id, since) !== null || ports.owns(id));
+    return jsonAnswer({ taken });
+  }
+
+  /** The owner is back under this epoch and at rest: what it was not told to be adopted here is its own, or done. */
+  async function dropVoid(owner: string, epoch: number): Promise<void> {
+    const notes = notesOf(owner);
+    for (const one of store.epochsOf(owner)) {
+      if (one.epoch >= epoch) continue;
+      await store.discard(
+        owner,
+        [...one.ids].filter((id) => notes.adopterOf(id) === null),
+      );
+    }
+  }
+
+  const POSTS: Record<string, (request: PeerRequest) => Promise<PeerAnswer>> = {
+    copies: putAll,
+    discard: (request) =>
+      answered(request, discardSchema, async ({ epoch, ids }) => {
+        const refused = refusal(request.from, epoch);
+        if (refused !== null) return refused;
+        const notes = notesOf(request.from);
+        // Asked for before a takeover, and told behind it: what this gateway has adopted is not the owner's any more.
+        const its = ids.filter((id) => notes.adopterOf(id) !== ports.self());
+        await store.discard(request.from, its);
+        notes.forgetProgress(its);
+        return NO_CONTENT;
+      }),
+    progress: (request) =>
+      answered(request, progressBodySchema, async ({ epoch, progress }) => {
+        const refused = refusal(request.from, epoch);
+        if (refused !== null) return refused;
+        await notesOf(request.from).addProgress(progress);
+        return NO_CONTENT;
+      }),
+    held: (request) =>
+      answered(request, heldSchema, async ({ epoch }) => {
+        const refused = refusal(request.from, epoch);
+        if (refused !== null) return refused;
+        if (request.path[1] === 'all') {
+          ports.onRestored();
+          return jsonAnswer({ ids: store.epochsOf(request.from).flatMap(({ ids }) => [...ids]) });
+        }
+        await dropVoid(request.from, epoch);
+        const held = store.epochsOf(request.from).find((one) => one.epoch === epoch);
+        return jsonAnswer({ ids: [...(held?.ids ?? [])] });
+      }),
+    'not-claimed': (request) =>
+      answered(request, notClaimedSchema, async ({ epoch, forMs }) => {
+        const refused = refusal(request.from, epoch);
+        if (refused !== null) return refused;
+        if (takeover.isClaiming(request.from)) return jsonAnswer({ promised: false });
+        promises.give(request.from, forMs);
+        return jsonAnswer({ promised: true });
+      }),
+    adopted: (request) => answered(request, adoptedSchema, (asked) => adoptedOf(request.from, asked)),
+    grant: (request) =>
+      answered(request, grantSchema, (asked) => grantTo(request.from, asked, Number(request.path[1]) || -1)),
+    'taken-over': (request) => answered(request, takenOverSchema, takenOver),
+    take: (request) =>
+      answered(request, takeSchema, async ({ epoch, ids }) => {
+        const refused = refusal(request.from, epoch);
+        if (refused !== null) return refused;
+        return jsonAnswer({ taken: await adoption.take(request.from, ids) });
+      }),
+  };
+
+  return [
+    { method: 'PUT', prefix: 'shadow', handle: put },
+    {
+      method: 'POST',
+      prefix: 'shadow',
+      handle: async (request) => {
+        const [what = ''] = request.path;
+        const post = Object.hasOwn(POSTS, what) ? POSTS[what] : undefined;
+        return post ? post(request) : { status: 404 };
+      },
+    },
+  ];
+}
+
+function numberIn({ headers }: PeerRequest, name: string): number | null {
+  const text = headers[name];
+  return typeof text === 'string' && /^\d{1,15}$/.test(text) ? Number(text) : null;
+}
+
+/** Where each lies in the body; null when the header is not a list of copies within the limits. */
+function copiesIn({ headers }: PeerRequest): { id: string; start: number; end: number }[] | null {
+  const copies = [];
+  let start = 0;
+  for (const told of String(headers[COPIES_HEADER]).split(',')) {
+    const [, id = '', size = ''] = /^(\S+) (\d{1,7})$/.exec(told) ?? [];
+    if (!isSpoolId(id)) return null;
+    copies.push({ id, start, end: start + Number(size) });
+    start += Number(size);
+  }
+  return copies.length <= COPIES_MAX && start <= COPIES_BYTES_MAX ? copies : null;
+}
+
+async function answered<T>(
+  { body }: { body: Readable },
+  schema: z.ZodType<T>,
+  answer: (asked: T) => Promise<PeerAnswer>,
+): Promise<PeerAnswer> {
+  const bytes = await wholeBody(body, BODY_BYTES_MAX);
+  if (bytes === null) return { status: 413 };
+  let value: unknown;
+  try {
+    value = JSON.parse(bytes.toString('utf8'));
+  } catch {
+    return { status: 400 };
+  }
+  const asked = schema.safeParse(value);
+  return asked.success ? answer(asked.data) : { status: 400 };
+}

@@ -1,0 +1,129 @@
+/**
+ * Whether a queued mail may begin to leave now: the gate of `send`.
+ *
+ * Open until the time that `peer` last told (fence-file.ts). Beyond it, and for mails of before a takeover, `peer` is
+ * asked for each mail. When the fence has been closed for the time of grace, counted only while this process runs and
+ * looks, mails leave all the same and are counted: late is worse than twice. A mail of before a takeover has no grace.
+ * On a gateway of its own there is no file, and the gate is open.
+ */
+import type { Log } from '#node/platform/runtime/log.ts';
+import { bootId, type Extension, readFence, type WrittenFence } from './fence-file.ts';
+import type { Verdict } from './local-wire.ts';
+import type { NewsClient } from './news-client.ts';
+
+const LOOK_MS = 500; // An open fence is looked at so often: it names its own end, which nothing makes come earlier.
+const LOOK_CLOSED_MS = 100;
+const STEP_MS_MAX = 1000; // A process that was stopped for a minute has not waited for a minute.
+const ASKED_AGAIN_MS = 1000;
+const GO_MS = 2000; // Then the mail can have been taken over. Less than the margin before the end of a lease.
+const ASK_IDS_MAX = 5000;
+
+export interface DeliveryFence {
+  /**
+   * `wait`: not now; asked again by and by. `drop`: another gateway has it. `doubtful`: go, and count it: another gateway
+   * may send it, too. Cheap.
+   */
+  verdict(spoolId: string): Verdict | 'doubtful';
+  /** The message comes back to this gateway: an earlier `drop` is void. */
+  forget(spoolId: string): void;
+  /** A doubtful one leaves. */
+  countDoubtful(): void;
+  /** Now and then; true when something may have changed to the better. */
+  tick(): boolean;
+}
+
+export interface DeliveryFencePorts {
+  readonly path: string;
+  readonly news: Pick<NewsClient, 'verdicts' | 'extension' | 'tellDoubtful'>;
+  readonly nowNs: () => bigint;
+  readonly log: Log;
+}
+
+export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
+  const { path, news, nowNs, log } = ports;
+  let knownBoot: string | null = null;
+  const boot = (): string => {
+    knownBoot ??= bootId();
+    return knownBoot;
+  };
+  let fence: WrittenFence | null = null;
+  let extension: Extension | null = null;
+  let extending = false;
+  let lookedMs = Number.NEGATIVE_INFINITY;
+  let failing = false;
+  const answers = new Map<string, { verdict: Verdict; atMs: number }>();
+  const wanted = new Set<string>();
+  let asking = false;
+  let closedMs = 0;
+  let tickedMs = performance.now();
+
+  function isInTime(): boolean {
+    if (fence === null || nowNs() < fence.openUntilNs) return true;
+    return extension?.edition === fence.edition && nowNs() < extension.openUntilNs;
+  }
+
+  async function extend(): Promise<void> {
+    extending = true;
+    extension = (await news.extension()) ?? extension;
+    extending = false;
+  }
+
+  function look(): void {
+    const nowMs = performance.now();
+    if (nowMs - lookedMs < (isInTime() ? LOOK_MS : LOOK_CLOSED_MS)) return;
+    lookedMs = nowMs;
+    try {
+      fence = readFence(path, boot);
+      failing = false;
+      if (fence !== null && !extending) void extend();
+    } catch (error) {
+      if (!failing) log.error({ error: (error as Error).message }, 'fence cannot be read, mails wait');
+      failing = true;
+    }
+  }
+
+  function asked(spoolId: string): Verdict {
+    const known = answers.get(spoolId);
+    if (known?.verdict === 'drop') return 'drop';
+    const ageMs = performance.now() - (known?.atMs ?? Number.NEGATIVE_INFINITY);
+    if (known?.verdict === 'go' && ageMs < GO_MS) return 'go';
+    if (ageMs >= ASKED_AGAIN_MS) wanted.add(spoolId);
+    return 'wait';
+  }
+
+  async function ask(): Promise<void> {
+    asking = true;
+    const ids = [...wanted].slice(0, ASK_IDS_MAX);
+    for (const id of ids) wanted.delete(id);
+    const verdicts = await news.verdicts(ids);
+    const atMs = performance.now();
+    for (const [n, id] of ids.entries()) answers.set(id, { verdict: verdicts?.[n] ?? 'wait', atMs });
+    asking = false;
+  }
+
+  look(); // The first extension is there before the first mail.
+  return {
+    verdict(spoolId) {
+      look();
+      if (failing) return 'wait';
+      if (fence === null) return 'go';
+      if (fence.askUnless !== '' && !spoolId.startsWith(fence.askUnless)) return asked(spoolId);
+      if (isInTime()) return 'go';
+      const verdict = asked(spoolId);
+      return verdict === 'wait' && closedMs >= fence.graceMs ? 'doubtful' : verdict;
+    },
+    forget: (spoolId) => void answers.delete(spoolId),
+    countDoubtful: () => news.tellDoubtful(1),
+    tick() {
+      look();
+      const nowMs = performance.now();
+      const stepMs = Math.min(nowMs - tickedMs, STEP_MS_MAX);
+      tickedMs = nowMs;
+      const isOpen = !failing && isInTime();
+      closedMs = isOpen ? 0 : closedMs + stepMs;
+      if (isOpen && (fence === null || fence.askUnless === '')) answers.clear();
+      if (wanted.size > 0 && !asking) void ask();
+      return isOpen || answers.size > 0;
+    },
+  };
+}

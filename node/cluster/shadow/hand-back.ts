@@ -1,0 +1,40 @@
+/**
+ * Prepares the data folder of a removed gateway that joins again under a new node id.
+ *
+ * Its messages stay where they are. They neither leave nor get a copy until every other gateway has said which of them it
+ * took over (own-spool.ts). Running this twice changes nothing, because a join can be repeated after a crash.
+ */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { readHanding } from './drain.ts';
+import { ownMails } from './own-mails.ts';
+import { readOwnState, writeOwnState } from './own-state.ts';
+
+/** Returns the number of undelivered messages in the folder. */
+export async function prepareHandBack(layout: Layout, formerNode: string): Promise<number> {
+  const pathOf = (name: string): string => join(layout.shadow, name);
+  const { live } = await ownMails(layout);
+  const state = readOwnState(pathOf('own.json'));
+  const { dropped = [], former = [] } = state ?? {};
+  for (const { id } of dropped) live.delete(id);
+  if (!former.some(({ node }) => node === formerNode)) {
+    const since = state?.returning?.since ?? state?.epoch ?? 0;
+    // A handover is recorded under the owner's own epoch, a takeover under a later one.
+    const handing = readHanding(pathOf('handing.json'))?.ids ?? [];
+    const spools = [
+      { node: formerNode, since, ids: [...live] },
+      { node: formerNode, since: Math.max(0, since - 1), ids: handing },
+    ].filter(({ ids }) => ids.length > 0);
+    writeOwnState(pathOf('own.json'), {
+      v: 1,
+      epoch: 1,
+      returning: null,
+      dropped,
+      former: [...former, ...spools],
+    });
+  }
+  for (const name of ['handing.json', 'draining', 'grants.json', 'restored.json'])
+    rmSync(pathOf(name), { force: true });
+  return live.size;
+}

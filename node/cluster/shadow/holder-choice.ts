@@ -1,0 +1,37 @@
+/**
+ * Which gateways to ask to hold a copy, best first. Pure.
+ *
+ * Another site goes first. Among equals the order is that of a hash of both names, so that each gateway has one steady
+ * holder, and the many owners of a cluster have different ones. Who failed lately, or is about to leave with the
+ * copy, comes last, not never.
+ */
+import { hash } from 'node:crypto';
+import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
+
+export function holdersFor(view: ClusterView, isResting: (node: string) => boolean): string[] {
+  const { departure } = view;
+  const leaving = departure?.givenUp === '' ? departure.node : null;
+  const own = view.members.find((member) => member.node === view.self);
+  return view.members
+    .filter(({ node, alive, role }) => node !== view.self && alive && role !== 'witness')
+    .map(({ node, site }) => ({
+      node,
+      rank: [
+        Number(isResting(node) || node === leaving),
+        Number(site === (own?.site ?? '')),
+        hash('sha256', `${view.self} ${node}`),
+      ] as const,
+    }))
+    .sort((a, b) => a.rank[0] - b.rank[0] || a.rank[1] - b.rank[1] || (a.rank[2] < b.rank[2] ? -1 : 1))
+    .map(({ node }) => node);
+}
+
+/** `auto`: with three gateways one may die and mail still is copied; in a pair that would stop all mail. */
+export function shadowModeOf(
+  setting: 'auto' | 'require' | 'prefer' | 'off',
+  view: ClusterView,
+): 'require' | 'prefer' | 'off' {
+  if (setting !== 'auto') return setting;
+  const gateways = view.members.filter(({ role }) => role !== 'witness').length;
+  return gateways >= 3 ? 'require' : 'prefer';
+}

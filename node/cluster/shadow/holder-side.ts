@@ -1,0 +1,73 @@
+/**
+ * This gateway as the holder of copies: keeps them, answers their owners, takes over when an owner is gone.
+ */
+import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { type AdoptionPorts, adoption } from './adoption.ts';
+import { ask, askInPieces } from './ask-gateway.ts';
+import { type CopyRoutesPorts, copyRoutes } from './copy-routes.ts';
+import { CopyStore } from './copy-store.ts';
+import { operatorActs } from './operator-acts.ts';
+import { OwnerNotes } from './owner-notes.ts';
+import { promisesIn } from './promises.ts';
+import type { SidePorts } from './shadow-ports.ts';
+import { grantAnswerSchema } from './shadow-protocol.ts';
+import { Takeover } from './takeover.ts';
+
+export interface HolderSide {
+  readonly store: CopyStore;
+  readonly takeover: Takeover;
+  readonly notesOf: (owner: string) => OwnerNotes;
+  readonly routes: readonly PeerRoute[];
+  stop(): Promise<void>;
+}
+
+/** What the holder's side needs of the owner's. */
+type OfOwner = Pick<AdoptionPorts, 'admit' | 'onAdopting'> &
+  Pick<CopyRoutesPorts, 'isHere' | 'owns' | 'onRestored'>;
+
+export function holderSide(ports: SidePorts, { admit, onAdopting, ...ofOwner }: OfOwner): HolderSide {
+  const { settings, layout, log, cluster, client, view, nowNs, bootId } = ports;
+  const store = new CopyStore(layout.shadow, settings.receive.freeBytesMin);
+  const notes = new Map<string, OwnerNotes>();
+  const notesOf = (owner: string): OwnerNotes => {
+    const known = notes.get(owner) ?? new OwnerNotes(store.folderOf(owner));
+    notes.set(owner, known);
+    return known;
+  };
+  const self = (): string => view()?.self ?? '';
+  const adopting = adoption({
+    layout,
+    self,
+    store,
+    notesOf,
+    async askGrant(claimant, owner, epoch, ids, copyEpoch) {
+      const pieces = await askInPieces(ids, async (piece) => {
+        const question = { of: owner, epoch, ids: piece };
+        const answer = await ask(client, claimant, `grant/${copyEpoch}`, question, grantAnswerSchema);
+        return answer && [answer];
+      });
+      return (
+        pieces && { granted: pieces.flatMap((one) => one.granted), taken: pieces.flatMap((one) => one.taken) }
+      );
+    },
+    admit,
+    actsOn: (id) => operatorActs(ports.ledger, id),
+    onAdopting,
+    log,
+  });
+  const promises = promisesIn({ folderOf: (owner) => store.folderOf(owner), bootId, nowNs });
+  const onFollowed = (owner: string, epoch: number, before: string): Promise<void> =>
+    notesOf(owner).noteClaim(epoch, before);
+  const takeover = new Takeover({ cluster, store, promises, adopt: adopting.adopt, onFollowed, log });
+  return {
+    store,
+    takeover,
+    notesOf,
+    routes: copyRoutes({ self, store, notesOf, takeover, promises, adoption: adopting, ...ofOwner }),
+    async stop() {
+      await adopting.close();
+      for (const one of notes.values()) await one.close();
+      await store.close();
+    },
+  };
+}

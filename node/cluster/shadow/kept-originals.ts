@@ -1,0 +1,73 @@
+/**
+ * Ends the sealed originals that `protect` has kept for another copy: their files become spares of the spool
+ * (node/storage/spool/spare-files.ts), as those of a gateway on its own do.
+ *
+ * Safe:   were a file written over before the end of its name is on stable storage, a power cut could bring the name
+ *         back with another mail. So it stays in `kept` as `<number>.tmp` until that folder was synced.
+ * Errors: `end` throws those of the system. What fails later is logged, and the file is removed at the next start.
+ */
+import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
+import { keepSpares } from '#node/storage/spool/spare-files.ts';
+import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
+
+const GATHER_MS = 250; // One sync for all that end meanwhile; nobody waits for it.
+const ENDED = /^\d+\.tmp$/;
+
+export interface KeptOriginals {
+  /** Its name is gone at once, if it was there. `mayBeRead`: someone may have the file open, so it is not written over. */
+  end(spoolId: string, mayBeRead: boolean): void;
+  stop(): Promise<void>;
+}
+
+export function keptOriginals({ spoolKept, spoolSpare }: Layout, log: Log): KeptOriginals {
+  for (const name of existsSync(spoolKept) ? readdirSync(spoolKept) : []) {
+    if (ENDED.test(name)) rmSync(join(spoolKept, name), { force: true });
+  }
+  const spares = keepSpares(spoolSpare);
+  const ended: string[] = [];
+  let serial = 0;
+  let timer: NodeJS.Timeout | null = null;
+  let passing = Promise.resolve();
+
+  async function toSpares(paths: readonly string[]): Promise<void> {
+    try {
+      await syncNamesIn(spoolKept);
+      for (const path of paths) await spares.end(path);
+    } catch (error) {
+      log.warn({ error: (error as Error).message }, 'files of mails that are done were not removed');
+    }
+  }
+
+  function passOn(): void {
+    if (timer === null) return;
+    clearTimeout(timer);
+    timer = null;
+    const paths = ended.splice(0);
+    passing = passing.then(() => toSpares(paths));
+  }
+
+  return {
+    end(spoolId, mayBeRead) {
+      const kept = join(spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
+      if (mayBeRead) return rmSync(kept, { force: true });
+      const path = join(spoolKept, `${serial++}.tmp`);
+      try {
+        renameSync(kept, path);
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
+        throw error;
+      }
+      ended.push(path);
+      timer ??= setTimeout(passOn, GATHER_MS);
+    },
+    async stop() {
+      passOn();
+      await passing;
+      spares.stop();
+    },
+  };
+}

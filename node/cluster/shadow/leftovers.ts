@@ -1,0 +1,49 @@
+/**
+ * Clears the way for messages that this gateway adopts after it had them before.
+ *
+ * `send` remembers the queue ids that it has removed and drops a file that comes again under such an id. An adopted message
+ * gets the same queue ids, so it may enter the pipeline only when its old queue files are gone and `send` has forgotten them.
+ */
+import type { Layout } from '#node/platform/config/layout.ts';
+import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { goneFromQueue } from '#node/storage/queue/queue-tools.ts';
+import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { namesIn, originalOf } from './own-mails.ts';
+import type { OwnSpool } from './own-spool.ts';
+
+const REPEAT_MS = 5000; // A command can be lost in a crash.
+
+/** Messages in neither list are not ready yet. */
+export interface Admission {
+  readonly ready: readonly string[];
+  /** This gateway owns these already, so their copies are obsolete. */
+  readonly owned: readonly string[];
+}
+
+export function leftovers(
+  layout: Layout,
+  ownSpool: Pick<OwnSpool, 'isDropped' | 'isInDoubt' | 'dropAgain' | 'reclaim'>,
+): (ids: readonly string[]) => Promise<Admission> {
+  const commandedMs = new Map<string, number>();
+
+  function isDue(key: string): boolean {
+    if (commandedMs.has(key)) return false;
+    commandedMs.set(key, performance.now());
+    return true;
+  }
+
+  return async (ids) => {
+    for (const [key, atMs] of commandedMs) if (performance.now() - atMs > REPEAT_MS) commandedMs.delete(key);
+    await ownSpool.dropAgain(ids.filter((id) => ownSpool.isDropped(id) && isDue(id)));
+    const present = new Set(ids.filter((id) => originalOf(layout, id) !== null));
+    const queued = new Set(namesIn(layout.queueReady).map(spoolIdIn));
+    const cleared = new Set(ids.filter((id) => !present.has(id) && !queued.has(id)));
+    ownSpool.reclaim([...cleared]);
+    const remembered = [...goneFromQueue(layout)].filter((queueId) => cleared.has(spoolIdIn(queueId) ?? ''));
+    const queueIds = remembered.filter(isDue);
+    if (queueIds.length > 0)
+      dropQueueCommand(layout, { command: 'forget', queueIds, by: 'cluster' }, Date.now());
+    for (const queueId of remembered) cleared.delete(spoolIdIn(queueId) ?? '');
+    return { ready: [...cleared], owned: [...present].filter((id) => !ownSpool.isInDoubt(id)) };
+  };
+}

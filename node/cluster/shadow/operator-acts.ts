@@ -1,0 +1,57 @@
+/**
+ * What operators have deleted, bounced or released of a message. The event log records that before it is confirmed, so the gateway that
+ * adopts a copy knows it even when the owner failed before it could tell the holder.
+ */
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { type MailAct, mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { unprocessedIdOf } from '#node/storage/spool/spool-id.ts';
+import { releasedMarker } from './progress.ts';
+
+export interface OperatorActs {
+  /** Recipients for whom the message was deleted. */
+  readonly deleted: readonly string[];
+  /** Recipients for whom it was bounced. The sender may not have the bounce yet. */
+  readonly bounced: readonly string[];
+  readonly deletedQueueIds: readonly string[];
+  /** Markers for the rules that it may skip. */
+  readonly released: readonly string[];
+}
+
+const RELEVANT: ReadonlySet<string> = new Set<MailAct['type']>([
+  'HeldMailDropped',
+  'HeldMailReturned',
+  'HeldMailReleased',
+  'QueuedMailDeleted',
+  'QueuedMailReturned',
+]);
+
+const digestOf = (queueId: string): string | undefined => queueId.split('.').at(-1);
+
+export async function operatorActs(
+  ledger: Pick<LedgerPort, 'readStream'>,
+  spoolId: string,
+): Promise<OperatorActs> {
+  const fates = new Map<string, 'deleted' | 'bounced' | 'released'>();
+  const deletedQueueIds: string[] = [];
+  const released: string[] = [];
+  for (const stored of await ledger.readStream(mailStream(spoolId))) {
+    if (!RELEVANT.has(stored.kind)) continue;
+    const act = decodeEvent<MailAct>(mailActsDecider, stored);
+    const { type, part, recipients } = act;
+    if (act.type === 'HeldMailReleased' && act.pastRule !== null)
+      for (const address of recipients) released.push(releasedMarker(address, act.pastRule));
+    if (type === 'QueuedMailDeleted' && part !== unprocessedIdOf(spoolId)) {
+      deletedQueueIds.push(part);
+      // A notice can go to a recipient of the message. Its id is not derived from its recipients alone.
+      if (digestOf(part) !== digestOf(queueIdOf(spoolId, 0, recipients))) continue;
+    }
+    const isDeleted = type === 'HeldMailDropped' || type === 'QueuedMailDeleted';
+    const fate = type === 'HeldMailReleased' ? 'released' : isDeleted ? 'deleted' : 'bounced';
+    for (const address of recipients) fates.set(address, fate);
+  }
+  const having = (fate: string): string[] =>
+    [...fates.keys()].filter((address) => fates.get(address) === fate);
+  return { deleted: having('deleted'), bounced: having('bounced'), deletedQueueIds, released };
+}

@@ -1,0 +1,308 @@
+/**
+ * Compares, once a minute and soon after changes, what this gateway has on its disk with what the others hold of it, and mends the difference.
+ *
+ * - A mail that is done (nothing on disk but its kept original, in two looks) loses its original and its copies.
+ * - A copy that is held of a mail that is not here, in two comparisons, is discarded; so is one copy too many of a mail.
+ * - A mail without a living holder is copied again, from its original; so are mails accepted while nobody took a copy.
+ * - The holder of a quarantined or deferred message learns whom it still waits for.
+ * Whatever was told in between and got lost is found here, and after a start of this process the registry is filled.
+ */
+import { createReadStream, openSync, statSync } from 'node:fs';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import type { CopyMaker } from './copy-maker.ts';
+import { readDone } from './done-recipients.ts';
+import type { Drain } from './drain.ts';
+import type { HolderNews } from './holder-news.ts';
+import type { KeptOriginals } from './kept-originals.ts';
+import type { MailRegistry } from './mail-registry.ts';
+import { arrivingFile, originalOf, ownMails } from './own-mails.ts';
+import type { OwnSpool } from './own-spool.ts';
+import { RECONCILE_AGAIN_MS, RECONCILE_MS, RECONCILE_MS_MIN } from './timing.ts';
+import { addressesOnHold, quarantinedParts, waitingMails } from './waiting-mails.ts';
+
+const COPIES_AT_ONCE = 4; // Beside the mails that come in.
+const PAUSE_NS_PER_MAIL = 200_000n; // Between comparisons: some twenty times what reading a message's state takes.
+const UNCOPIED_MS = 2000; // A message that has just moved gets its copy within this time.
+const MS = 1_000_000n;
+
+export interface ReconcilePorts {
+  readonly layout: Layout;
+  readonly registry: MailRegistry;
+  readonly copies: CopyMaker;
+  readonly news: HolderNews;
+  readonly kept: Pick<KeptOriginals, 'end'>;
+  readonly ownSpool: () => Pick<OwnSpool, 'isDropped' | 'isInDoubt' | 'dropAgain'>;
+  readonly drain: () => Pick<Drain, 'isHanding' | 'isHolding'>;
+  readonly view: () => ClusterView | null;
+  /** Ids a node holds under the own epoch; null: not answered. */
+  readonly heldBy: (node: string) => Promise<string[] | null>;
+  readonly nowNs: () => bigint;
+  readonly log: Log;
+}
+
+export class Reconcile {
+  readonly #ports: ReconcilePorts;
+  /** Copies of messages that are not here, by `<node> <id>`, and when each was first seen. */
+  #strangers = new Map<string, bigint>();
+  #isSecondLook = false;
+  /** Quarantined files that can stand in for a missing original. */
+  #standIns = new Map<string, string>();
+  /** Messages that cannot be copied for lack of an original; checked again at the next comparison. */
+  readonly #withoutOriginal = new Set<string>();
+  #stamp = '';
+  #isWanted = false;
+  #earliestNs = 0n;
+  /** Mails whose holder was gone, and which: it is told when there is another one, or when the mail is done. */
+  readonly #away = new Map<string, string>();
+  #complete = false;
+  #dueNs = 0n;
+  #comparing = false;
+  #copying = false;
+
+  constructor(ports: ReconcilePorts) {
+    this.#ports = ports;
+  }
+
+  /** True once every other gateway has said what it holds under the own epoch, and dropped what it held below. */
+  get complete(): boolean {
+    return this.#complete;
+  }
+
+  /** What the others hold is not known (any more); the next comparison is due. */
+  begin(): void {
+    this.#away.clear();
+    this.#complete = false;
+    this.#dueNs = 0n;
+  }
+
+  /** Brings the next comparison forward. */
+  compareSoon(): void {
+    this.#isWanted = true;
+  }
+
+  /** Compares when it is time to. Never rejects. */
+  async compareWhenDue(): Promise<void> {
+    const { layout, nowNs, log } = this.#ports;
+    // Operators delete quarantined messages and put queued ones on hold without a notification.
+    const stamp = [layout.spoolHold, layout.queueCommands]
+      .map((folder) => statSync(folder, { bigint: true, throwIfNoEntry: false })?.mtimeNs)
+      .join();
+    if (stamp !== this.#stamp) this.compareSoon();
+    this.#stamp = stamp;
+    const isDue = nowNs() >= this.#dueNs || (this.#isWanted && nowNs() >= this.#earliestNs);
+    if (this.#comparing || !isDue) return;
+    this.#comparing = true;
+    this.#isWanted = false;
+    try {
+      await this.compare();
+    } catch (error) {
+      log.error({ error: (error as Error).message }, 'copies not compared');
+    } finally {
+      this.#isSecondLook = this.#strangers.size > 0 && !this.#isSecondLook;
+      const waitMs = this.#complete && !this.#isSecondLook ? RECONCILE_MS : RECONCILE_AGAIN_MS;
+      this.#dueNs = nowNs() + BigInt(waitMs) * MS;
+      this.#comparing = false;
+    }
+  }
+
+  /** The whole comparison. Rejects with errors of the file system. */
+  async compare(): Promise<void> {
+    const { registry, view } = this.#ports;
+    const beganNs = this.#ports.nowNs();
+    this.#dueNs = beganNs;
+    await this.#readDisk(beganNs);
+    const pauseNs = BigInt(RECONCILE_MS_MIN) * MS + BigInt(registry.size) * PAUSE_NS_PER_MAIL;
+    this.#earliestNs = this.#ports.nowNs() + pauseNs;
+    const strangers = new Map<string, bigint>();
+    let answered = view() !== null;
+    for (const { node, alive, role } of view()?.members ?? []) {
+      if (node === view()?.self || role === 'witness') continue;
+      const askedNs = this.#ports.nowNs();
+      const isVoid = (id: string): boolean => this.#ports.news.isDiscarding(node, id);
+      const wereVoid = new Set([...registry.ids()].filter(isVoid));
+      const held = alive ? await this.#ports.heldBy(node) : null;
+      if (held === null) answered = false;
+      else {
+        const copies = held.filter((id) => !wereVoid.has(id) && !isVoid(id));
+        this.#compareWith(node, new Set(copies), askedNs, strangers);
+      }
+    }
+    this.#strangers = strangers;
+    if (answered && this.#dueNs !== 0n) this.#complete = true;
+  }
+
+  async #readDisk(beganNs: bigint): Promise<void> {
+    const { registry, layout } = this.#ports;
+    const ownSpool = this.#ports.ownSpool();
+    const first = await ownMails(layout);
+    await ownSpool.dropAgain([...first.live]);
+    for (const id of first.live) {
+      if (registry.get(id) || ownSpool.isDropped(id)) continue;
+      registry.found(id);
+      const done = readDone(layout, id);
+      if (done) registry.learn({ spoolId: id, recipients: [...done.recipients], left: [...done.left] });
+    }
+    const second = await ownMails(layout);
+    const here = first.live.union(second.live);
+    for (const id of [...registry.ids()]) if (!here.has(id) && this.#isOld(id, beganNs)) this.done(id);
+    for (const id of second.kept) if (!here.has(id) && !registry.get(id)) this.done(id);
+    this.#standIns = new Map();
+    this.#withoutOriginal.clear();
+    const waiting = waitingMails(layout);
+    const quarantined = quarantinedParts(layout);
+    const onHold = addressesOnHold(layout, (queueId) => this.#ports.drain().isHolding(queueId));
+    for (const id of new Set([...waiting.keys(), ...onHold.keys()])) {
+      if (ownSpool.isInDoubt(id)) continue;
+      const { addresses, onlyFile } = waiting.get(id) ?? {};
+      if (onlyFile) this.#standIns.set(id, onlyFile);
+      else if (!second.kept.has(id) && originalOf(layout, id) === null) this.#withoutOriginal.add(id);
+      if (addresses) registry.waitsFor(id, [...addresses]);
+      if (onHold.has(id)) registry.onHoldFor(id, onHold.get(id)!, quarantined.get(id));
+      this.tellProgress(id);
+    }
+  }
+
+  /** Brings the holder of the message up to date. */
+  tellProgress(id: string): void {
+    const { registry, news } = this.#ports;
+    const holder = registry.get(id)?.holder;
+    const progress = holder ? registry.progressOf(id) : null;
+    if (!holder || !progress) return;
+    registry.toldProgress(progress);
+    news.progress(holder, progress);
+  }
+
+  /** The messages that no running gateway has a copy of. */
+  uncopied(): string[] {
+    const { registry, view, nowNs } = this.#ports;
+    const alive = new Set(view()?.members.flatMap((member) => (member.alive ? [member.node] : [])));
+    const beforeNs = nowNs() - BigInt(UNCOPIED_MS) * MS;
+    return [...registry.entries()].flatMap(([id, { holder, sinceNs }]) =>
+      (holder === null ? sinceNs < beforeNs || this.#away.has(id) : !alive.has(holder)) ? [id] : [],
+    );
+  }
+
+  lacksOriginal(id: string): boolean {
+    return this.#withoutOriginal.has(id);
+  }
+
+  /** Noted before the comparison began: news that came meanwhile are younger than the look at the disk. */
+  #isOld(id: string, beganNs: bigint): boolean {
+    return (this.#ports.registry.get(id)?.sinceNs ?? beganNs) < beganNs;
+  }
+
+  #compareWith(
+    node: string,
+    held: ReadonlySet<string>,
+    askedNs: bigint,
+    strangers: Map<string, bigint>,
+  ): void {
+    const { registry, news } = this.#ports;
+    for (const id of held) {
+      const mail = registry.get(id);
+      if (!mail) {
+        // Perhaps it is being accepted now.
+        const sinceNs = this.#strangers.get(`${node} ${id}`) ?? askedNs;
+        if (askedNs - sinceNs >= BigInt(RECONCILE_AGAIN_MS) * MS) news.discard(node, id);
+        else strangers.set(`${node} ${id}`, sinceNs);
+      } else if (mail.holder === null) this.#copied(id, node);
+      else if (mail.holder !== node) news.discard(node, id);
+    }
+    for (const [id, mail] of registry.entries()) {
+      if (mail.holder === node && mail.sinceNs < askedNs && !held.has(id)) registry.note(id, null);
+    }
+  }
+
+  /** Nothing is left to be done of a mail. */
+  done(id: string): void {
+    const { registry, news, kept } = this.#ports;
+    const holder = registry.get(id)?.holder;
+    if (holder) news.discard(holder, id);
+    this.#discardAway(id, null);
+    registry.forget(id);
+    kept.end(id, this.#copying);
+  }
+
+  #copied(id: string, holder: string): void {
+    this.#ports.registry.note(id, holder);
+    this.#discardAway(id, holder);
+    this.tellProgress(id);
+  }
+
+  /** Another gateway has these now. A holder that was away must not deliver them, too. */
+  handedOver(ids: readonly string[]): void {
+    for (const id of ids) this.#discardAway(id, null);
+  }
+
+  #discardAway(id: string, holder: string | null): void {
+    const node = this.#away.get(id);
+    this.#away.delete(id);
+    if (node !== undefined && node !== holder) this.#ports.news.discard(node, id);
+  }
+
+  /** Its holder was gone, or has not answered that it has discarded it. */
+  mayBeHeld(id: string): boolean {
+    return this.#away.has(id) || this.#ports.news.isUntold(id);
+  }
+
+  /** A holder that is gone holds nothing; when it is back it has copies that nobody wants any more. */
+  holderLost(node: string): void {
+    let lost = 0;
+    for (const [id, { holder }] of this.#ports.registry.entries()) {
+      if (holder !== node) continue;
+      this.#ports.registry.note(id, null);
+      this.#away.set(id, node);
+      lost += 1;
+    }
+    if (lost > 0) this.#ports.log.warn({ node, mails: lost }, 'holder of copies is gone, copying again');
+  }
+
+  /** Copies what has no holder, while there is anyone to take it. Never rejects. */
+  async copyAgain(): Promise<void> {
+    if (this.#copying || !this.#ports.copies.canCopy()) return;
+    this.#copying = true;
+    try {
+      const bare = [...this.#ports.registry.entries()].filter(([, { holder }]) => holder === null);
+      const ids = bare.map(([id]) => id);
+      const workers = Array.from({ length: COPIES_AT_ONCE }, async () => {
+        for (let id = ids.shift(); id !== undefined && this.#ports.copies.canCopy(); id = ids.shift()) {
+          await this.#copy(id);
+        }
+      });
+      await Promise.all(workers);
+    } catch (error) {
+      this.#ports.log.warn({ error: (error as Error).message }, 'mails without a copy: not copied yet');
+    } finally {
+      this.#copying = false;
+    }
+  }
+
+  async #copy(id: string): Promise<void> {
+    const { layout, ownSpool, drain } = this.#ports;
+    if (this.#withoutOriginal.has(id) || ownSpool().isInDoubt(id) || drain().isHanding(id)) return;
+    const path = originalOf(layout, id) ?? this.#standIns.get(id);
+    if (path === undefined) {
+      if (this.#ports.registry.get(id)?.held && arrivingFile(layout, id) === null)
+        this.#withoutOriginal.add(id);
+      return;
+    }
+    const size = statSync(path, { throwIfNoEntry: false })?.size;
+    if (size === undefined) return;
+    // Opened at once: the pipeline renames the file when it has finished with it.
+    const body = (): ReturnType<typeof createReadStream> =>
+      createReadStream(path, { fd: openSync(path, 'r'), highWaterMark: 256 * 1024 });
+    const end = await this.#ports.copies
+      .copy(id, size, body, 'repair')
+      .catch((error: NodeJS.ErrnoException) => {
+        if (error.code === 'ENOENT') return { holder: null };
+        throw error;
+      });
+    // After a takeover the return sees to it whose the mail is.
+    if (end === 'deposed' || end.holder === null) return;
+    const mail = this.#ports.registry.get(id);
+    if (mail) this.#copied(id, end.holder);
+    else this.#ports.news.discard(end.holder, id); // Done meanwhile.
+  }
+}

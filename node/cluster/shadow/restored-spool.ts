@@ -1,0 +1,100 @@
+/**
+ * A gateway that was restored from a backup lacks the messages that it got after the backup. Their copies look like those of
+ * finished messages, and the comparison would discard them. So each other gateway first takes over the copies of messages
+ * that the backup lacks. Until it has, it is not compared with and gets no new copies: all that it holds predates the restore.
+ *
+ * `shadow/restored.json` is written by the restore, and removed when all members are settled.
+ */
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { z } from 'zod';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import { ownMails } from './own-mails.ts';
+
+const RETRY_MS = 1000;
+
+const stateSchema = z.object({
+  v: z.literal(1),
+  /** The undelivered messages in the backup. */
+  ids: z.array(z.string()),
+  /** Gateways that hold no copy of any other message from before the restore. */
+  settled: z.array(z.string()),
+});
+
+const pathOf = (layout: Layout): string => join(layout.shadow, 'restored.json');
+
+export async function markRestored(layout: Layout): Promise<void> {
+  const { live } = await ownMails(layout);
+  mkdirSync(layout.shadow, { recursive: true, mode: FOLDER_MODE });
+  writeDurable(pathOf(layout), JSON.stringify({ v: 1, ids: [...live], settled: [] }));
+}
+
+/** The requests resolve to null when the gateway has not responded. */
+export interface RestoredSpoolPorts {
+  readonly layout: Layout;
+  readonly view: () => ClusterView | null;
+  /** The copies that it holds for this gateway, of any epoch. */
+  readonly askHeld: (node: string) => Promise<readonly string[] | null>;
+  readonly askTake: (node: string, ids: readonly string[]) => Promise<readonly string[] | null>;
+  readonly onSettled: () => void;
+  readonly log: Log;
+}
+
+export class RestoredSpool {
+  readonly #ports: RestoredSpoolPorts;
+  #state: z.infer<typeof stateSchema> | null;
+  readonly #nextTryMs = new Map<string, number>();
+
+  constructor(ports: RestoredSpoolPorts) {
+    this.#ports = ports;
+    const text = readTextIfThere(pathOf(ports.layout));
+    this.#state = text === null ? null : stateSchema.parse(JSON.parse(text));
+  }
+
+  isSettled(node: string): boolean {
+    return this.#state?.settled.includes(node) ?? true;
+  }
+
+  poll(): void {
+    const { layout, view, log } = this.#ports;
+    const known = view();
+    if (this.#state === null || known === null) return;
+    const open = known.members.filter(
+      ({ node, role }) => node !== known.self && role !== 'witness' && !this.isSettled(node),
+    );
+    if (open.length === 0 && known.quorum) {
+      rmSync(pathOf(layout), { force: true });
+      this.#state = null;
+    }
+    for (const { node, alive } of open) {
+      if (!alive || performance.now() < (this.#nextTryMs.get(node) ?? 0)) continue;
+      this.#nextTryMs.set(node, Number.POSITIVE_INFINITY);
+      void this.#settle(node)
+        .catch((error: Error) => log.warn({ node, error: error.message }, 'restore: copies not settled yet'))
+        .finally(() => this.#nextTryMs.set(node, performance.now() + RETRY_MS));
+    }
+  }
+
+  async #settle(node: string): Promise<void> {
+    const { layout, askHeld, askTake, onSettled, log } = this.#ports;
+    const held = await askHeld(node);
+    if (held === null || this.#state === null) return;
+    const inBackup = new Set(this.#state.ids);
+    const missing = held.filter((id) => !inBackup.has(id));
+    if (missing.length > 0) {
+      const taken = await askTake(node, missing);
+      if (taken?.length)
+        log.warn({ node, mails: taken.length }, 'messages newer than the backup were taken over');
+      return; // The next round sees whether any are left.
+    }
+    const state = { ...this.#state, settled: [...this.#state.settled, node] };
+    writeDurable(pathOf(layout), JSON.stringify(state));
+    this.#state = state;
+    onSettled();
+  }
+}

@@ -1,0 +1,25 @@
+/** What the replicated spool reaches the world through; both of its sides share it. */
+
+import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+
+export interface ShadowPorts {
+  readonly settings: Settings;
+  readonly layout: Layout;
+  readonly log: Log;
+  readonly cluster: Pick<ClusterPort, 'follow' | 'claimSpool' | 'renewSpool'>;
+  readonly ledger: Pick<LedgerPort, 'readStream'>;
+  readonly client: Pick<PeerClient, 'request'>;
+}
+
+export interface SidePorts extends ShadowPorts {
+  /** The newest one; null before the first. */
+  readonly view: () => ClusterView | null;
+  /** Monotonic clock of this machine, which begins at boot. */
+  readonly nowNs: () => bigint;
+  readonly bootId: string;
+}

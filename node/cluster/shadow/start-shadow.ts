@@ -1,0 +1,148 @@
+/**
+ * The replicated spool within the process `peer`: copies of accepted mails on other gateways, and theirs here.
+ *
+ * What it tells: `spool/shadow.json` to `receive` and `protect`, `spool/fence.json` to `send`, counts to who asks. What it
+ * is told: news over two sockets (mail-news.ts), requests of other gateways by its routes.
+ */
+
+import { mkdirSync } from 'node:fs';
+import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
+import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import { copyReach } from './copy-reach.ts';
+import { type ShadowCounts, writeCounts } from './counts-file.ts';
+import { drainRoute } from './drain-route.ts';
+import { bootId } from './fence-file.ts';
+import { type HolderSide, holderSide } from './holder-side.ts';
+import { leftovers } from './leftovers.ts';
+import { lostHolders } from './lost-holders.ts';
+import { serveMailNews } from './mail-news.ts';
+import { originalOf } from './own-mails.ts';
+import { ownerSide } from './owner-side.ts';
+import type { ShadowPorts, SidePorts } from './shadow-ports.ts';
+import { ToldToLeave } from './told-to-leave.ts';
+import { uncopiedRoute } from './uncopied.ts';
+
+const TICK_MS = 250;
+
+export interface Shadow {
+  readonly routes: readonly PeerRoute[];
+  counts(): ShadowCounts;
+  stop(): Promise<void>;
+}
+
+export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
+  const { layout, log, cluster } = ports;
+  mkdirSync(layout.shadow, { recursive: true, mode: FOLDER_MODE });
+  let view: ClusterView | null = null;
+  let adopted = 0;
+  let possibleDoubles = 0;
+  const side: SidePorts = {
+    ...ports,
+    view: () => view,
+    nowNs: () => process.hrtime.bigint(),
+    bootId: bootId(),
+  };
+  const isInSpool = (id: string): boolean =>
+    registry.get(id) !== undefined || originalOf(layout, id) !== null;
+  const holder: HolderSide = holderSide(side, {
+    admit: (ids) => admit(ids),
+    onAdopting(mails) {
+      adopted += mails.length;
+      for (const progress of mails) {
+        registry.note(progress.spoolId, null);
+        registry.learn(progress);
+      }
+    },
+    isHere: (id) =>
+      drain.isHanding(id) || ownSpool.mayBeDroppedAgain(id) || (!ownSpool.isDropped(id) && isInSpool(id)),
+    owns: (id) => !ownSpool.isInDoubt(id) && isInSpool(id),
+    onRestored: () => reconcile.compareSoon(),
+  });
+  const onDoubtful = (count: number): void => {
+    possibleDoubles += count;
+  };
+  const owner = ownerSide(side, {
+    takeOver: (node) => holder.takeover.takeOver(node),
+    async keepFrom(node, ids) {
+      const stand = holder.takeover.standOf(node);
+      if (stand !== null && stand.owner === view?.self)
+        await holder.notesOf(node).noteAdopted(ids, stand.epoch, stand.owner, stand.epoch - 1);
+    },
+    onDoubtful,
+  });
+  const { registry, ownSpool, reconcile, drain, restored } = owner;
+  const admit = leftovers(layout, ownSpool);
+  const isSuperseded = (): boolean => view?.superseded === true;
+  const told = new ToldToLeave(drain, () => performance.now());
+  const reach = copyReach(side);
+  const lost = lostHolders(
+    side.nowNs,
+    (node) => reconcile.holderLost(node),
+    () => reconcile.compareSoon(),
+  );
+  const servers = await serveMailNews({
+    ...owner,
+    layout,
+    log,
+    isRequired: () => owner.mode() === 'require',
+    accepting: () => (view === null ? null : owner.accepting()),
+    isSuperseded,
+    onDoubtful,
+  });
+  const following = cluster.follow((now) => {
+    view = now;
+    told.look(now);
+    ownSpool.onView(now);
+    owner.publishPolicy();
+    void holder.takeover.look(now);
+  });
+  const counts = (): ShadowCounts => ({
+    ...registry.counts(),
+    held: holder.store.count,
+    adopted,
+    possibleDoubles,
+    returning: ownSpool.isReturning || ownSpool.isHandingBack,
+    leaving: drain.isDraining,
+    refusing: isSuperseded() || (owner.mode() === 'require' && reach.nobody),
+  });
+  let toldCounts = '';
+  const tellCounts = (): void => {
+    const text = JSON.stringify(counts());
+    if (text === toldCounts) return;
+    writeCounts(layout.shadowCounts, counts());
+    toldCounts = text;
+  };
+  const tick = async (): Promise<void> => {
+    await ownSpool.tick();
+    if (view !== null) told.look(view);
+    await drain.tick().catch((error: Error) => {
+      log.error({ error: error.message }, 'mails were not handed over');
+    });
+    lost.look(view);
+    reach.look();
+    restored.poll();
+    void holder.takeover.look(null);
+    if (view !== null && !ownSpool.isReturning) void reconcile.compareWhenDue();
+    void reconcile.copyAgain();
+    tellCounts();
+  };
+  const stopTicks = keepLooking(TICK_MS, tick, (error) =>
+    log.error({ error: error.message }, 'copies of mails were not looked after'),
+  );
+
+  return {
+    routes: [...holder.routes, drainRoute(drain), uncopiedRoute(reconcile)],
+    counts,
+    async stop() {
+      following.stop();
+      await stopTicks();
+      ownSpool.close();
+      owner.news.stop();
+      await servers.stop();
+      await owner.kept.stop();
+      await holder.stop();
+    },
+  };
+}

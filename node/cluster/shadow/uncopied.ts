@@ -1,0 +1,46 @@
+/** `GET uncopied`: the messages of a gateway that no other gateway has a copy of. */
+import { z } from 'zod';
+import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { jsonAnswer, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+
+export const UNCOPIED_TIMEOUT_MS = 1000; // The cluster status waits for it.
+const IDS_MAX = 20;
+
+const uncopiedSchema = z.object({
+  count: z.number().int().nonnegative(),
+  /** Up to 20 of them. */
+  ids: z.array(z.string()),
+  /** How many of them cannot be copied, because they were queued before the gateway kept originals. */
+  withoutOriginal: z.number().int().nonnegative(),
+});
+
+export type Uncopied = z.infer<typeof uncopiedSchema>;
+
+export const cannotBeCopied = (count: number): string =>
+  `${count === 1 ? '1 message' : `${count} messages`} cannot be copied (accepted before the cluster existed, or with spool.shadow: off): deliver, bounce or delete ${count === 1 ? 'it' : 'them'}`;
+
+export function uncopiedRoute(ports: {
+  uncopied(): string[];
+  lacksOriginal(id: string): boolean;
+}): PeerRoute {
+  async function handle(): ReturnType<PeerRoute['handle']> {
+    const ids = ports.uncopied();
+    const withoutOriginal = ids.filter((id) => ports.lacksOriginal(id)).length;
+    return jsonAnswer({ count: ids.length, ids: ids.slice(0, IDS_MAX), withoutOriginal } satisfies Uncopied);
+  }
+  return { method: 'GET', prefix: 'uncopied', handle };
+}
+
+/** Null when the gateway does not respond, or runs an earlier release. */
+export async function askUncopied(
+  client: Pick<PeerClient, 'request'>,
+  node: string,
+): Promise<Uncopied | null> {
+  try {
+    const request = { method: 'GET', path: '/uncopied', timeoutMs: UNCOPIED_TIMEOUT_MS };
+    const { status, body } = await client.request(node, request);
+    return status === 200 ? uncopiedSchema.parse(JSON.parse(body.toString('utf8'))) : null;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,51 @@
+/**
+ * SMIMECapabilities (RFC 8551 §2.5.2): what a sender can read, in the order it likes; ours, and reading a partner's.
+ */
+import {
+  type AlgorithmIdentifier,
+  algorithm,
+  readAlgorithm,
+} from '#node/formats/crypto/asn1/algorithm-identifier.ts';
+import { type BerElement, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
+import { encodeDer, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { addedCiphers } from './added-ciphers.ts';
+
+/** Real lists have about ten. */
+const CAPABILITIES_MAX = 64;
+
+/** What Sealgate reads without any switch; sent with every signature. */
+export const OUR_CAPABILITIES: Buffer = encodeDer(
+  sequence(
+    algorithm(OID.aes256Gcm, 'absent'),
+    algorithm(OID.aes128Gcm, 'absent'),
+    algorithm(OID.aes256Cbc, 'absent'),
+    algorithm(OID.aes192Cbc, 'absent'),
+    algorithm(OID.aes128Cbc, 'absent'),
+    algorithm(OID.rsaOaep, 'absent'),
+    algorithm(OID.rsaPss, 'absent'),
+    // RFC 5753 §5, RFC 8418 §4: the scheme, and the key wrap as its parameter.
+    algorithm(OID.ecdhStdSha256, algorithm(OID.aes256Wrap, 'absent')),
+    algorithm(OID.ecdhHkdfSha256, algorithm(OID.aes256Wrap, 'absent')),
+    // RFC 9936 §2.4, RFC 9882 appendix A
+    ...[OID.mlKem768, OID.mlKem1024, OID.mlDsa65, OID.mlDsa87].map((type) => algorithm(type, 'absent')),
+  ),
+);
+
+/** With what extensions have added. */
+export function capabilitiesToAnnounce(): Buffer {
+  const added = addedCiphers();
+  if (added.length === 0) return OUR_CAPABILITIES;
+  const own = readCapabilities(readBer(OUR_CAPABILITIES)).map(({ oid, parameters }) =>
+    algorithm(oid, parameters ?? 'absent'),
+  );
+  return encodeDer(sequence(...own, ...added.map(({ oid }) => algorithm(oid, 'absent'))));
+}
+
+/** Throws Asn1Error. Of a list that is too long the rest is left out. */
+export function readCapabilities(attributeValue: BerElement): AlgorithmIdentifier[] {
+  const list = attributeValue.children();
+  const capabilities: AlgorithmIdentifier[] = [];
+  while (!list.atEnd && capabilities.length < CAPABILITIES_MAX) capabilities.push(readAlgorithm(list));
+  return capabilities;
+}

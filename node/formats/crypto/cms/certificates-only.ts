@@ -1,0 +1,25 @@
+/** Certificates as one file (`.p7b`, `.p7c`): SignedData without content and signers (RFC 5652 §5.1, RFC 8551 §3.8). */
+import {
+  encodeDer,
+  explicit,
+  integer,
+  oid,
+  sequence,
+  set,
+  tlv,
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+
+const CERTIFICATES = 0xa0; // [0] IMPLICIT
+
+/** `certificates`: DER. Their order stays: some programs take the first one for the owner's. */
+export function certificatesOnly(certificates: readonly Uint8Array[]): Buffer {
+  const content = sequence(
+    integer(1),
+    set(),
+    sequence(oid(OID.data)),
+    tlv(CERTIFICATES, ...certificates),
+    set(),
+  );
+  return encodeDer(sequence(oid(OID.signedData), explicit(0, content)));
+}

@@ -1,0 +1,197 @@
+/**
+ * Content encryption algorithms (RFC 3565, 5084, 3370): names, sizes, policy, parameters, and the decipher of each.
+ */
+import {
+  type CipherGCMTypes,
+  type Cipheriv,
+  createCipheriv,
+  createDecipheriv,
+  createSecretKey,
+  type DecipherGCM,
+  randomBytes,
+} from 'node:crypto';
+import type { WeakCipher } from '#domain/policy/rule-book.ts';
+import { type AlgorithmIdentifier, algorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
+import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
+import { type DerNode, integer, octetString, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { type AddedCipher, addedCipher } from './added-ciphers.ts';
+import { type Decipher, legacyCipherOf } from './legacy-cipher.ts';
+
+type OwnAlgorithm = 'aes-128-cbc' | 'aes-192-cbc' | 'aes-256-cbc' | 'aes-128-gcm' | 'aes-256-gcm';
+/** What is sent; that of an extension by its object identifier. */
+export type ContentAlgorithm = OwnAlgorithm | `added:${string}`;
+
+interface Row {
+  readonly oid: string;
+  readonly text: string;
+  readonly cipher: OwnAlgorithm | 'aes-192-gcm' | 'des-ede3-cbc';
+  readonly keyBytes: 16 | 24 | 32;
+  readonly strength: 'fine' | 'weak';
+}
+
+const ROWS: readonly Row[] = [
+  { oid: OID.aes128Cbc, text: 'AES-128-CBC', cipher: 'aes-128-cbc', keyBytes: 16, strength: 'fine' },
+  { oid: OID.aes192Cbc, text: 'AES-192-CBC', cipher: 'aes-192-cbc', keyBytes: 24, strength: 'fine' },
+  { oid: OID.aes256Cbc, text: 'AES-256-CBC', cipher: 'aes-256-cbc', keyBytes: 32, strength: 'fine' },
+  { oid: OID.aes128Gcm, text: 'AES-128-GCM', cipher: 'aes-128-gcm', keyBytes: 16, strength: 'fine' },
+  { oid: OID.aes192Gcm, text: 'AES-192-GCM', cipher: 'aes-192-gcm', keyBytes: 24, strength: 'fine' },
+  { oid: OID.aes256Gcm, text: 'AES-256-GCM', cipher: 'aes-256-gcm', keyBytes: 32, strength: 'fine' },
+  { oid: OID.tripleDesCbc, text: '3DES', cipher: 'des-ede3-cbc', keyBytes: 24, strength: 'weak' },
+];
+
+const byOid = new Map(ROWS.map((row) => [row.oid, row]));
+const byCipher = new Map<string, Row>(ROWS.map((row) => [row.cipher, row]));
+
+export const AES_BLOCK_BYTES = 16;
+const DES_BLOCK_BYTES = 8;
+/** RFC 5084 §3.2 recommends 12 octets; the tag always has its full length here. */
+const GCM_NONCE_BYTES = 12;
+export const GCM_TAG_BYTES = 16;
+/** RFC 5084 §3.2: the default when none is named, and the shortest. */
+const GCM_TAG_BYTES_DEFAULT = 12;
+/** A longer nonce is hashed; nobody sends one. */
+const GCM_NONCE_BYTES_MAX = 128;
+
+/** A content cipher for one message to be sent. */
+export interface SendCipher {
+  readonly key: Buffer;
+  readonly authenticated: boolean;
+  /** Begins anew each time, with the same key and nonce. */
+  readonly begin: () => Cipheriv;
+  /** AlgorithmIdentifier with parameters. */
+  readonly identifier: DerNode;
+}
+
+/** With a new key and a new nonce. */
+export function newSendCipher(cipher: ContentAlgorithm): SendCipher {
+  const added = addedNamed(cipher);
+  if (added !== null) {
+    const [key, nonce] = [randomBytes(added.keyBytes), randomBytes(added.nonceBytes)];
+    const identifier = algorithm(added.oid, octetString(nonce));
+    return { key, authenticated: added.authenticated, identifier, begin: () => added.encrypt(key, nonce) };
+  }
+  const { oid, keyBytes } = byCipher.get(cipher) as Row;
+  const authenticated = cipher.endsWith('gcm');
+  const random = randomBytes(keyBytes + (authenticated ? GCM_NONCE_BYTES : AES_BLOCK_BYTES));
+  const key = random.subarray(0, keyBytes);
+  const iv = random.subarray(keyBytes);
+  const parameters = authenticated
+    ? sequence(octetString(iv), integer(GCM_TAG_BYTES)) // RFC 5084 §3.2: GCMParameters
+    : octetString(iv); // RFC 3565 §4.1
+  // A KeyObject: Node 24 finds out that an array is no key object by two exceptions, as long as the encryption itself.
+  const begin = (): Cipheriv => createCipheriv(cipher, createSecretKey(key), iv);
+  return { key, authenticated, identifier: algorithm(oid, parameters), begin };
+}
+
+const ADDED = 'added:';
+const addedNamed = (cipher: ContentAlgorithm): AddedCipher | null =>
+  cipher.startsWith(ADDED) ? addedCipher(cipher.slice(ADDED.length)) : null;
+
+/** AuthEnvelopedData, not EnvelopedData. */
+export const isAuthenticated = (cipher: ContentAlgorithm): boolean =>
+  addedNamed(cipher)?.authenticated ?? cipher.endsWith('gcm');
+
+export const contentCipherText = (cipher: ContentAlgorithm): string =>
+  addedNamed(cipher)?.name ?? cipher.toUpperCase();
+
+/** Named to the reader, not read: S/MIME never had them, though some programs did. */
+const UNREAD: Readonly<Record<string, string>> = {
+  '1.3.6.1.4.1.188.7.1.1.2': 'IDEA',
+  '1.3.6.1.4.1.3029.1.2': 'Blowfish',
+  '1.2.840.113533.7.66.10': 'CAST5',
+  '1.2.840.113549.3.9': 'RC5',
+  '1.2.410.200004.1.4': 'SEED',
+  '1.2.392.200011.61.1.1.1.2': 'Camellia-128',
+  '1.2.392.200011.61.1.1.1.3': 'Camellia-192',
+  '1.2.392.200011.61.1.1.1.4': 'Camellia-256',
+};
+
+/** Of a cipher that `readContentCipher` does not know. */
+export const unreadCipherName = (oid: string): string => UNREAD[oid] ?? oid;
+
+interface NamedCipher {
+  readonly text: string;
+  readonly strength: 'fine' | 'weak';
+  /** Read only when the caller's switch says so; null: always. */
+  readonly weakCipher: WeakCipher | null;
+  readonly keyBytes: number;
+}
+
+/** Throws only for a key of another length than `keyBytes`. */
+export interface PlainCipher extends NamedCipher {
+  readonly authenticated: false;
+  readonly decipher: (key: Uint8Array) => Decipher;
+}
+
+export interface AuthenticatedCipher extends NamedCipher {
+  readonly authenticated: true;
+  readonly tagBytes: number;
+  readonly decipher: (key: Uint8Array, additionalData: Uint8Array | null) => DecipherGCM;
+}
+
+/** A content cipher as a received message names it. */
+export type ReadCipher = PlainCipher | AuthenticatedCipher;
+
+/** Null for an unknown algorithm. Throws Asn1Error for parameters that do not fit. */
+export function readContentCipher(identifier: AlgorithmIdentifier): ReadCipher | null {
+  const row = byOid.get(identifier.oid);
+  if (row === undefined) {
+    const added = addedCipher(identifier.oid);
+    if (added !== null) return readAdded(added, identifier);
+    const legacy = legacyCipherOf(identifier);
+    return legacy === null ? null : { ...legacy, strength: 'weak', authenticated: false };
+  }
+  const { parameters } = identifier;
+  if (parameters === null) throw new Asn1Error('malformed', 'a cipher without parameters');
+  const { cipher, text, strength, keyBytes } = row;
+  if (isGcm(cipher)) return { text, strength, weakCipher: null, keyBytes, ...gcm(cipher, parameters) };
+  const iv = readBer(parameters, TAG.octetString).octets();
+  const blockBytes = cipher === 'des-ede3-cbc' ? DES_BLOCK_BYTES : AES_BLOCK_BYTES;
+  if (iv.length !== blockBytes) throw new Asn1Error('malformed', 'initialisation vector of another length');
+  const decipher = (key: Uint8Array) => createDecipheriv(cipher, createSecretKey(key), iv);
+  const weakCipher = cipher === 'des-ede3-cbc' ? '3des' : null;
+  return { text, strength, weakCipher, keyBytes, authenticated: false, decipher };
+}
+
+function readAdded(added: AddedCipher, { parameters }: AlgorithmIdentifier): ReadCipher {
+  const nonce = parameters && readBer(parameters, TAG.octetString).octets();
+  if (nonce?.length !== added.nonceBytes) throw new Asn1Error('malformed', 'nonce of another length');
+  const { name, keyBytes } = added;
+  const named = { text: name, strength: 'fine', weakCipher: null, keyBytes } as const;
+  return added.authenticated
+    ? {
+        ...named,
+        authenticated: true,
+        tagBytes: GCM_TAG_BYTES,
+        decipher: (key, more) => added.decrypt(key, nonce, more),
+      }
+    : { ...named, authenticated: false, decipher: (key) => added.decrypt(key, nonce, null) };
+}
+
+const isGcm = (cipher: string): cipher is CipherGCMTypes => cipher.endsWith('-gcm');
+
+/** RFC 5084 §3.2: GCMParameters. */
+function gcm(
+  cipher: CipherGCMTypes,
+  parameters: Uint8Array,
+): Pick<AuthenticatedCipher, 'authenticated' | 'tagBytes' | 'decipher'> {
+  const fields = readBer(parameters, TAG.sequence).children();
+  const nonce = fields.octets();
+  const tagBytes = fields.atEnd ? GCM_TAG_BYTES_DEFAULT : fields.number();
+  fields.finish();
+  if (nonce.length === 0 || nonce.length > GCM_NONCE_BYTES_MAX) {
+    throw new Asn1Error('malformed', 'nonce of another length');
+  }
+  if (tagBytes < GCM_TAG_BYTES_DEFAULT || tagBytes > GCM_TAG_BYTES) {
+    throw new Asn1Error('malformed', 'authentication tag of another length');
+  }
+  const decipher: AuthenticatedCipher['decipher'] = (key, additionalData) => {
+    const made = createDecipheriv(cipher, createSecretKey(key), nonce, { authTagLength: tagBytes });
+    if (additionalData !== null) made.setAAD(additionalData);
+    return made;
+  };
+  return { authenticated: true, tagBytes, decipher };
+}

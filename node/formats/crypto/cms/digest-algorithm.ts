@@ -1,0 +1,42 @@
+/**
+ * Digest algorithms of CMS, with what policy says of each (SHA-1 never 'valid', MD5 refused).
+ */
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { HashName } from '#node/pki/keys/port.ts';
+
+export interface DigestAlgorithm {
+  readonly hash: HashName | 'md5';
+  readonly oid: string;
+  readonly text: string;
+  readonly strength: 'fine' | 'weak' | 'forbidden';
+}
+
+const DIGESTS: readonly DigestAlgorithm[] = [
+  { hash: 'sha256', oid: OID.sha256, text: 'SHA-256', strength: 'fine' },
+  { hash: 'sha384', oid: OID.sha384, text: 'SHA-384', strength: 'fine' },
+  { hash: 'sha512', oid: OID.sha512, text: 'SHA-512', strength: 'fine' },
+  { hash: 'sha224', oid: OID.sha224, text: 'SHA-224', strength: 'fine' },
+  { hash: 'sha1', oid: OID.sha1, text: 'SHA-1', strength: 'weak' },
+  { hash: 'md5', oid: OID.md5, text: 'MD5', strength: 'forbidden' },
+];
+
+/** Known by name only: nothing that is made with them proves anything today. */
+const BROKEN: Readonly<Record<string, string>> = {
+  [OID.md2]: 'MD2',
+  '1.2.840.113549.2.4': 'MD4',
+  '1.3.14.3.2.19': 'MDC2',
+  '1.3.36.3.2.1': 'RIPEMD-160',
+};
+
+/** Null for one that is not broken, or not known. */
+export const brokenDigest = (oid: string): string | null => BROKEN[oid] ?? null;
+
+const byOid = new Map(DIGESTS.map((digest) => [digest.oid, digest]));
+const byHash = new Map(DIGESTS.map((digest) => [digest.hash, digest]));
+
+export const digestOf = (oid: string): DigestAlgorithm | null => byOid.get(oid) ?? null;
+
+export const digestNamed = (hash: HashName): DigestAlgorithm => byHash.get(hash) as DigestAlgorithm;
+
+/** Of the content, where the signature itself takes no digest: Ed25519 (RFC 8419 §3.1), ML-DSA (RFC 9882 §3.3). */
+export const WHOLE_DIGEST: HashName = 'sha512';

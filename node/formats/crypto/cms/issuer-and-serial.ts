@@ -1,0 +1,69 @@
+/**
+ * Names of a certificate inside CMS: issuer and serial number, or subject key identifier (RFC 5652 §5.3, §6.2.1).
+ */
+import { createHash } from 'node:crypto';
+import { type BerCursor, type BerElement, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
+import { type DerNode, sequence, tlv } from '#node/formats/crypto/asn1/der-writer.ts';
+import { TAG } from '#node/formats/crypto/asn1/tags.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { keyIdentifier } from '#node/formats/crypto/x509/certificate-content.ts';
+
+export type CertificateName =
+  | { readonly form: 'issuer-and-serial'; readonly issuer: Uint8Array; readonly serial: Uint8Array }
+  | { readonly form: 'subject-key-id'; readonly keyId: Uint8Array };
+
+export function issuerAndSerial(certificate: X509Certificate): DerNode {
+  return sequence(certificate.issuer.der, tlv(TAG.integer, certificate.serialOctets));
+}
+
+export function readIssuerAndSerial(fields: BerCursor): CertificateName {
+  const issuer = fields.next(TAG.sequence).raw;
+  const serial = fields.next(TAG.integer).content;
+  return { form: 'issuer-and-serial', issuer, serial };
+}
+
+/** SignerIdentifier, RecipientIdentifier: the sequence, or [0] SubjectKeyIdentifier. */
+export function readCertificateName(element: BerElement): CertificateName {
+  if (element.isContext(0)) return { form: 'subject-key-id', keyId: element.octets() };
+  return readIssuerAndSerial(element.children());
+}
+
+const keyIds = new WeakMap<X509Certificate, readonly Uint8Array[]>();
+
+/**
+ * The subject key identifier, and those that senders compute when a certificate has none: SHA-1 of the whole
+ * SubjectPublicKeyInfo (Outlook 2010), SHA-1 of the key bits (RFC 5280 §4.2.1.2), and the SHA-256 form of RFC 7093 §2.
+ */
+export function keyIdsOf(certificate: X509Certificate): readonly Uint8Array[] {
+  const known = keyIds.get(certificate);
+  if (known) return known;
+  const { spki, extensions } = certificate;
+  const fields = readBer(spki).children();
+  fields.next();
+  const computed = [spki, fields.bits().bytes].map((octets) => createHash('sha1').update(octets).digest());
+  const all = [
+    ...(extensions.subjectKeyId ? [extensions.subjectKeyId] : []),
+    ...computed,
+    keyIdentifier(spki),
+  ];
+  keyIds.set(certificate, all);
+  return all;
+}
+
+/** Whether a recipient entry is for the key of this certificate. */
+export function isRecipient(certificate: X509Certificate, name: CertificateName): boolean {
+  if (name.form === 'issuer-and-serial') return isNamed(certificate, name);
+  return keyIdsOf(certificate).some((keyId) => Buffer.compare(keyId, name.keyId) === 0);
+}
+
+/** Compared octet by octet: the sender copied both from the certificate. */
+export function isNamed(certificate: X509Certificate, name: CertificateName): boolean {
+  if (name.form === 'subject-key-id') {
+    const own = certificate.extensions.subjectKeyId;
+    return own !== null && Buffer.compare(own, name.keyId) === 0;
+  }
+  return (
+    Buffer.compare(certificate.serialOctets, name.serial) === 0 &&
+    Buffer.compare(certificate.issuer.der, name.issuer) === 0
+  );
+}

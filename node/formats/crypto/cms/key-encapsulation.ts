@@ -1,0 +1,105 @@
+/**
+ * Content keys by key encapsulation: KEMRecipientInfo (RFC 9629) with ML-KEM (RFC 9936), HKDF and AES key wrap.
+ */
+import { createCipheriv, createDecipheriv, encapsulate, hkdfSync, type KeyObject } from 'node:crypto';
+import { algorithm, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
+import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
+import {
+  type Der,
+  type DerNode,
+  encodeDer,
+  integer,
+  octetString,
+  oid,
+  sequence,
+  tlv,
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
+import type { HashName } from '#node/pki/keys/port.ts';
+import { type CertificateName, readCertificateName } from './issuer-and-serial.ts';
+import { WRAP_IV, WRAPS } from './key-agreement.ts';
+
+const KEMS: Readonly<Record<string, string>> = {
+  'ml-kem-512': OID.mlKem512,
+  'ml-kem-768': OID.mlKem768,
+  'ml-kem-1024': OID.mlKem1024,
+};
+const KDFS: Readonly<Record<string, HashName>> = {
+  [OID.hkdfSha256]: 'sha256',
+  [OID.hkdfSha384]: 'sha384',
+  [OID.hkdfSha512]: 'sha512',
+};
+/** RFC 9936 §2.1: what everybody reads who reads the larger two; good for the smallest, too. */
+const SEND_WRAP = OID.aes256Wrap;
+const SEND_WRAP_BYTES = 32;
+
+/** RFC 9629 §5: the info of the KDF, from the fields as they stand in the message. */
+const otherInfo = (wrap: Der, kekBytes: number, userKeying: Der | null): Buffer =>
+  encodeDer(sequence(wrap, integer(kekBytes), ...(userKeying === null ? [] : [userKeying])));
+
+/** HKDF without a salt (RFC 9936 §2.2.1). */
+const derive = (hash: HashName, secret: Uint8Array, info: Uint8Array, kekBytes: number): Buffer =>
+  Buffer.from(hkdfSync(hash, secret, new Uint8Array(0), info, kekBytes));
+
+/** OtherRecipientInfo for an ML-KEM key; `name`: a RecipientIdentifier. */
+export function keyEncapsulation(name: DerNode, key: KeyObject, contentKey: Uint8Array): DerNode {
+  const { sharedKey, ciphertext } = encapsulate(key);
+  const wrap = algorithm(SEND_WRAP, 'absent');
+  const kek = derive('sha256', sharedKey, otherInfo(wrap, SEND_WRAP_BYTES, null), SEND_WRAP_BYTES);
+  const wrapping = createCipheriv('id-aes256-wrap', kek, WRAP_IV);
+  const encrypted = Buffer.concat([wrapping.update(contentKey), wrapping.final()]);
+  const info = sequence(
+    integer(0),
+    name,
+    algorithm(KEMS[key.asymmetricKeyType ?? ''] as string, 'absent'),
+    octetString(ciphertext),
+    algorithm(OID.hkdfSha256, 'absent'),
+    integer(SEND_WRAP_BYTES),
+    wrap,
+    octetString(encrypted),
+  );
+  return tlv(contextTag(4, true), oid(OID.kemRecipient), info);
+}
+
+export interface ReadEncapsulation {
+  readonly name: CertificateName;
+  readonly ciphertext: Uint8Array;
+  readonly text: string;
+  /** Null when KDF or wrap is not known here; gives null when the wrapped key is not right under this secret. */
+  readonly unwrap: ((sharedSecret: Uint8Array) => Buffer | null) | null;
+}
+
+/** KEMRecipientInfo (RFC 9629 §3). Throws Asn1Error. */
+export function readEncapsulation(fields: BerCursor): ReadEncapsulation {
+  fields.number();
+  const name = readCertificateName(fields.next());
+  const kem = readAlgorithm(fields).oid;
+  const ciphertext = fields.octets();
+  const hash = KDFS[readAlgorithm(fields).oid];
+  const kekBytes = fields.number();
+  const userKeying = fields.optionalContext(0)?.raw ?? null;
+  const wrapIdentifier = fields.next(TAG.sequence).raw;
+  const wrapped = fields.octets();
+  fields.finish();
+  const wrap = WRAPS[readBer(wrapIdentifier).children().oid()];
+  const set = Object.keys(KEMS).find((type) => KEMS[type] === kem);
+  const text = `${set?.toUpperCase() ?? kem}, AES-${kekBytes * 8} key wrap`;
+  if (hash === undefined || wrap?.keyBytes !== kekBytes || set === undefined) {
+    return { name, ciphertext, text, unwrap: null };
+  }
+  return {
+    name,
+    ciphertext,
+    text,
+    unwrap(sharedSecret) {
+      try {
+        const kek = derive(hash, sharedSecret, otherInfo(wrapIdentifier, kekBytes, userKeying), kekBytes);
+        const unwrapping = createDecipheriv(wrap.cipher, kek, WRAP_IV);
+        return Buffer.concat([unwrapping.update(wrapped), unwrapping.final()]);
+      } catch {
+        return null;
+      }
+    },
+  };
+}

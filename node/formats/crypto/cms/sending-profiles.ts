@@ -1,0 +1,82 @@
+/**
+ * Ready-made lists of capabilities that an operator may choose for a partner, and capabilities in words.
+ */
+import { PROFILE_NAMES, type ProfileName, type ReadyProfile } from '#domain/pki/partners/partner.ts';
+import {
+  type AlgorithmIdentifier,
+  algorithm,
+  readAlgorithm,
+} from '#node/formats/crypto/asn1/algorithm-identifier.ts';
+import { BerCursor } from '#node/formats/crypto/asn1/ber-reader.ts';
+import { type DerNode, encodeDer } from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID, oidName } from '#node/formats/crypto/asn1/oid-table.ts';
+import { addedCipher } from './added-ciphers.ts';
+import { addedProfile } from './added-profiles.ts';
+import { transportNamed } from './choose-algorithms.ts';
+import { transportIdentifier } from './key-transport.ts';
+
+const list = (...nodes: readonly DerNode[]): AlgorithmIdentifier[] =>
+  nodes.map((node) => readAlgorithm(new BerCursor(encodeDer(node))));
+
+const rsa = (cipher: string): AlgorithmIdentifier[] =>
+  list(algorithm(cipher, 'absent'), transportIdentifier('rsa-oaep-sha256'), algorithm(OID.rsaPss, 'absent'));
+
+/** `automatic` has none of its own. */
+export const PROFILE_CAPABILITIES: Readonly<Record<ReadyProfile, readonly AlgorithmIdentifier[]>> = {
+  automatic: [],
+  strong: rsa(OID.aes256Gcm),
+  compatible: list(algorithm(OID.aes256Cbc, 'absent')),
+  // BDEW, "Regelungen zum Übertragungsweg": RSASSA-PSS and RSAES-OAEP with SHA-256; AES-128 in GCM, before that AES in CBC.
+  'energy-market': rsa(OID.aes128Gcm),
+  'energy-market-cbc': rsa(OID.aes256Cbc),
+  // Beside what the partner announced (domain/pki/partners/partner.ts).
+  'post-quantum': list(
+    ...[OID.mlKem768, OID.mlKem1024, OID.mlDsa65, OID.mlDsa87].map((type) => algorithm(type, 'absent')),
+  ),
+};
+
+/** Null for a name that neither the gateway nor an extension has. */
+export function capabilitiesOfProfile(name: ProfileName): readonly AlgorithmIdentifier[] | null {
+  const ready = PROFILE_NAMES.find((one) => one === name);
+  return ready ? PROFILE_CAPABILITIES[ready] : addedProfile(name);
+}
+
+/** By its name for people or its number: what the gateway can use without an extension. */
+export function knownCapability(word: string): AlgorithmIdentifier | null {
+  const all = [...CIPHERS.keys()].flatMap((oid) => list(algorithm(oid, 'absent')));
+  const oaep = (['rsa-oaep-sha256', 'rsa-oaep-sha384', 'rsa-oaep-sha512'] as const).map(transportIdentifier);
+  return [...list(...oaep), ...all].find((one) => [one.oid, capabilityText(one)].includes(word)) ?? null;
+}
+
+/** `AES-256-GCM`, `RSA-OAEP with SHA-256`, `RC2`; the number where no name is known. */
+export function capabilityText(capability: AlgorithmIdentifier): string {
+  if (capability.oid === OID.rsaOaep) {
+    const transport = transportNamed(capability);
+    return transport === null ? 'RSA-OAEP' : `RSA-OAEP with SHA-${transport.replace('rsa-oaep-sha', '')}`;
+  }
+  return (
+    CIPHERS.get(capability.oid) ??
+    addedCipher(capability.oid)?.name ??
+    oidName(capability.oid) ??
+    capability.oid
+  );
+}
+
+const CIPHERS = new Map<string, string>([
+  [OID.aes256Gcm, 'AES-256-GCM'],
+  [OID.aes192Gcm, 'AES-192-GCM'],
+  [OID.aes128Gcm, 'AES-128-GCM'],
+  [OID.aes256Cbc, 'AES-256-CBC'],
+  [OID.aes192Cbc, 'AES-192-CBC'],
+  [OID.aes128Cbc, 'AES-128-CBC'],
+  [OID.tripleDesCbc, '3DES'],
+  [OID.rc2Cbc, 'RC2'],
+  [OID.rc4, 'RC4'],
+  [OID.desCbc, 'DES'],
+  [OID.rsaPss, 'RSA-PSS'],
+  [OID.mlKem768, 'ML-KEM-768'],
+  [OID.mlKem1024, 'ML-KEM-1024'],
+  [OID.mlDsa65, 'ML-DSA-65'],
+  [OID.mlDsa87, 'ML-DSA-87'],
+  [OID.rsaEncryption, 'RSA'],
+]);

@@ -1,0 +1,61 @@
+/**
+ * The smallest form of a key that others can encrypt to, for a header field (Autocrypt Level 1 §2.1.1): the primary key, one
+ * user id, one subkey, and the newest signature over each of them.
+ */
+import { addressKey } from '#domain/formats/address/address.ts';
+import { joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts';
+import { TAG } from './packets.ts';
+import { judgedAt, parsedKey } from './parsed-keys.ts';
+import { addressOfUserId } from './user-id-address.ts';
+
+const KEPT_MS = 60_000; // A key that ends within it is named for a minute longer, with its end in it.
+const KEPT_MAX = 1000;
+
+interface Kept {
+  readonly madeAtMs: number;
+  readonly publicKey: Uint8Array;
+  readonly minimal: Promise<Uint8Array | null>;
+}
+
+/** By address: a sender's next mail has the same field, and checking the signatures again costs more than signing it. */
+const kept = new Map<string, Kept>();
+
+/** Null for a key that does not name the address, or that has no subkey to encrypt to now. */
+export function minimalKey(publicKey: Uint8Array, address: string, atMs: number): Promise<Uint8Array | null> {
+  const known = kept.get(address);
+  const isRecent = known !== undefined && Math.abs(atMs - known.madeAtMs) < KEPT_MS;
+  if (isRecent && Buffer.compare(known.publicKey, publicKey) === 0) return known.minimal;
+  const minimal = makeMinimal(publicKey, address, atMs);
+  kept.delete(address);
+  kept.set(address, { madeAtMs: atMs, publicKey, minimal });
+  if (kept.size > KEPT_MAX) kept.delete(kept.keys().next().value as string);
+  minimal.catch(() => kept.delete(address));
+  return minimal;
+}
+
+async function makeMinimal(publicKey: Uint8Array, address: string, atMs: number): Promise<Uint8Array | null> {
+  const key = await parsedKey(publicKey);
+  const date = judgedAt(atMs);
+  const encrypting = await key.getEncryptionKey(undefined, date).catch(() => null);
+  const isWanted = ({ tag, body }: KeyPart): boolean => {
+    if (tag === TAG.publicSubkey) return encrypting !== null && isBody(encrypting.keyPacket, body);
+    const named = addressOfUserId(Buffer.from(body).toString('utf8'));
+    return tag === TAG.userId && named !== null && addressKey(named) === addressKey(address);
+  };
+  const [primary, ...others] = keyParts(publicKey);
+  const bound: KeyPart[] = [];
+  for (const part of others.filter(isWanted)) {
+    let newest: { readonly octets: Uint8Array; readonly madeAtMs: number } | null = null;
+    for (const octets of part.signatures) {
+      const own = await ownSignature(key, part, octets, date);
+      if (own?.binds && own.madeAtMs >= (newest?.madeAtMs ?? 0)) newest = { octets, madeAtMs: own.madeAtMs };
+    }
+    if (newest) bound.push({ ...part, signatures: [newest.octets] });
+  }
+  const userId = bound.find(({ tag }) => tag === TAG.userId);
+  const subkey = bound.find(({ tag }) => tag === TAG.publicSubkey);
+  return primary && userId && subkey ? joinParts([{ ...primary, signatures: [] }, userId, subkey]) : null;
+}
+
+const isBody = (packet: object, body: Uint8Array): boolean =>
+  Buffer.compare((packet as { write(): Uint8Array }).write(), body) === 0;

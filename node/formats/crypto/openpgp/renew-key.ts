@@ -1,0 +1,158 @@
+/**
+ * What a key of ours says of itself anew: that it lasts longer, that partners shall encrypt to another subkey, or that it is
+ * revoked (RFC 9580 §5.2.3.13, §5.2.1.12, §5.2.1.11).
+ *
+ * Partners who know the key go on with it; a new one they would have to compare again.
+ */
+import { enums } from 'openpgp';
+import type { KeyRevocationReason } from '#domain/pki/keys/key-record.ts';
+import { READING } from './algorithms.ts';
+import { fingerprintOf } from './fingerprint.ts';
+import { bodyOfPacket, joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts';
+import { OpenPgpError } from './openpgp-error.ts';
+import { TAG } from './packets.ts';
+import { judgedAt, parsedKey } from './parsed-keys.ts';
+import { type ChosenSigner, hashFor, makeSignature, type OpenPgpSigner } from './signature-packet.ts';
+import { signedKeyOctets, signedUserIdOctets } from './signed-octets.ts';
+import { hashedSubpacketsOf, SUBPACKET, secondsOctets, subpacket } from './subpackets.ts';
+
+/** Said anew by each signature, or of the signature that said it before. */
+const SAID_ANEW: readonly number[] = [
+  SUBPACKET.created,
+  SUBPACKET.signatureExpires,
+  SUBPACKET.issuerKeyId,
+  SUBPACKET.notation,
+  SUBPACKET.issuerFingerprint,
+];
+
+/** RFC 9580 §5.2.3.31 */
+const REASONS: Readonly<Record<KeyRevocationReason, number>> = {
+  unspecified: 0,
+  superseded: 1,
+  compromised: 2,
+  'owner-left': 3,
+};
+
+/** All parts that have an end get this one; what never ends stays so. */
+export async function prolongedKey(
+  signer: OpenPgpSigner,
+  expiresAtMs: number,
+  atMs: number,
+): Promise<Uint8Array> {
+  const { parts, primary, by } = await keyToRenew(signer, atMs);
+  const key = await parsedKey(signer.publicKey);
+  const renewed: KeyPart[] = [];
+  for (const part of parts) {
+    let newest: { readonly octets: Uint8Array; readonly madeAtMs: number } | null = null;
+    let isRevoked = false;
+    for (const octets of part.signatures) {
+      const own = await ownSignature(key, part, octets, judgedAt(by.atMs));
+      if (own?.binds === false) isRevoked = true;
+      if (own?.binds && own.madeAtMs >= (newest?.madeAtMs ?? 0)) newest = { octets, madeAtMs: own.madeAtMs };
+    }
+    const fields = newest && !isRevoked ? hashedSubpacketsOf(bodyOfPacket(newest.octets)) : [];
+    if (!newest || !fields.some(({ type }) => type === SUBPACKET.keyExpires)) {
+      renewed.push(part);
+      continue;
+    }
+    const made = part.tag === TAG.publicSubkey ? part.body : primary.body;
+    const seconds = secondsOctets(expiresAtMs - Buffer.from(made).readUInt32BE(1) * 1000);
+    const kept = fields
+      .filter(({ type }) => !SAID_ANEW.includes(type) && type !== SUBPACKET.keyExpires)
+      .map(({ type, content, isCritical }) => subpacket(type, content, isCritical));
+    const kind = bodyOfPacket(newest.octets)[1] as enums.signature;
+    const signed = Buffer.concat([signedKeyOctets(by.packet.version, primary.body), besideKey(part, by)]);
+    const { packet } = await makeSignature(by, kind, signed, [
+      ...kept,
+      subpacket(SUBPACKET.keyExpires, seconds),
+    ]);
+    // Those before it stay: sq judges a signature by what the key said of itself when it was made.
+    renewed.push({ ...part, signatures: [packet, ...part.signatures] });
+  }
+  return joinParts(renewed);
+}
+
+export async function revokedKey(
+  signer: OpenPgpSigner,
+  why: KeyRevocationReason,
+  atMs: number,
+): Promise<Uint8Array> {
+  const [primary, ...others] = keyParts(signer.publicKey);
+  if (!primary) throw new OpenPgpError('malformed', 'no public key in it');
+  const revocation = await revocationOf(signer, why, atMs);
+  return joinParts([{ ...primary, signatures: [revocation, ...primary.signatures] }, ...others]);
+}
+
+/** The signature that revokes the key, alone: programs that know the key import it (a revocation certificate). */
+export async function revocationOf(
+  signer: OpenPgpSigner,
+  why: KeyRevocationReason,
+  atMs: number,
+): Promise<Buffer> {
+  const { primary, by } = await keyToRenew(signer, atMs);
+  const reason = subpacket(SUBPACKET.revocationReason, Buffer.from([REASONS[why]]));
+  const signed = signedKeyOctets(by.packet.version, primary.body);
+  return (await makeSignature(by, enums.signature.keyRevocation, signed, [reason])).packet;
+}
+
+/**
+ * `subkey`: packets of a new one to encrypt to, with the signature that binds it. Those before it say that it has taken their
+ * place, since some programs encrypt to all that are valid.
+ */
+export async function keyWithSubkey(
+  signer: OpenPgpSigner,
+  subkey: Uint8Array,
+  atMs: number,
+): Promise<Uint8Array> {
+  const { parts, primary, by } = await keyToRenew(signer, atMs);
+  const former = await encryptingSubkeys(signer.publicKey, by.atMs);
+  const reason = subpacket(SUBPACKET.revocationReason, Buffer.from([REASONS.superseded]));
+  const all: KeyPart[] = [];
+  for (const part of parts) {
+    if (part.tag !== TAG.publicSubkey || !former.includes(fingerprintOf(part.body))) {
+      all.push(part);
+      continue;
+    }
+    const signed = Buffer.concat([signedKeyOctets(by.packet.version, primary.body), besideKey(part, by)]);
+    const { packet } = await makeSignature(by, enums.signature.subkeyRevocation, signed, [reason]);
+    all.push({ ...part, signatures: [packet, ...part.signatures] });
+  }
+  return Buffer.concat([joinParts(all), subkey]);
+}
+
+/** Fingerprints of those that partners encrypt to now, and that do nothing else. */
+async function encryptingSubkeys(publicKey: Uint8Array, atMs: number): Promise<string[]> {
+  const key = await parsedKey(publicKey);
+  const date = judgedAt(atMs);
+  const found: string[] = [];
+  for (const { keyPacket } of key.subkeys) {
+    const id = keyPacket.getKeyID();
+    const can = (part: Promise<unknown>): Promise<boolean> =>
+      part.then(
+        () => true,
+        () => false,
+      );
+    const encrypts = await can(key.getEncryptionKey(id, date, undefined, READING));
+    if (encrypts && !(await can(key.getSigningKey(id, date, undefined, READING))))
+      found.push(keyPacket.getFingerprint());
+  }
+  return found;
+}
+
+/** An ended key may still speak for itself. */
+async function keyToRenew(
+  signer: OpenPgpSigner,
+  atMs: number,
+): Promise<{ parts: KeyPart[]; primary: KeyPart; by: ChosenSigner }> {
+  const { keyPacket } = await parsedKey(signer.publicKey);
+  const parts = keyParts(signer.publicKey);
+  const [primary] = parts;
+  if (!primary) throw new OpenPgpError('malformed', 'no public key in it');
+  const signAtMs = Math.max(atMs, keyPacket.created.getTime());
+  return { parts, primary, by: { signer, packet: keyPacket, hash: hashFor(keyPacket), atMs: signAtMs } };
+}
+
+function besideKey({ tag, body }: KeyPart, by: ChosenSigner): Buffer {
+  if (tag === TAG.userId) return signedUserIdOctets(body);
+  return tag === TAG.publicSubkey ? signedKeyOctets(by.packet.version, body) : Buffer.alloc(0);
+}

@@ -1,0 +1,103 @@
+/**
+ * A signature packet whose value comes from the `keys` process: the private key never leaves it (RFC 9580 §5.2).
+ *
+ * Version 4 for version 4 keys, version 6 (salted) for version 6 keys.
+ */
+import { createHash, randomBytes } from 'node:crypto';
+import { type AnyKeyPacket, enums } from 'openpgp';
+import type { HashName, KeysPort } from '#node/pki/keys/port.ts';
+import { OpenPgpError } from './openpgp-error.ts';
+import { packet, TAG } from './packets.ts';
+import { SUBPACKET, secondsOctets, subpacket, subpacketArea } from './subpackets.ts';
+
+/** One of our keys, and the way to its private part. */
+export interface OpenPgpSigner {
+  readonly keyId: string;
+  /** Binary transferable public key. */
+  readonly publicKey: Uint8Array;
+  readonly keys: Pick<KeysPort, 'openPgpSign'>;
+}
+
+/** A signing key chosen for one signature. */
+export interface ChosenSigner {
+  readonly signer: OpenPgpSigner;
+  readonly packet: AnyKeyPacket;
+  readonly hash: SigningHash;
+  readonly atMs: number;
+}
+
+/** Larger data is hashed here, so that only its digest goes through the socket. An RSA key signs smaller data beside other keys. */
+const THROUGH_SOCKET_MAX = 256 * 1024;
+/** What they sign is the digest, whoever has made it (RFC 9580 §5.2.3.3 ff.). */
+const SIGN_DIGESTS: ReadonlySet<number> = new Set([
+  enums.publicKey.eddsaLegacy,
+  enums.publicKey.ed25519,
+  enums.publicKey.ed448,
+]);
+/** ECDSA in the `keys` process hashes by itself; a frame of the socket carries 64 MiB. */
+const ECDSA_BYTES_MAX = 60 * 1024 * 1024;
+
+export const HASHES = {
+  sha256: { id: enums.hash.sha256, saltBytes: 16 },
+  sha384: { id: enums.hash.sha384, saltBytes: 24 },
+  sha512: { id: enums.hash.sha512, saltBytes: 32 },
+} as const;
+type SigningHash = keyof typeof HASHES;
+
+/** As strong as the key (RFC 9580 §5.2.3.3 ff.); SHA-256 is what every program reads. */
+export function hashFor(key: AnyKeyPacket): SigningHash {
+  const { algorithm, curve } = key.getAlgorithmInfo();
+  if (algorithm === 'ed448') return 'sha512';
+  if (curve === 'nistP384' || curve === 'brainpoolP384r1') return 'sha384';
+  if (curve === 'nistP521' || curve === 'brainpoolP512r1') return 'sha512';
+  return 'sha256';
+}
+
+interface MadeSignature {
+  /** The signature packet, with its header. */
+  readonly packet: Buffer;
+  /** Version 6 only. */
+  readonly salt: Buffer;
+}
+
+/** `data`: what goes into the hash first, by the kind (§5.2.4). `fields`: hashed subpackets beside time and issuer. */
+export async function makeSignature(
+  { signer, packet: key, hash, atMs }: ChosenSigner,
+  kind: enums.signature,
+  data: Uint8Array,
+  fields: readonly Uint8Array[] = [],
+): Promise<MadeSignature> {
+  const isEcdsa = key.algorithm === enums.publicKey.ecdsa;
+  if (isEcdsa && data.length > ECDSA_BYTES_MAX) throw new OpenPgpError('too-large', 'too large for ECDSA');
+  const v6 = key.version === 6;
+  const salt = v6 ? randomBytes(HASHES[hash].saltBytes) : Buffer.alloc(0);
+  const fingerprint = Buffer.concat([Buffer.from([key.version]), Buffer.from(key.getFingerprint(), 'hex')]);
+  const hashed = Buffer.concat([
+    Buffer.from([key.version, kind, key.algorithm, HASHES[hash].id]),
+    subpacketArea(
+      key.version,
+      // Critical only where every program knows the subpacket: GnuPG 1 rejects the whole signature otherwise.
+      subpacket(SUBPACKET.created, secondsOctets(atMs), true),
+      subpacket(SUBPACKET.issuerFingerprint, fingerprint),
+      ...fields,
+    ),
+  ]);
+  const trailer = Buffer.alloc(6); // RFC 9580 §5.2.4
+  trailer[0] = key.version;
+  trailer[1] = 0xff;
+  trailer.writeUInt32BE(hashed.length, 2);
+  const parts = [salt, data, hashed, trailer];
+  const digest = parts.reduce((h, part) => h.update(part), createHash(hash)).digest();
+  const prehashed = SIGN_DIGESTS.has(key.algorithm) || (data.length > THROUGH_SOCKET_MAX && !isEcdsa);
+  const value = await signer.keys.openPgpSign({
+    keyId: signer.keyId,
+    fingerprint: key.getFingerprint(),
+    hash: hash satisfies HashName,
+    input: prehashed ? digest : Buffer.concat(parts),
+    prehashed,
+  });
+  const issuer = subpacket(SUBPACKET.issuerKeyId, Buffer.from(key.getKeyID().toHex(), 'hex'));
+  const unhashed = v6 ? subpacketArea(6) : subpacketArea(4, issuer);
+  const saltField = v6 ? Buffer.concat([Buffer.from([salt.length]), salt]) : salt;
+  return { packet: packet(TAG.signature, hashed, unhashed, digest.subarray(0, 2), saltField, value), salt };
+}

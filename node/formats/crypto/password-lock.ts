@@ -1,0 +1,68 @@
+/**
+ * A private key behind a password: AES-256-GCM under a key that Argon2id makes of the password (RFC 9106 §4, the second
+ * recommended option: 64 MiB, three passes, four lanes).
+ *
+ * One lock takes a third of a second of a core and 64 MiB for that long; the caller sees to how many are opened at once.
+ */
+import { type Argon2Parameters, argon2, createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import { promisify } from 'node:util';
+import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { comparable } from '#domain/partners/pdf/password-form.ts';
+import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
+
+const SALT_BYTES = 16;
+const KEY_BYTES = 32;
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
+const COSTS = { memoryKib: 65_536, passes: 3, lanes: 4 };
+
+const derive = promisify(
+  (parameters: Argon2Parameters, done: (error: Error | null, key: Buffer) => void): void =>
+    argon2('argon2id', parameters, done),
+);
+
+type Costs = Pick<PasswordLock, 'memoryKib' | 'passes' | 'lanes' | 'isMade'>;
+
+function keyOf(password: string, salt: Uint8Array, costs: Costs): Promise<Buffer> {
+  return derive({
+    message: Buffer.from(comparable(password, costs.isMade), 'utf8'),
+    nonce: salt,
+    parallelism: costs.lanes,
+    tagLength: KEY_BYTES,
+    memory: costs.memoryKib,
+    passes: costs.passes,
+  });
+}
+
+/** `isMade`: by the gateway; then case and separators do not count when it is typed. */
+export async function lockWithPassword(
+  password: string,
+  secret: Uint8Array,
+  isMade: boolean,
+): Promise<PasswordLock> {
+  const salt = randomBytes(SALT_BYTES);
+  const nonce = randomBytes(NONCE_BYTES);
+  const key = await keyOf(password, salt, { ...COSTS, isMade });
+  const cipher = createCipheriv('aes-256-gcm', key, nonce);
+  const box = Buffer.concat([nonce, cipher.update(secret), cipher.final(), cipher.getAuthTag()]);
+  key.fill(0);
+  return { v: 1, salt: toBase64Url(salt), ...COSTS, box: toBase64Url(box), isMade };
+}
+
+/** Null: it is another password. */
+export async function openWithPassword(password: string, lock: PasswordLock): Promise<Buffer | null> {
+  const key = await keyOf(password, fromBase64Url(lock.salt), lock);
+  const box = fromBase64Url(lock.box);
+  const tagAt = box.length - TAG_BYTES;
+  try {
+    const decipher = createDecipheriv('aes-256-gcm', key, box.subarray(0, NONCE_BYTES), {
+      authTagLength: TAG_BYTES,
+    });
+    decipher.setAuthTag(box.subarray(tagAt));
+    return Buffer.concat([decipher.update(box.subarray(NONCE_BYTES, tagAt)), decipher.final()]);
+  } catch {
+    return null;
+  } finally {
+    key.fill(0);
+  }
+}

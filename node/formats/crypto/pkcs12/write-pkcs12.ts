@@ -1,0 +1,112 @@
+/**
+ * Writes PKCS#12 files as today's programs do (OpenSSL 3, NSS, Windows, macOS read them): AES-256-CBC under PBKDF2 with
+ * HMAC-SHA-256 (PBES2) for key and certificates, and a MAC with SHA-256.
+ */
+import { createCipheriv, pbkdf2Sync, randomBytes } from 'node:crypto';
+import { algorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
+import {
+  type DerNode,
+  encodeDer,
+  explicit,
+  implicit,
+  integer,
+  octetString,
+  oid,
+  sequence,
+  setOf,
+  tlv,
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { bmpPassword } from './pkcs12-kdf.ts';
+import { oldMac } from './pkcs12-mac.ts';
+
+/** Both derivations alike, since the weaker one is what an attacker would try: about 0.1 s for the whole file. */
+const ITERATIONS = 100_000;
+const SALT_BYTES = 16;
+/** A key and its certificates find each other by one octet. Nobody has had more keys in a life. */
+export const KEYS_MAX = 255;
+
+interface Pkcs12Entry {
+  /** PrivateKeyInfo, DER. */
+  readonly pkcs8: Uint8Array;
+  /** Of this key: the present one first, those that it had before behind it; DER. */
+  readonly certificates: readonly Uint8Array[];
+  /** What programs show in their lists. */
+  readonly friendlyName: string;
+}
+
+export interface Pkcs12Request {
+  readonly keys: readonly Pkcs12Entry[];
+  /** Who issued the certificates; DER. */
+  readonly authorities: readonly Uint8Array[];
+  readonly password: string;
+}
+
+export function writePkcs12({ keys, authorities, password }: Pkcs12Request): Buffer {
+  if (keys.length > KEYS_MAX) throw new RangeError(`${keys.length} keys in one file`);
+  const encrypt = cipherUnder(password);
+  const certificateBags: DerNode[] = [];
+  const keyBags: DerNode[] = [];
+  for (const [index, { pkcs8, certificates, friendlyName }] of keys.entries()) {
+    const naming = setOf([
+      sequence(oid(OID.localKeyId), setOf([octetString(Uint8Array.of(index + 1))])),
+      sequence(oid(OID.friendlyName), setOf([tlv(TAG.bmpString, bmpText(friendlyName))])),
+    ]);
+    for (const der of certificates) certificateBags.push(sequence(...certificateBag(der), naming));
+    const { scheme, ciphertext } = encrypt(pkcs8);
+    const shrouded = explicit(0, sequence(scheme, octetString(ciphertext)));
+    keyBags.push(sequence(oid(OID.shroudedKeyBag), shrouded, naming));
+  }
+  for (const der of authorities) certificateBags.push(sequence(...certificateBag(der)));
+  const safe = encodeDer(
+    sequence(
+      encryptedContent(encrypt(encodeDer(sequence(...certificateBags)))),
+      dataContent(encodeDer(sequence(...keyBags))),
+    ),
+  );
+  return encodeDer(sequence(integer(3), dataContent(safe), macOf(safe, password)));
+}
+
+const certificateBag = (der: Uint8Array): DerNode[] => [
+  oid(OID.certBag),
+  explicit(0, sequence(oid(OID.x509Certificate), explicit(0, octetString(der)))),
+];
+
+const dataContent = (octets: Uint8Array): DerNode =>
+  sequence(oid(OID.data), explicit(0, octetString(octets)));
+
+function encryptedContent({ scheme, ciphertext }: Encrypted): DerNode {
+  const content = sequence(oid(OID.data), scheme, implicit(0, octetString(ciphertext)));
+  return sequence(oid(OID.encryptedData), explicit(0, sequence(integer(0), content)));
+}
+
+interface Encrypted {
+  readonly scheme: DerNode;
+  readonly ciphertext: Buffer;
+}
+
+/** PBES2 (RFC 8018 §6.2). The key is derived once for all parts of a file, each with an IV of its own. */
+function cipherUnder(password: string): (plain: Uint8Array) => Encrypted {
+  const salt = randomBytes(SALT_BYTES);
+  const key = pbkdf2Sync(Buffer.from(password, 'utf8'), salt, ITERATIONS, 32, 'sha256');
+  const prf = algorithm(OID.hmacWithSha256, 'null');
+  const derivation = algorithm(OID.pbkdf2, sequence(octetString(salt), integer(ITERATIONS), prf));
+  return (plain) => {
+    const iv = randomBytes(16);
+    const cipher = createCipheriv('aes-256-cbc', key, iv);
+    const ciphertext = Buffer.concat([cipher.update(plain), cipher.final()]);
+    const scheme = algorithm(OID.pbes2, sequence(derivation, algorithm(OID.aes256Cbc, octetString(iv))));
+    return { scheme, ciphertext };
+  };
+}
+
+function macOf(safe: Uint8Array, password: string): DerNode {
+  const salt = randomBytes(SALT_BYTES);
+  const hash = { name: 'sha256', bytes: 32 } as const;
+  const mac = oldMac({ hash, salt, iterations: ITERATIONS, password: bmpPassword(password) }, safe);
+  const digestInfo = sequence(algorithm(OID.sha256, 'null'), octetString(mac));
+  return sequence(digestInfo, octetString(salt), integer(ITERATIONS));
+}
+
+const bmpText = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16();

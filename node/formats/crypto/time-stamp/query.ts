@@ -1,0 +1,80 @@
+/**
+ * Asks an authority for a time stamp and reads its answer: TimeStampReq and TimeStampResp (RFC 3161 §2.4).
+ */
+import { algorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
+import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
+import {
+  boolean,
+  encodeDer,
+  integer,
+  octetString,
+  oid,
+  sequence,
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { TAG } from '#node/formats/crypto/asn1/tags.ts';
+
+export interface TimeStampQuery {
+  /** SHA-256 of what is stamped. */
+  readonly imprint: Uint8Array;
+  /** At random: an old answer does not fit. */
+  readonly nonce: bigint;
+  /** Dotted; null: the authority's own choice. */
+  readonly policy: string | null;
+}
+
+/** Asks for the authority's certificate, too, so that the stamp proves itself. */
+export function writeTimeStampQuery({ imprint, nonce, policy }: TimeStampQuery): Buffer {
+  return encodeDer(
+    sequence(
+      integer(1),
+      sequence(algorithm(OID.sha256, 'null'), octetString(imprint)),
+      ...(policy === null ? [] : [oid(policy)]),
+      integer(nonce),
+      boolean(true),
+    ),
+  );
+}
+
+export type TimeStampAnswer =
+  | { readonly kind: 'granted'; readonly token: Uint8Array }
+  | { readonly kind: 'refused'; readonly why: string };
+
+/** RFC 3161 §2.4.2, PKIFailureInfo by bit number. */
+const FAILURES: Readonly<Record<number, string>> = {
+  0: 'it does not know the hash algorithm',
+  2: 'it does not allow or support the request',
+  5: 'it cannot read the request',
+  14: 'its clock is not available',
+  15: 'it does not stamp by the policy that is asked for',
+  16: 'it does not support an extension',
+  17: 'it cannot give what was asked for besides',
+  25: 'it has a fault of its own',
+};
+const OWN_WORDS_MAX = 200;
+
+/** What is no answer at all is refused, too. */
+export function readTimeStampAnswer(der: Uint8Array): TimeStampAnswer {
+  try {
+    const fields = readBer(der, TAG.sequence).children();
+    const status = fields.sequence();
+    const isGranted = status.number() <= 1; // 1: with modifications, which the check of the token finds.
+    if (isGranted && !fields.atEnd) return { kind: 'granted', token: fields.next(TAG.sequence).raw };
+    return { kind: 'refused', why: whyRefused(status) };
+  } catch (error) {
+    if (!(error instanceof Asn1Error)) throw error;
+    return { kind: 'refused', why: 'what it sent is no answer to a request for a time stamp' };
+  }
+}
+
+function whyRefused(status: BerCursor): string {
+  const words = status.optional(TAG.sequence)?.children();
+  const bits = status.optional(TAG.bitString)?.bits().bytes ?? new Uint8Array(0);
+  const known = Object.keys(FAILURES).find(
+    (bit) => (bits[Number(bit) >> 3] ?? 0) & (0x80 >> (Number(bit) & 7)),
+  );
+  const own = words && !words.atEnd ? words.next().text().slice(0, OWN_WORDS_MAX) : '';
+  const reasons = [known === undefined ? '' : (FAILURES[Number(known)] ?? ''), own && `it says: ${own}`];
+  return reasons.filter((text) => text !== '').join('; ') || 'it gives no reason';
+}

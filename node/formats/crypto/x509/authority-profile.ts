@@ -1,0 +1,91 @@
+/**
+ * The rules for certificates of authorities (CA/Browser Forum S/MIME Baseline Requirements 1.0, §7.1.2.1 and §7.1.2.2), as
+ * a check of a finished certificate before it is signed.
+ */
+import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { X509Certificate } from './certificate.ts';
+import { attributeValues } from './distinguished-name.ts';
+import { commonBreaches, sameKeyId, violated } from './profile-rules.ts';
+
+const DAY_MS = 86_400_000;
+const ROOT_VALIDITY_DAYS_MAX = 9132; // §6.1.7.1
+const ROOT_VALIDITY_DAYS_MIN = 2922;
+
+/** What a self-signed authority breaks. */
+export function breachesOfRootProfile(certificate: X509Certificate): string[] {
+  const { extensions, subject } = certificate;
+  const days = (certificate.notAfterMs - certificate.notBeforeMs + 1_000) / DAY_MS;
+  const has = (type: string): boolean => attributeValues(subject, type).length === 1;
+  const rules: [boolean, string][] = [
+    [days <= ROOT_VALIDITY_DAYS_MAX && days >= ROOT_VALIDITY_DAYS_MIN, 'validity of 8 to 25 years'],
+    [certificate.isSelfIssued, 'not self-issued'],
+    [extensions.basicConstraints?.ca === true, 'not marked as a CA'],
+    [extensions.keyUsage?.size === 2, 'key usage other than certificates and CRLs'],
+    [extensions.keyUsage?.has('keyCertSign') === true, 'cannot sign certificates'],
+    [extensions.keyUsage?.has('cRLSign') === true, 'cannot sign CRLs'],
+    [extensions.extendedKeyUsage === null, 'a root has no extended key usage'], // §7.1.2.1
+    [extensions.subjectKeyId !== null, 'no key identifier'],
+    [has(OID.commonName) && has(OID.organizationName) && has(OID.countryName), 'subject without CN, O and C'],
+  ];
+  return [...commonBreaches(certificate), ...violated(rules)];
+}
+
+const USAGE: Readonly<Record<AuthorityPurpose, string>> = {
+  people: OID.emailProtection,
+  servers: OID.serverAuth,
+};
+
+/** What an authority below another one breaks. An authority for mail must not be one for servers, too (§7.1.2.2 g). */
+export function breachesOfSubordinateProfile(
+  certificate: X509Certificate,
+  issuer: X509Certificate,
+  purpose: AuthorityPurpose,
+): string[] {
+  const { extensions, subject } = certificate;
+  const has = (type: string): boolean => attributeValues(subject, type).length === 1;
+  const isHttp = (url: string): boolean => url.startsWith('http://');
+  const rules: [boolean, string][] = [
+    [certificate.issuer.key === issuer.subject.key, "another issuer than the authority's name"],
+    [!certificate.isSelfIssued, 'the same name as its issuer'],
+    [certificate.notAfterMs <= issuer.notAfterMs, 'outlives its authority'],
+    [sameKeyId(certificate, issuer), 'authority key identifier is not that of the authority'],
+    [extensions.subjectKeyId !== null, 'no key identifier'],
+    [extensions.basicConstraints?.ca === true, 'not marked as a CA'],
+    [extensions.keyUsage?.has('keyCertSign') === true, 'cannot sign certificates'],
+    [extensions.keyUsage?.has('cRLSign') === true, 'cannot sign CRLs'],
+    [extensions.extendedKeyUsage?.join() === USAGE[purpose], `not for ${purpose} alone`],
+    [purpose !== 'people' || extensions.policies.length > 0, 'no certificate policy'],
+    [extensions.crlUrls.length > 0 && extensions.crlUrls.every(isHttp), 'no CRL address with http'],
+    [extensions.issuerUrls.every(isHttp), 'an address of the issuer that is not http'],
+    [has(OID.commonName) && has(OID.organizationName) && has(OID.countryName), 'subject without CN, O and C'],
+  ];
+  return [...commonBreaches(certificate), ...violated(rules)];
+}
+
+/** What keeps an authority that somebody else certified from issuing people's certificates. `issuer`: when it is known. */
+export function breachesOfOtherIssuer(
+  certificate: X509Certificate,
+  issuer: X509Certificate | null,
+  nowMs: number,
+): string[] {
+  const { extensions } = certificate;
+  const { extendedKeyUsage, policies } = extensions;
+  return violated([
+    [extensions.basicConstraints?.ca === true, 'it is not marked as a CA (basicConstraints)'],
+    [extensions.keyUsage?.has('keyCertSign') !== false, 'it must not sign certificates (keyUsage)'],
+    [extensions.keyUsage?.has('cRLSign') !== false, 'it must not sign revocation lists (keyUsage)'],
+    [extensions.subjectKeyId !== null, 'it has no subject key identifier'],
+    [extendedKeyUsage?.includes(OID.emailProtection) !== false, 'it is not for mail (extendedKeyUsage)'],
+    [
+      policies.length === 0 || policies.includes(OID.anyPolicy) || policies.some(isMailPolicy),
+      'its policies exclude mail',
+    ],
+    [certificate.notAfterMs > nowMs, 'it has ended'],
+    [issuer === null || certificate.notAfterMs <= issuer.notAfterMs, 'it outlives its issuer'],
+    [extensions.unknownCritical.length === 0, 'it has an unknown critical extension'],
+  ]);
+}
+
+/** S/MIME BR §7.1.6.1 */
+const isMailPolicy = (policy: string): boolean => policy.startsWith('2.23.140.1.5.');

@@ -1,0 +1,67 @@
+/**
+ * Reads what people bring as "the certificates": any number of them, alone or in a P7B; a report for each entry.
+ */
+import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { readCertificate, reading, type X509Certificate } from './certificate.ts';
+import { X509Error } from './x509-error.ts';
+
+const ENTRIES_MAX = 10_000; // A CA bundle of a whole country has some hundred.
+
+export type BundleEntry =
+  | { readonly ok: true; readonly certificate: X509Certificate }
+  /** `entry` counts from 1 as the file gives them. */
+  | { readonly ok: false; readonly entry: number; readonly reason: string };
+
+/** `ders`: certificates and P7B files. A bad entry among good ones is only reported. */
+export function readCertificateBundle(ders: readonly Uint8Array[]): BundleEntry[] {
+  const entries = ders.flatMap((der): readonly (Uint8Array | X509Error)[] => {
+    const found = orError(() => binaryEntries(der));
+    return found instanceof X509Error ? [found] : found;
+  });
+  if (entries.length > ENTRIES_MAX) throw new X509Error('too-large', 'too many certificates');
+  return entries.map((der, index) => {
+    const certificate = der instanceof X509Error ? der : orError(() => readCertificate(der));
+    if (!(certificate instanceof X509Error)) return { ok: true, certificate };
+    return { ok: false, entry: index + 1, reason: certificate.message };
+  });
+}
+
+/** Without the bad ones. */
+export const readableCertificates = (ders: readonly Uint8Array[]): X509Certificate[] =>
+  readCertificateBundle(ders).flatMap((entry) => (entry.ok ? [entry.certificate] : []));
+
+function orError<T>(read: () => T): T | X509Error {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof X509Error) return error;
+    throw error;
+  }
+}
+
+/** A certificate begins with a SEQUENCE, a P7B with the object identifier of SignedData. */
+function binaryEntries(octets: Uint8Array): Uint8Array[] {
+  const first = reading('file', () => readBer(octets, TAG.sequence).children().peek);
+  return first === TAG.oid ? p7bEntries(octets) : [octets];
+}
+
+/** RFC 5652 §5.1: the certificates of a SignedData, signers or not. */
+function p7bEntries(octets: Uint8Array): Uint8Array[] {
+  return reading('P7B', () => {
+    const contentInfo = readBer(octets, TAG.sequence).children();
+    if (contentInfo.oid() !== OID.signedData) throw new X509Error('malformed', 'P7B without certificates');
+    const signedData = contentInfo.next().children().sequence();
+    signedData.next(TAG.integer);
+    signedData.next(TAG.set);
+    signedData.next(TAG.sequence);
+    const certificates = signedData.optionalContext(0)?.children();
+    const found: Uint8Array[] = [];
+    while (certificates && !certificates.atEnd) {
+      const entry = certificates.next();
+      if (entry.tag === TAG.sequence) found.push(entry.raw); // Other kinds (attribute certificates) are no use here.
+    }
+    return found;
+  });
+}

@@ -1,0 +1,54 @@
+/**
+ * Certificate requests (PKCS#10, RFC 2986) for authorities of others: name, key, and the extensions that are wished for.
+ */
+import {
+  bitString,
+  type Der,
+  type DerNode,
+  encodeDer,
+  implicit,
+  integer,
+  oid,
+  sequence,
+  set,
+  setOf,
+  utf8String,
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { SignatureScheme, Signer } from '#node/pki/keys/port.ts';
+import { writeSignatureAlgorithm } from './signature-algorithm.ts';
+
+export interface CertificateRequest {
+  readonly subject: Der;
+  /** SubjectPublicKeyInfo, DER. */
+  readonly publicKey: Uint8Array;
+  /** As `extension()` writes them; RFC 2985 §5.4.2. */
+  readonly extensions: readonly DerNode[];
+  /** Binds the request to a TLS connection (RFC 7030 §3.5), or is a password that the authority gave. */
+  readonly challengePassword?: string | undefined;
+}
+
+/** DER. `scheme`: what the key signs with. */
+export async function writeCertificateRequest(
+  { subject, publicKey, extensions, challengePassword }: CertificateRequest,
+  scheme: SignatureScheme,
+  sign: Signer,
+): Promise<Uint8Array> {
+  const attributes = [
+    sequence(oid(OID.extensionRequest), set(sequence(...extensions))),
+    ...(challengePassword === undefined
+      ? []
+      : [sequence(oid(OID.challengePassword), set(utf8String(challengePassword)))]),
+  ];
+  const content = encodeDer(sequence(integer(0), subject, publicKey, implicit(0, setOf(attributes))));
+  const signature = await sign(scheme, content);
+  return encodeDer(sequence(content, writeSignatureAlgorithm(scheme), bitString(signature)));
+}
+
+export function requestPem(der: Uint8Array): string {
+  const lines =
+    Buffer.from(der)
+      .toString('base64')
+      .match(/.{1,64}/g) ?? [];
+  return `-----BEGIN CERTIFICATE REQUEST-----\n${lines.join('\n')}\n-----END CERTIFICATE REQUEST-----\n`;
+}

@@ -1,0 +1,277 @@
+/**
+ * A certificate revocation list (RFC 5280 §5): read, verified, and indexed so that half a million entries cost milliseconds.
+ *
+ * The index has the place of each entry; date and reason are read only for one that is asked for.
+ * What a list speaks about is in its scope; what several lists say together is in `list-verdict.ts`.
+ */
+import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
+import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
+import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { reading, type X509Certificate } from './certificate.ts';
+import { CrlIndex } from './crl-index.ts';
+import { type DistinguishedName, readName } from './distinguished-name.ts';
+import { ALL_REASONS, type PointName, readPointName, readReasons } from './distribution-point.ts';
+import { extensionsIn, pointUrls } from './extensions.ts';
+import { readGeneralNames } from './general-name.ts';
+import type { Revocation } from './revocation.ts';
+import { readSignatureAlgorithm, type SignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
+import { malformed, X509Error } from './x509-error.ts';
+
+/** The largest public ones have near 10 MB (a million entries would have 40). */
+const CRL_BYTES_MAX = 64 * 1024 * 1024;
+
+/** RFC 5280 §5.3.1, by number; 7 is not used, 8 occurs in delta CRLs only. */
+const REASONS: readonly (RevocationReason | null)[] = [
+  'unspecified',
+  'keyCompromise',
+  'cACompromise',
+  'affiliationChanged',
+  'superseded',
+  'cessationOfOperation',
+  'certificateHold',
+  null,
+  null,
+  'privilegeWithdrawn',
+  'aACompromise',
+];
+
+export const reasonNumber = (reason: RevocationReason): number => REASONS.indexOf(reason);
+export const reasonOf = (number: number): RevocationReason => REASONS[number] ?? 'unspecified';
+
+/** Lifts a hold: only in lists of changes. */
+const REMOVE_FROM_CRL = 8;
+
+/** Which certificates a CRL speaks about, and for which reasons (RFC 5280 §5.2.5). */
+export interface CrlScope {
+  readonly users: boolean;
+  readonly authorities: boolean;
+  /** Only certificates that name this point; null: all. */
+  readonly point: PointName | null;
+  readonly reasons: number;
+  /** It has entries of other issuers' certificates. */
+  readonly indirect: boolean;
+}
+
+const WHOLE_SCOPE: CrlScope = {
+  users: true,
+  authorities: true,
+  point: null,
+  reasons: ALL_REASONS,
+  indirect: false,
+};
+const NO_SCOPE: CrlScope = { ...WHOLE_SCOPE, users: false, authorities: false };
+
+interface CrlExtensions {
+  number: bigint | null;
+  authorityKeyId: Uint8Array | null;
+  scope: CrlScope;
+  scopeKey: string;
+  deltaBase: bigint | null;
+  deltaUrls: readonly string[];
+}
+
+export type CrlEntry =
+  | Revocation
+  /** Of a list of changes: it was on hold, and is not any more. */
+  | { readonly kind: 'released' };
+
+/** Throws X509Error. `der` must not change afterwards. */
+export function readCrl(der: Uint8Array): Crl {
+  if (der.length > CRL_BYTES_MAX) throw new X509Error('too-large', 'a CRL too large');
+  return reading('CRL', () => new Crl(der));
+}
+
+export class Crl {
+  readonly der: Uint8Array;
+  readonly issuer: DistinguishedName;
+  readonly thisUpdateMs: number;
+  readonly nextUpdateMs: number | null;
+  /** Null in version 1. */
+  readonly number: bigint | null;
+  readonly authorityKeyId: Uint8Array | null;
+  readonly scope: CrlScope;
+  /** Equal for lists that replace one another. */
+  readonly scopeKey: string;
+  /** Number of the complete list whose changes this one tells; null: it is complete itself (RFC 5280 §5.2.4). */
+  readonly deltaBase: bigint | null;
+  /** Where lists of changes to this one are. */
+  readonly deltaUrls: readonly string[];
+  readonly #tbs: Uint8Array;
+  readonly #algorithm: SignatureAlgorithm;
+  readonly #signature: Uint8Array;
+  /** Of an indirect list, whose entries are named by issuer and serial. */
+  readonly #byIssuer: ReadonlyMap<string, number> | null;
+  readonly #entries: CrlIndex;
+  readonly #verifiedBy = new Map<string, boolean>();
+
+  constructor(der: Uint8Array) {
+    const outer = readBer(der, TAG.sequence).children();
+    const tbs = outer.next(TAG.sequence);
+    const algorithm = outer.next(TAG.sequence);
+    this.#signature = outer.bits().bytes;
+    outer.finish();
+    this.der = der;
+    this.#tbs = tbs.raw;
+    this.#algorithm = readSignatureAlgorithm(readAlgorithm(new BerCursor(algorithm.raw)));
+
+    const fields = tbs.children();
+    fields.optional(TAG.integer);
+    if (Buffer.compare(fields.next(TAG.sequence).raw, algorithm.raw) !== 0) throw malformed('two algorithms');
+    this.issuer = readName(fields.next(TAG.sequence));
+    this.thisUpdateMs = fields.next().time();
+    const hasNext = fields.peek === TAG.utcTime || fields.peek === TAG.generalizedTime;
+    this.nextUpdateMs = hasNext ? fields.next().time() : null;
+    const entries = fields.optional(TAG.sequence);
+    const extensions = fields.optional(contextTag(0, true))?.children().sequence();
+    fields.finish();
+    const read = readCrlExtensions(extensions);
+    this.number = read.number;
+    this.authorityKeyId = read.authorityKeyId;
+    this.scopeKey = read.scopeKey;
+    this.deltaBase = read.deltaBase;
+    this.deltaUrls = read.deltaUrls;
+    const [start, end] = entries ? [entries.contentStart, entries.contentEnd] : [0, 0];
+    const byIssuer =
+      entries && read.scope.indirect ? indexByIssuer(entries.children(), this.issuer.key) : null;
+    this.#byIssuer = byIssuer?.places ?? null;
+    this.#entries = new CrlIndex(der, start, byIssuer ? start : end);
+    // RFC 5280 §5.3: what such an entry says is not known, so that the others' silence means nothing.
+    const isUnclear = byIssuer?.hasUnknownCritical || this.#entries.hasCritical;
+    this.scope = isUnclear ? { ...read.scope, users: false, authorities: false } : read.scope;
+  }
+
+  get entryCount(): number {
+    return this.#byIssuer?.size ?? this.#entries.count;
+  }
+
+  /** By the issuer's key, which must be allowed to sign CRLs (RFC 5280 §6.3.3 f). Remembered by key. */
+  isSignedBy(issuer: X509Certificate): boolean {
+    const { keyUsage } = issuer.extensions;
+    if (keyUsage && !keyUsage.has('cRLSign')) return false;
+    const known = this.#verifiedBy.get(issuer.publicKeySha256);
+    if (known !== undefined) return known;
+    const key = issuer.publicKey;
+    const usable = key !== null && !this.#algorithm.weak;
+    const verified = usable && verifySignature(this.#algorithm, key, this.#tbs, this.#signature);
+    this.#verifiedBy.set(issuer.publicKeySha256, verified);
+    return verified;
+  }
+
+  find(certificate: Pick<X509Certificate, 'serialOctets' | 'issuer'>): CrlEntry | null {
+    const { serialOctets, issuer } = certificate;
+    const key = indirectKey(issuer.key, octetsKey(serialOctets, 0, serialOctets.length));
+    const at = this.#byIssuer ? this.#byIssuer.get(key) : this.#entries.find(serialOctets);
+    if (at === undefined || at === null) return null;
+    try {
+      return readEntry(this.der, at);
+    } catch (error) {
+      if (!(error instanceof Asn1Error || error instanceof X509Error)) throw error;
+      // It is in the list, whatever cannot be read of it: revoked since ever.
+      return { kind: 'revoked', atMs: 0, reason: 'unspecified' };
+    }
+  }
+}
+
+const octetsKey = (octets: Uint8Array, start: number, end: number): string =>
+  Buffer.from(octets.buffer, octets.byteOffset + start, end - start).toString('latin1');
+
+const indirectKey = (issuerKey: string, serial: string): string => `${issuerKey}\n${serial}`;
+
+/** RFC 5280 §5.3.3: an entry names its certificate's issuer, or has that of the entry before it, the first the list's own. */
+function indexByIssuer(
+  entries: BerCursor,
+  listIssuer: string,
+): { readonly places: Map<string, number>; readonly hasUnknownCritical: boolean } {
+  const places = new Map<string, number>();
+  let hasUnknownCritical = false;
+  let issuer = listIssuer;
+  while (!entries.atEnd) {
+    const entry = entries.next(TAG.sequence);
+    const fields = entry.children();
+    const serial = fields.next(TAG.integer);
+    fields.next();
+    const extensions = fields.optional(TAG.sequence);
+    for (const { type, critical, value } of extensions ? extensionsIn(extensions.children()) : []) {
+      if (type !== OID.certificateIssuer) {
+        hasUnknownCritical ||= critical;
+        continue;
+      }
+      const names = readGeneralNames(readBer(value, TAG.sequence).children());
+      const named = names.find((name) => name.kind === 'directory');
+      if (!named) throw malformed('a certificate issuer');
+      issuer = named.name.key;
+    }
+    const octets = octetsKey(serial.content, 0, serial.content.length);
+    places.set(indirectKey(issuer, octets), entry.start);
+  }
+  return { places, hasUnknownCritical };
+}
+
+function readEntry(der: Uint8Array, at: number): CrlEntry {
+  const entry = new BerCursor(der, at).sequence();
+  entry.next(TAG.integer);
+  const atMs = entry.next().time();
+  let reason: RevocationReason = 'unspecified';
+  let invalid: Pick<Revocation, 'invalidFromMs'> = {};
+  const extensions = entry.optional(TAG.sequence);
+  if (extensions) {
+    for (const { type, value } of extensionsIn(extensions.children())) {
+      if (type === OID.invalidityDate) invalid = { invalidFromMs: readBer(value).time() };
+      if (type !== OID.reasonCode) continue;
+      const number = readBer(value, TAG.enumerated).number();
+      if (number === REMOVE_FROM_CRL) return { kind: 'released' };
+      reason = reasonOf(number);
+    }
+  }
+  return { kind: 'revoked', atMs, reason, ...invalid };
+}
+
+function readCrlExtensions(from: BerCursor | undefined): CrlExtensions {
+  const found: CrlExtensions = {
+    number: null,
+    authorityKeyId: null,
+    scope: WHOLE_SCOPE,
+    scopeKey: '',
+    deltaBase: null,
+    deltaUrls: [],
+  };
+  for (const { type, critical, value } of from ? extensionsIn(from) : []) {
+    if (type === OID.crlNumber) found.number = readBer(value, TAG.integer).integer();
+    else if (type === OID.authorityKeyIdentifier) {
+      const fields = readBer(value, TAG.sequence).children();
+      found.authorityKeyId = fields.optionalContext(0)?.octets() ?? null;
+    } else if (type === OID.issuingDistributionPoint) {
+      found.scope = readScope(value);
+      found.scopeKey = octetsKey(value, 0, value.length);
+    } else if (type === OID.deltaCrlIndicator) found.deltaBase = readBer(value, TAG.integer).integer();
+    else if (type === OID.freshestCrl) found.deltaUrls = pointUrls(value);
+    // RFC 5280 §5.2: with an unknown critical extension it says nothing about any certificate.
+    else if (critical) return { ...found, scope: NO_SCOPE, scopeKey: type };
+  }
+  return found;
+}
+
+/** RFC 5280 §5.2.5 */
+function readScope(value: Uint8Array): CrlScope {
+  const fields = readBer(value, TAG.sequence).children();
+  const point = fields.optionalContext(0);
+  const flag = (tag: number): boolean => {
+    const found = fields.optionalContext(tag);
+    return found?.content.some((octet) => octet !== 0) ?? false;
+  };
+  const onlyUsers = flag(1);
+  const onlyAuthorities = flag(2);
+  const someReasons = fields.optionalContext(3);
+  const indirect = flag(4);
+  if (flag(5)) return NO_SCOPE; // Only attribute certificates.
+  return {
+    users: !onlyAuthorities,
+    authorities: !onlyUsers,
+    point: point && readPointName(point),
+    reasons: someReasons ? readReasons(someReasons) : ALL_REASONS,
+    indirect,
+  };
+}

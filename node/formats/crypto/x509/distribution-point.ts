@@ -1,0 +1,59 @@
+/**
+ * Distribution points (RFC 5280 §4.2.1.13, §5.2.5): which list speaks about which certificates, and for which reasons.
+ */
+import type { BerCursor, BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
+import { type DistinguishedName, relativeKeyOf } from './distinguished-name.ts';
+import { readGeneralNames } from './general-name.ts';
+
+/** ReasonFlags as a mask, `keyCompromise` = 1 << 1; bit 0 is not used. */
+export const ALL_REASONS = 0b1_1111_1110;
+
+/** Names to compare a point of a certificate with that of a CRL: equal when any is. */
+export interface PointName {
+  readonly urls: readonly string[];
+  /** Given a CRL's issuer, which a relative name is completed by. */
+  keys(crlIssuer: DistinguishedName): readonly string[];
+}
+
+export interface DistributionPoint {
+  /** Null: the list is named by its issuer alone. */
+  readonly name: PointName | null;
+  readonly reasons: number;
+  /** Who signs the list, where that is not who signed the certificate; empty = it is. */
+  readonly crlIssuers: readonly DistinguishedName[];
+}
+
+export function readDistributionPoint(point: BerCursor): DistributionPoint {
+  const name = point.optionalContext(0);
+  const reasons = point.optionalContext(1);
+  const crlIssuer = point.optionalContext(2);
+  return {
+    name: name && readPointName(name),
+    reasons: reasons ? readReasons(reasons) : ALL_REASONS,
+    crlIssuers: crlIssuer
+      ? readGeneralNames(crlIssuer.children()).flatMap((n) => (n.kind === 'directory' ? [n.name] : []))
+      : [],
+  };
+}
+
+/** DistributionPointName: [0] fullName, [1] nameRelativeToCRLIssuer. */
+export function readPointName(from: BerElement): PointName {
+  const fields = from.children();
+  const full = fields.optionalContext(0);
+  if (full) {
+    const names = readGeneralNames(full.children());
+    const keys = names.flatMap((n) =>
+      n.kind === 'uri' ? [`uri:${n.value}`] : n.kind === 'directory' ? [`dn:${n.name.key}`] : [],
+    );
+    return { urls: names.flatMap((n) => (n.kind === 'uri' ? [n.value] : [])), keys: () => keys };
+  }
+  const relative = relativeKeyOf(fields.next().children());
+  return { urls: [], keys: (crlIssuer) => [`dn:${crlIssuer.key},${relative}`] };
+}
+
+export function readReasons(from: BerElement): number {
+  const { bytes } = from.bits();
+  let mask = 0;
+  for (let bit = 1; bit <= 8; bit += 1) if ((bytes[bit >> 3] ?? 0) & (0x80 >> (bit & 7))) mask |= 1 << bit;
+  return mask;
+}

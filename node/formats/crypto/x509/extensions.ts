@@ -1,0 +1,253 @@
+/**
+ * Certificate extensions (RFC 5280 §4.2): each read once, duplicates refused, unknown critical ones remembered.
+ */
+import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
+import { numberOf } from '#node/formats/crypto/asn1/ber-values.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { type DistributionPoint, readDistributionPoint } from './distribution-point.ts';
+import { type GeneralName, readGeneralName, readGeneralNames } from './general-name.ts';
+import { malformed } from './x509-error.ts';
+
+/** RFC 5280 §4.2.1.3, by bit number. */
+export const KEY_USAGE = [
+  'digitalSignature',
+  'nonRepudiation',
+  'keyEncipherment',
+  'dataEncipherment',
+  'keyAgreement',
+  'keyCertSign',
+  'cRLSign',
+  'encipherOnly',
+  'decipherOnly',
+] as const;
+export type KeyUsageBit = (typeof KEY_USAGE)[number];
+
+export interface NameConstraints {
+  readonly permitted: readonly GeneralName[];
+  readonly excluded: readonly GeneralName[];
+  /** One has a minimum or maximum, which RFC 5280 does not use: what that permits is not known here. */
+  readonly hasDistances: boolean;
+}
+
+interface PolicyConstraints {
+  readonly requireExplicitPolicy: number | null;
+  readonly inhibitPolicyMapping: number | null;
+}
+
+/** Null or empty = the extension is absent. */
+export interface Extensions {
+  readonly subjectKeyId: Uint8Array | null;
+  readonly authorityKeyId: Uint8Array | null;
+  readonly keyUsage: ReadonlySet<KeyUsageBit> | null;
+  readonly keyUsageCritical: boolean;
+  readonly extendedKeyUsage: readonly string[] | null;
+  readonly extendedKeyUsageCritical: boolean;
+  readonly basicConstraints: { readonly ca: boolean; readonly pathLength: number | null } | null;
+  readonly subjectAltName: readonly GeneralName[];
+  readonly nameConstraints: NameConstraints | null;
+  readonly policies: readonly string[];
+  readonly policyMappings: readonly { readonly from: string; readonly to: string }[];
+  readonly policyConstraints: PolicyConstraints | null;
+  readonly inhibitAnyPolicy: number | null;
+  readonly distributionPoints: readonly DistributionPoint[];
+  /** http and ldap addresses where CRLs are. */
+  readonly crlUrls: readonly string[];
+  /** Where lists are that say what came after these CRLs (RFC 5280 §4.2.1.15). */
+  readonly deltaUrls: readonly string[];
+  readonly ocspUrls: readonly string[];
+  readonly issuerUrls: readonly string[];
+  /** Of an OCSP responder: nobody need ask whether it is revoked (RFC 6960 §4.2.2.2.1). */
+  readonly ocspNoCheck: boolean;
+  /** Critical and not understood here: the certificate is good for nothing (RFC 5280 §4.2). */
+  readonly unknownCritical: readonly string[];
+}
+
+export const NO_EXTENSIONS: Extensions = {
+  subjectKeyId: null,
+  authorityKeyId: null,
+  keyUsage: null,
+  keyUsageCritical: false,
+  extendedKeyUsage: null,
+  extendedKeyUsageCritical: false,
+  basicConstraints: null,
+  subjectAltName: [],
+  nameConstraints: null,
+  policies: [],
+  policyMappings: [],
+  policyConstraints: null,
+  inhibitAnyPolicy: null,
+  distributionPoints: [],
+  crlUrls: [],
+  deltaUrls: [],
+  ocspUrls: [],
+  issuerUrls: [],
+  ocspNoCheck: false,
+  unknownCritical: [],
+};
+
+const EXTENSIONS_MAX = 100; // Real certificates have about ten.
+
+type Mutable = { -readonly [K in keyof Extensions]: Extensions[K] };
+type ReadExtension = (into: Mutable, value: Uint8Array) => void;
+
+const READERS: Readonly<Record<string, ReadExtension>> = {
+  [OID.subjectKeyIdentifier]: (into, value) => {
+    into.subjectKeyId = readBer(value, TAG.octetString).octets();
+  },
+  [OID.authorityKeyIdentifier]: (into, value) => {
+    into.authorityKeyId = parts(value).optionalContext(0)?.octets() ?? null;
+  },
+  [OID.keyUsage]: (into, value) => {
+    const { bytes } = readBer(value, TAG.bitString).bits();
+    into.keyUsage = new Set(KEY_USAGE.filter((_, bit) => (bytes[bit >> 3] ?? 0) & (0x80 >> (bit & 7))));
+  },
+  [OID.extendedKeyUsage]: (into, value) => {
+    into.extendedKeyUsage = readAll(parts(value), (usages) => usages.oid());
+  },
+  [OID.basicConstraints]: (into, value) => {
+    const fields = parts(value);
+    const ca = fields.optional(TAG.boolean)?.boolean() ?? false;
+    const pathLength = fields.optional(TAG.integer)?.number() ?? null;
+    fields.finish();
+    if (pathLength !== null && pathLength < 0) throw malformed('a path length');
+    into.basicConstraints = { ca, pathLength };
+  },
+  [OID.subjectAltName]: (into, value) => {
+    into.subjectAltName = readGeneralNames(parts(value));
+  },
+  [OID.nameConstraints]: (into, value) => {
+    const fields = parts(value);
+    const permitted = readSubtrees(fields.optionalContext(0)?.children());
+    const excluded = readSubtrees(fields.optionalContext(1)?.children());
+    fields.finish();
+    const all = [...permitted, ...excluded];
+    into.nameConstraints = {
+      permitted: permitted.map(({ base }) => base),
+      excluded: excluded.map(({ base }) => base),
+      hasDistances: all.some(({ hasDistance }) => hasDistance),
+    };
+  },
+  [OID.certificatePolicies]: (into, value) => {
+    into.policies = readAll(parts(value), (policies) => policies.sequence().oid());
+  },
+  [OID.policyMappings]: (into, value) => {
+    into.policyMappings = readAll(parts(value), (mappings) => {
+      const mapping = mappings.sequence();
+      return { from: mapping.oid(), to: mapping.oid() };
+    });
+  },
+  [OID.policyConstraints]: (into, value) => {
+    const fields = parts(value);
+    const requireExplicitPolicy = skipCount(fields, 0);
+    const inhibitPolicyMapping = skipCount(fields, 1);
+    fields.finish();
+    into.policyConstraints = { requireExplicitPolicy, inhibitPolicyMapping };
+  },
+  [OID.inhibitAnyPolicy]: (into, value) => {
+    into.inhibitAnyPolicy = readBer(value, TAG.integer).number();
+  },
+  [OID.crlDistributionPoints]: (into, value) => {
+    into.distributionPoints = readPoints(value);
+    into.crlUrls = into.distributionPoints.flatMap((point) => point.name?.urls ?? []);
+  },
+  [OID.freshestCrl]: (into, value) => {
+    into.deltaUrls = pointUrls(value);
+  },
+  [OID.authorityInfoAccess]: (into, value) => {
+    const accesses = readAll(parts(value), (descriptions) => {
+      const description = descriptions.sequence();
+      return { method: description.oid(), location: readGeneralName(description.next()) };
+    });
+    const urls = (wanted: string): string[] =>
+      accesses.flatMap(({ method, location }) =>
+        method === wanted && location.kind === 'uri' ? [location.value] : [],
+      );
+    into.ocspUrls = urls(OID.ocsp);
+    into.issuerUrls = urls(OID.caIssuers);
+  },
+  [OID.ocspNoCheck]: (into) => {
+    into.ocspNoCheck = true;
+  },
+};
+
+/** Reads the SEQUENCE OF Extension. */
+export function readExtensions(from: BerCursor): Extensions {
+  const found: Mutable = { ...NO_EXTENSIONS };
+  const unknownCritical: string[] = [];
+  const seen = new Set<string>();
+  for (const { type, critical, value } of extensionsIn(from)) {
+    if (seen.has(type)) throw malformed('an extension twice'); // RFC 5280 §4.2
+    if (seen.add(type).size > EXTENSIONS_MAX) throw malformed('too many extensions');
+    const read = READERS[type];
+    if (read) read(found, value);
+    else if (critical) unknownCritical.push(type);
+    if (type === OID.certificatePolicies && critical && !qualifiersAreKnown(value))
+      unknownCritical.push(type);
+    if (type === OID.keyUsage) found.keyUsageCritical = critical;
+    if (type === OID.extendedKeyUsage) found.extendedKeyUsageCritical = critical;
+  }
+  return { ...found, unknownCritical };
+}
+
+export function* extensionsIn(
+  from: BerCursor,
+): Generator<{ readonly type: string; readonly critical: boolean; readonly value: Uint8Array }> {
+  while (!from.atEnd) {
+    const extension = from.sequence();
+    const type = extension.oid();
+    const critical = extension.optional(TAG.boolean)?.boolean() ?? false;
+    const value = extension.octets();
+    extension.finish();
+    yield { type, critical, value };
+  }
+}
+
+const parts = (value: Uint8Array): BerCursor => readBer(value, TAG.sequence).children();
+
+function readAll<T>(from: BerCursor, read: (from: BerCursor) => T): T[] {
+  const items: T[] = [];
+  while (!from.atEnd) items.push(read(from));
+  return items;
+}
+
+/** §4.2.1.4: whoever makes the policies critical wants their qualifiers understood, too. Both known ones are texts. */
+function qualifiersAreKnown(value: Uint8Array): boolean {
+  const qualifiers = readAll(parts(value), (policies) => {
+    const policy = policies.sequence();
+    policy.oid();
+    const found = policy.optional(TAG.sequence)?.children();
+    return found ? readAll(found, (one) => one.sequence().oid()) : [];
+  });
+  const known: readonly string[] = [OID.policyQualifierCps, OID.policyQualifierNotice];
+  return qualifiers.flat().every((type) => known.includes(type));
+}
+
+interface Subtree {
+  readonly base: GeneralName;
+  readonly hasDistance: boolean;
+}
+
+/** RFC 5280 §4.2.1.10: minimum is always 0, which some write down, and maximum absent. */
+function readSubtrees(from: BerCursor | undefined): Subtree[] {
+  if (!from) return [];
+  return readAll(from, (subtrees) => {
+    const subtree = subtrees.sequence();
+    const base = readGeneralName(subtree.next());
+    const [minimum, maximum] = [skipCount(subtree, 0), skipCount(subtree, 1)];
+    subtree.finish();
+    return { base, hasDistance: (minimum ?? 0) !== 0 || maximum !== null };
+  });
+}
+
+function skipCount(from: BerCursor, tag: number): number | null {
+  const found = from.optionalContext(tag);
+  return found && numberOf(found.content);
+}
+
+const readPoints = (value: Uint8Array): DistributionPoint[] =>
+  readAll(parts(value), (points) => readDistributionPoint(points.sequence()));
+
+/** Addresses in CRLDistributionPoints. */
+export const pointUrls = (value: Uint8Array): string[] =>
+  readPoints(value).flatMap((point) => point.name?.urls ?? []);

@@ -1,0 +1,110 @@
+/**
+ * Issues certificates of people, for signature, encryption or both.
+ *
+ * Right by construction and checked all the same: the finished content goes through `mail-profile.ts` before it is
+ * signed, and the signature is verified before the certificate is given out.
+ */
+import { createPublicKey } from 'node:crypto';
+import {
+  type DerNode,
+  explicit,
+  ia5String,
+  implicit,
+  oid,
+  sequence,
+  utf8String,
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { Signer } from '#node/pki/keys/port.ts';
+import type { X509Certificate } from './certificate.ts';
+import { distributionPoint, extension, issueBelow, issuerAccess, usageBits } from './certificate-content.ts';
+import { type NameAttribute, writeName } from './distinguished-name.ts';
+import type { KeyUsageBit } from './extensions.ts';
+import { breachesOfMailProfile } from './mail-profile.ts';
+import { exchangeBit } from './profile-rules.ts';
+import { MAIL_POLICIES } from './subject-profile.ts';
+
+/** Stands in the names of its people's certificates (S/MIME BR §7.1.4.2.4). */
+export interface CertifiedOrganization {
+  readonly name: string;
+  /** As in the register: `NTRNL-12345678`, `VATDE-123456789`, `LEIXG-…`. */
+  readonly identifier: string;
+  readonly country: string;
+}
+
+export interface MailCertificateRequest {
+  readonly issuer: X509Certificate;
+  /** Canonical. */
+  readonly address: string;
+  /** Other names of the same holder. */
+  readonly alsoNamed?: readonly string[];
+  readonly publicKey: Uint8Array;
+  readonly usage: 'sign' | 'encrypt' | 'both';
+  readonly organization?: CertifiedOrganization | undefined;
+  readonly validityDays: number;
+  readonly atMs: number;
+  readonly crlUrl: string;
+  /** Where the certificate of `issuer` is; absent for a root, which nobody looks for. */
+  readonly issuerUrl?: string | undefined;
+  /** Where to ask by OCSP whether it is revoked. */
+  readonly ocspUrl?: string | undefined;
+}
+
+/** RFC 4262: the ciphers for senders who have only the certificate. Without this list, Outlook falls back to 3DES. */
+const CAPABILITIES = sequence(
+  ...[OID.aes256Gcm, OID.aes128Gcm, OID.aes256Cbc, OID.aes192Cbc, OID.aes128Cbc].map((cipher) =>
+    sequence(oid(cipher)),
+  ),
+);
+
+/** Rejects with X509Error `profile-violation`. */
+export async function issueMailCertificate(
+  request: MailCertificateRequest,
+  sign: Signer,
+): Promise<X509Certificate> {
+  const { issuer, address, publicKey, usage, organization, validityDays, atMs, crlUrl } = request;
+  const names = [address, ...(request.alsoNamed ?? [])].map(mailboxName);
+  // Without an organisation the mailbox and nothing else; too long a name for the field is left out.
+  const name = [...organizationName(organization), ...commonNameOf(address)];
+  const policy = MAIL_POLICIES[organization ? 'organization' : 'mailbox'].strict;
+  const extensions = [
+    extension(OID.keyUsage, usageBits(...bitsFor(usage, publicKey)), 'critical'),
+    extension(OID.certificatePolicies, sequence(sequence(oid(policy)))),
+    // RFC 5280 §4.2.1.6: critical where it is the only name.
+    extension(OID.subjectAltName, sequence(...names), name.length === 0 ? 'critical' : undefined),
+    extension(OID.extendedKeyUsage, sequence(oid(OID.emailProtection))),
+    extension(OID.crlDistributionPoints, sequence(distributionPoint(crlUrl))),
+    ...issuerAccess(request),
+    ...(usage === 'sign' ? [] : [extension(OID.smimeCapabilities, CAPABILITIES)]),
+  ];
+  const parts = { subject: writeName(name), publicKey, validityDays, atMs, extensions };
+  return issueBelow(issuer, parts, sign, (draft) => breachesOfMailProfile(draft, issuer, atMs));
+}
+
+/** Key separation: each certificate allows what it is for, and nothing else. */
+function bitsFor(usage: 'sign' | 'encrypt' | 'both', publicKey: Uint8Array): KeyUsageBit[] {
+  const exchange = exchangeBit(createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' }));
+  if (usage === 'sign') return ['digitalSignature'];
+  return usage === 'encrypt' ? [exchange] : ['digitalSignature', exchange];
+}
+
+const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
+
+function organizationName(organization?: CertifiedOrganization): NameAttribute[] {
+  if (!organization) return [];
+  return [
+    { oid: OID.countryName, value: organization.country },
+    { oid: OID.organizationName, value: organization.name },
+    { oid: OID.organizationIdentifier, value: organization.identifier },
+  ];
+}
+
+export function commonNameOf(address: string): NameAttribute[] {
+  return address.length <= COMMON_NAME_CHARACTERS_MAX ? [{ oid: OID.commonName, value: address }] : [];
+}
+
+/** rfc822Name, or SmtpUTF8Mailbox where the local part needs it (RFC 9598). */
+export function mailboxName(address: string): DerNode {
+  if (!/[^\x00-\x7f]/.test(address)) return implicit(1, ia5String(address));
+  return implicit(0, sequence(oid(OID.smtpUtf8Mailbox), explicit(0, utf8String(address))));
+}

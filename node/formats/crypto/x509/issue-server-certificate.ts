@@ -1,0 +1,75 @@
+/**
+ * Issues a certificate for a TLS server of the gateway itself, or for a device that connects to it: a name, and nothing else.
+ *
+ * It never leaves the own network's trust: mail servers take any certificate for opportunistic TLS, and who verifies has
+ * the own root.
+ */
+import { ia5String, implicit, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { Signer } from '#node/pki/keys/port.ts';
+import type { X509Certificate } from './certificate.ts';
+import { distributionPoint, extension, issueBelow, issuerAccess, usageBits } from './certificate-content.ts';
+import { writeName } from './distinguished-name.ts';
+import { X509Error } from './x509-error.ts';
+
+const DAY_MS = 86_400_000;
+const VALIDITY_DAYS_MAX = 398; // What mail servers and browsers take of public authorities.
+const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
+
+export interface ServerCertificateRequest {
+  readonly issuer: X509Certificate;
+  /** Fully qualified, ASCII. */
+  readonly hostname: string;
+  /** SubjectPublicKeyInfo, DER. */
+  readonly publicKey: Uint8Array;
+  readonly validityDays: number;
+  readonly atMs: number;
+  readonly crlUrl: string;
+  readonly issuerUrl?: string | undefined;
+  /** For a device that connects to the gateway; absent: for a server. */
+  readonly isForClient?: true;
+}
+
+/** RFC 1123 §2.1; no wildcard, no address. */
+export function isHostName(text: string): boolean {
+  return (
+    text.length <= 253 &&
+    /^(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z][a-z0-9-]{0,61}[a-z0-9]$/i.test(text)
+  );
+}
+
+/** Rejects with X509Error `profile-violation`. */
+export async function issueServerCertificate(
+  request: ServerCertificateRequest,
+  sign: Signer,
+): Promise<X509Certificate> {
+  const { issuer, hostname, publicKey, validityDays, atMs, crlUrl, issuerUrl } = request;
+  const use = request.isForClient ? OID.clientAuth : OID.serverAuth;
+  if (!isHostName(hostname)) throw new X509Error('profile-violation', 'not a host name');
+  const extensions = [
+    extension(OID.basicConstraints, sequence(), 'critical'),
+    extension(OID.keyUsage, usageBits('digitalSignature'), 'critical'),
+    extension(OID.extendedKeyUsage, sequence(oid(use))),
+    extension(OID.subjectAltName, sequence(implicit(2, ia5String(hostname)))),
+    extension(OID.crlDistributionPoints, sequence(distributionPoint(crlUrl))),
+    ...issuerAccess({ issuerUrl }),
+  ];
+  const named =
+    hostname.length <= COMMON_NAME_CHARACTERS_MAX ? [{ oid: OID.commonName, value: hostname }] : [];
+  const parts = { subject: writeName(named), publicKey, validityDays, atMs, extensions };
+  return issueBelow(issuer, parts, sign, (certificate) => breachesOfTlsProfile(certificate, use));
+}
+
+function breachesOfTlsProfile(
+  { notBeforeMs, notAfterMs, extensions }: X509Certificate,
+  use: string,
+): string[] {
+  const rules: [boolean, string][] = [
+    [notAfterMs - notBeforeMs <= VALIDITY_DAYS_MAX * DAY_MS, 'valid for too long'],
+    [extensions.basicConstraints?.ca !== true, 'it must not be a CA'],
+    [extensions.extendedKeyUsage?.join() === use, 'for another use'],
+    [extensions.keyUsage?.size === 1 && extensions.keyUsage.has('digitalSignature'), 'another key usage'],
+    [extensions.unknownCritical.length === 0, 'an unknown critical extension'],
+  ];
+  return rules.filter(([holds]) => !holds).map(([, text]) => text);
+}

@@ -1,0 +1,118 @@
+/**
+ * The rules for certificates of people (CA/Browser Forum S/MIME Baseline Requirements 1.0.10, strict and multipurpose), as a
+ * check of a finished certificate: it is run before anything is signed, whoever built it.
+ */
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { X509Certificate } from './certificate.ts';
+import { extensionFlags } from './extension-flags.ts';
+import type { KeyUsageBit } from './extensions.ts';
+import { addressesOf } from './mail-usage.ts';
+import { commonBreaches, exchangeBit, sameKeyId, violated } from './profile-rules.ts';
+import { breachesOfSubject, MAIL_POLICIES, subjectKindOf } from './subject-profile.ts';
+
+const DAY_MS = 86_400_000;
+const MAIL_VALIDITY_DAYS_MAX = 825; // §6.3.2, strict and multipurpose
+const BACKDATE_MS_MAX = 48 * 3_600_000; // As for TLS certificates; the S/MIME rules give no number.
+
+/** What the certificate of a person breaks; empty when it may be issued. */
+export function breachesOfMailProfile(
+  certificate: X509Certificate,
+  issuer: X509Certificate,
+  nowMs: number,
+): string[] {
+  const { extensions } = certificate;
+  const { extendedKeyUsage, crlUrls } = extensions;
+  const days = (certificate.notAfterMs - certificate.notBeforeMs + 1_000) / DAY_MS;
+  const kind = subjectKindOf(certificate);
+  const rules: [boolean, string][] = [
+    [days <= MAIL_VALIDITY_DAYS_MAX, `valid for more than ${MAIL_VALIDITY_DAYS_MAX} days`],
+    [certificate.notBeforeMs >= nowMs - BACKDATE_MS_MAX, 'dated back by more than 48 hours'],
+    [certificate.notAfterMs > nowMs, 'expired before it is issued'],
+    [certificate.notAfterMs <= issuer.notAfterMs, 'outlives its authority'],
+    // §7.1.4.1: octet by octet.
+    [
+      Buffer.compare(certificate.issuer.der, issuer.subject.der) === 0,
+      "another issuer than the authority's name",
+    ],
+    [sameKeyId(certificate, issuer), 'authority key identifier is not that of the authority'],
+    [extendedKeyUsage?.includes(OID.emailProtection) === true, 'not for mail protection'],
+    [!extendedKeyUsage?.some((usage) => !ALLOWED_USAGES.includes(usage)), 'for more than mail'],
+    [extensions.basicConstraints?.ca !== true, 'a person must not be a CA'],
+    [extensions.basicConstraints?.pathLength == null, 'a path length for a person'],
+    [kind !== null, 'not exactly one policy of the baseline rules'],
+    [isStrictEnough(certificate), 'a strict certificate is for mail protection only'],
+    [crlUrls.some(isHttp), 'no CRL address'],
+    [crlUrls.every(isHttp), 'a CRL address that is not http'],
+    [
+      [...extensions.issuerUrls, ...extensions.ocspUrls].every(isHttp),
+      'an address of the issuer that is not http',
+    ],
+    [addressesOf(certificate).length > 0, 'no mail address'],
+    [altNamesAreMailboxes(certificate), 'an alternative name that is not a mailbox'],
+    [usageFitsKey(certificate), 'key usage does not fit the key'],
+  ];
+  return [
+    ...commonBreaches(certificate),
+    ...violated(rules),
+    ...breachesOfFlags(certificate),
+    ...breachesOfSubject(certificate, kind ?? 'mailbox'),
+  ];
+}
+
+const ALLOWED_USAGES: readonly string[] = [OID.emailProtection, OID.clientAuth];
+
+const isHttp = (url: string): boolean => /^http:\/\//.test(url);
+
+/** §7.1.2.3 and §7.1.2.4: whether each extension is critical; others are not issued. */
+const CRITICAL: Readonly<Record<string, boolean | null>> = {
+  [OID.keyUsage]: true,
+  [OID.basicConstraints]: null,
+  [OID.certificatePolicies]: false,
+  [OID.crlDistributionPoints]: false,
+  [OID.authorityInfoAccess]: false,
+  [OID.extendedKeyUsage]: false,
+  [OID.authorityKeyIdentifier]: false,
+  [OID.subjectKeyIdentifier]: false,
+  [OID.smimeCapabilities]: false,
+};
+
+function breachesOfFlags(certificate: X509Certificate): string[] {
+  const flags = extensionFlags(certificate);
+  const isNameless = certificate.subject.relative.length === 0;
+  const wanted: Readonly<Record<string, boolean | null>> = { ...CRITICAL, [OID.subjectAltName]: isNameless };
+  const known = [...flags].filter(([type]) => Object.hasOwn(wanted, type));
+  return violated([
+    [known.length === flags.size, 'an extension that the profile does not know'],
+    [
+      known.every(([type, critical]) => wanted[type] === null || wanted[type] === critical),
+      'an extension that must not be critical, or has to be',
+    ],
+  ]);
+}
+
+/** §7.1.2.3 e: what each kind of key must and may do; RFC 9881 §5 and RFC 9935 §5 for keys that the rules do not know. */
+function usageFitsKey({ publicKey, extensions }: X509Certificate): boolean {
+  const type = publicKey?.asymmetricKeyType ?? '';
+  const exchange = exchangeBit(publicKey);
+  const bits = [...(extensions.keyUsage ?? [])];
+  const allowed: readonly KeyUsageBit[] = [
+    ...(type.startsWith('ml-kem') ? [] : (['digitalSignature', 'nonRepudiation'] as const)),
+    ...(/^(ed25519|ml-dsa)/.test(type) ? [] : [exchange]),
+  ];
+  const isForSomething = bits.includes('digitalSignature') || bits.includes(exchange);
+  return isForSomething && bits.every((bit) => allowed.includes(bit));
+}
+
+function isStrictEnough({ extensions }: X509Certificate): boolean {
+  const isStrict = Object.values(MAIL_POLICIES).some(({ strict }) => extensions.policies.includes(strict));
+  return !isStrict || extensions.extendedKeyUsage?.length === 1;
+}
+
+function altNamesAreMailboxes(certificate: X509Certificate): boolean {
+  const names = certificate.extensions.subjectAltName;
+  return (
+    names.length > 0 &&
+    names.length === addressesOf(certificate).length &&
+    names.every((name) => name.kind === 'rfc822' || name.kind === 'smtp-utf8')
+  );
+}

@@ -1,0 +1,87 @@
+/**
+ * Writes and signs answers to OCSP questions (RFC 6960 §4.2), in the form that caches and small clients expect (RFC 5019
+ * §2.2).
+ */
+import { createHash, type KeyObject, sign } from 'node:crypto';
+import {
+  bitString,
+  type DerNode,
+  encodeDer,
+  enumerated,
+  explicit,
+  generalizedTime,
+  implicit,
+  nothing,
+  octetString,
+  oid,
+  sequence,
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { X509Certificate } from './certificate.ts';
+import { reasonNumber } from './crl.ts';
+import { schemeFor } from './issuer-scheme.ts';
+import { type CertificateId, keyBitsOf, writeCertificateId } from './ocsp-certificate-id.ts';
+import type { OcspCertStatus } from './ocsp-response.ts';
+import { writeSignatureAlgorithm } from './signature-algorithm.ts';
+
+/** §4.2.1, by number. */
+const REFUSALS = { 'malformed-request': 1, 'internal-error': 2, 'try-later': 3, unauthorized: 6 } as const;
+export type OcspRefusal = keyof typeof REFUSALS;
+
+export interface OcspStatement {
+  readonly id: CertificateId;
+  readonly status: OcspCertStatus;
+}
+
+export interface OcspSigner {
+  readonly key: KeyObject;
+  readonly certificate: X509Certificate;
+  /** Issuers that the asker may not have. */
+  readonly chain: readonly X509Certificate[];
+}
+
+export const writeOcspRefusal = (refusal: OcspRefusal): Buffer =>
+  encodeDer(sequence(enumerated(REFUSALS[refusal])));
+
+export function writeOcspResponse(
+  statements: readonly OcspStatement[],
+  { key, certificate, chain }: OcspSigner,
+  times: { readonly thisUpdateMs: number; readonly nextUpdateMs: number; readonly nonce: Uint8Array | null },
+): Buffer {
+  const { thisUpdateMs, nextUpdateMs, nonce } = times;
+  const single = ({ id, status }: OcspStatement): DerNode =>
+    sequence(
+      writeCertificateId(id),
+      writeStatus(status),
+      generalizedTime(thisUpdateMs),
+      explicit(0, generalizedTime(nextUpdateMs)),
+    );
+  const nonceExtension = (value: Uint8Array): DerNode =>
+    sequence(oid(OID.ocspNonce), octetString(encodeDer(octetString(value))));
+  const data = encodeDer(
+    sequence(
+      explicit(2, octetString(createHash('sha1').update(keyBitsOf(certificate)).digest())),
+      generalizedTime(thisUpdateMs),
+      sequence(...statements.map(single)),
+      ...(nonce ? [explicit(1, sequence(nonceExtension(nonce)))] : []),
+    ),
+  );
+  const scheme = schemeFor(certificate);
+  const signature = sign('hash' in scheme ? scheme.hash : null, data, key);
+  const certificates = sequence(...[certificate, ...chain].map(({ der }) => der));
+  const basic = sequence(
+    data,
+    writeSignatureAlgorithm(scheme),
+    bitString(signature),
+    explicit(0, certificates),
+  );
+  const bytes = sequence(oid(OID.ocspBasic), octetString(encodeDer(basic)));
+  return encodeDer(sequence(enumerated(0), explicit(0, bytes)));
+}
+
+function writeStatus(status: OcspCertStatus): DerNode {
+  if (status.kind !== 'revoked') return implicit(status.kind === 'good' ? 0 : 2, nothing());
+  const { atMs, reason } = status;
+  const why = reason === 'unspecified' ? [] : [explicit(0, enumerated(reasonNumber(reason)))];
+  return implicit(1, sequence(generalizedTime(atMs), ...why));
+}

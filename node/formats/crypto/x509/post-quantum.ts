@@ -1,0 +1,19 @@
+/** Keys that only new programs read (RFC 9881, RFC 9935). */
+import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+
+const POST_QUANTUM: ReadonlySet<string> = new Set([
+  ...[OID.mlDsa44, OID.mlDsa65, OID.mlDsa87],
+  ...[OID.mlKem512, OID.mlKem768, OID.mlKem1024],
+]);
+
+/** By the SubjectPublicKeyInfo. */
+export function isPostQuantum(spki: Uint8Array): boolean {
+  try {
+    return POST_QUANTUM.has(readBer(spki).children().sequence().oid());
+  } catch (error) {
+    if (error instanceof Asn1Error) return false;
+    throw error;
+  }
+}

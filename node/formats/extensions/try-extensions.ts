@@ -1,0 +1,28 @@
+/** Before a gateway starts: each extension is what the settings say, and works without any right. */
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { SettingsError } from '#node/platform/config/settings-error.ts';
+import { settingPlace } from '#node/platform/config/start-problem.ts';
+
+const TRIAL = fileURLToPath(new URL('./trial.ts', import.meta.url));
+/** It takes a tenth of a second. */
+const TRIAL_MS = 20_000;
+
+/** Throws SettingsError, which names the line. */
+export function tryExtensions(settings: Settings): void {
+  for (const [i, extension] of settings.extensions.entries()) {
+    const access = { read: [extension.file], write: [], folders: [], present: [] };
+    const words = [...permissionArguments(settings, access), TRIAL, JSON.stringify([extension])];
+    const { status, stderr, error } = spawnSync(process.execPath, words, {
+      encoding: 'utf8',
+      timeout: TRIAL_MS,
+      env: { NODE_NO_WARNINGS: '1' },
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    if (status === 0) continue;
+    const why = stderr.trim() || error?.message || 'it ended the trial';
+    throw new SettingsError(`${settingPlace(settings, ['extensions', i])}: ${why}`);
+  }
+}

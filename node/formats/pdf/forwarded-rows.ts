@@ -1,0 +1,19 @@
+/** The heading of a mail that another one forwards. */
+import { dateInWords } from '#domain/partners/pdf/date-words.ts';
+import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
+import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
+import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
+
+/** Its attachments are named in the heading of the whole. */
+export function forwardedRows(
+  { heading }: MailContent,
+  language: PdfLanguage,
+  labels: PdfLabels,
+): [string, string][] {
+  return [
+    [labels.from, heading.from],
+    [labels.to, heading.to],
+    [labels.cc, heading.cc],
+    [labels.date, heading.date === '' ? '' : dateInWords(heading.date, language)],
+  ];
+}

@@ -1,0 +1,128 @@
+/**
+ * Collects what stands in one paragraph; white space is put together as HTML does it (CSS Text 3 §4.1).
+ */
+import type { PdfImage } from '#node/formats/pdf/image/image.ts';
+import type { Inline, TextStyle } from '#node/formats/pdf/text/model.ts';
+import type { ComputedStyle } from './computed-style.ts';
+import { readableOn } from './css-colour.ts';
+import { withoutSymbolFont } from './symbol-fonts.ts';
+
+/** Longer texts are whole lines, and a page is narrower than the screen they were not to be wrapped on. */
+const TOGETHER_CHARS_MAX = 40;
+/** A line may end behind these (break-text.ts), but not before a word joiner. */
+const BREAK_INSIDE = /[-\u2010\u2013\u2014/](?=.)/gu;
+
+export class InlineCollector {
+  #inlines: Inline[] = [];
+  /** A space was read; it is written when more comes. */
+  #space: { readonly text: string; readonly style: TextStyle } | null = null;
+  #atStart = true;
+  /** Characters that no line may end in, so far. */
+  #together = 0;
+
+  get isEmpty(): boolean {
+    return this.#inlines.length === 0;
+  }
+
+  text(given: string, style: ComputedStyle): void {
+    const drawn = drawnStyle(style);
+    const text = withoutSymbolFont(given, style.symbolFont);
+    if (style.keepsSpace) {
+      const kept = text
+        .replace(/\r\n?/g, '\n')
+        .replace(/\t/g, '        ')
+        .replace(/ {2,}|(?<=^|\n) /g, (s) => '\u00a0'.repeat(s.length));
+      if (kept !== '') this.#put(kept, drawn);
+      this.#atStart = false;
+      return;
+    }
+    // Pieces add up: a line of many short ones is a long one.
+    this.#together = style.keepsTogether ? this.#together + text.length : 0;
+    const isTogether = style.keepsTogether && this.#together <= TOGETHER_CHARS_MAX;
+    if (!isTogether) this.#together = 0;
+    for (const part of transformed(text, style).split(/([ \t\r\n\f]+)/)) {
+      if (part === '') continue;
+      if (/^[ \t\r\n\f]/.test(part)) {
+        if (!this.#atStart) this.#space ??= { text: isTogether ? '\u00a0' : ' ', style: drawn };
+      } else this.#put(isTogether ? part.replace(BREAK_INSIDE, '$&\u2060') : part, drawn);
+    }
+  }
+
+  lineBreak(style: ComputedStyle): void {
+    this.#space = null;
+    this.#put('\n', drawnStyle(style));
+    this.#atStart = true;
+  }
+
+  image(image: PdfImage, width: number, height: number, alt: string): void {
+    this.#writeSpace();
+    this.#inlines.push({ kind: 'image', image, width, height, alt });
+    this.#atStart = false;
+  }
+
+  /** What was collected; the collector starts anew. A line break at its end ends the last line and begins none. */
+  take(): Inline[] {
+    const inlines = this.#inlines;
+    this.#inlines = [];
+    this.#space = null;
+    this.#atStart = true;
+    this.#together = 0;
+    return inlines;
+  }
+
+  #put(text: string, style: TextStyle): void {
+    this.#writeSpace();
+    const last = this.#inlines.at(-1);
+    if (last?.kind === 'text' && isSame(last.style, style)) {
+      this.#inlines[this.#inlines.length - 1] = { ...last, text: last.text + text };
+    } else this.#inlines.push({ kind: 'text', text, style });
+    this.#atStart = false;
+  }
+
+  #writeSpace(): void {
+    const space = this.#space;
+    this.#space = null;
+    if (space !== null) this.#put(space.text, space.style);
+  }
+}
+
+function transformed(text: string, { transform }: ComputedStyle): string {
+  switch (transform) {
+    case 'uppercase':
+      return text.toUpperCase();
+    case 'lowercase':
+      return text.toLowerCase();
+    case 'capitalize':
+      return text.replace(/(?<![\p{L}\p{N}'’])\p{L}/gu, (letter) => letter.toUpperCase());
+    case 'none':
+      return text;
+  }
+}
+
+const drawnStyles = new WeakMap<TextStyle, TextStyle>();
+
+/** The same object for the same style, so that pieces of text join. */
+function drawnStyle({ text, behind }: ComputedStyle): TextStyle {
+  let drawn = drawnStyles.get(text);
+  if (drawn === undefined) {
+    const colour = readableOn(text.colour, text.background ?? behind);
+    drawn = colour === text.colour ? text : { ...text, colour };
+    drawnStyles.set(text, drawn);
+  }
+  return drawn;
+}
+
+function isSame(a: TextStyle, b: TextStyle): boolean {
+  return (
+    a === b ||
+    (a.sizePt === b.sizePt &&
+      a.bold === b.bold &&
+      a.italic === b.italic &&
+      a.mono === b.mono &&
+      a.underline === b.underline &&
+      a.strike === b.strike &&
+      a.rise === b.rise &&
+      String(a.colour) === String(b.colour) &&
+      String(a.background) === String(b.background))
+  );
+}

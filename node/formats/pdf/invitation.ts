@@ -1,0 +1,68 @@
+/**
+ * What an invitation says, for people without a calendar at hand: what, when, where, who asks (RFC 5545 §3.6.1).
+ *
+ * The clock is the one it was written by. The file itself stays attached, for the calendar.
+ */
+import ICAL from 'ical.js';
+import { rangeInWords } from '#domain/partners/pdf/date-words.ts';
+import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
+import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
+
+/** One meeting has some kilobytes; what is larger is a calendar. */
+const CHARS_MAX = 200_000;
+const TEXT_CHARS_MAX = 500;
+
+/** Rows of a table, its labels first; empty for what is no invitation. */
+export function invitationRows(text: string, language: PdfLanguage, labels: PdfLabels): [string, string][] {
+  if (text.length > CHARS_MAX) return [];
+  try {
+    const calendar = new ICAL.Component(ICAL.parse(text) as string | unknown[]);
+    const event = calendar.getFirstSubcomponent('vevent');
+    if (event === null) return [];
+    const said = (key: string): string => lineOf(event.getFirstPropertyValue(key));
+    const isCancelled =
+      /^cancel/i.test(lineOf(calendar.getFirstPropertyValue('method'))) ||
+      /^cancelled$/i.test(said('status'));
+    const organizer = event.getFirstProperty('organizer');
+    const rows: [string, string][] = [
+      [labels.event, isCancelled ? `${labels.cancelled}: ${said('summary')}` : said('summary')],
+      [labels.when, timesOf(event, language) + (event.hasProperty('rrule') ? `\n${labels.repeats}` : '')],
+      [labels.where, said('location')],
+      [
+        labels.from,
+        lineOf(organizer?.getParameter('cn')) || lineOf(organizer?.getFirstValue()).replace(/^mailto:/i, ''),
+      ],
+    ];
+    return rows.filter(([, value]) => value !== '');
+  } catch {
+    return []; // Broken: it is attached as it is.
+  }
+}
+
+const lineOf = (value: unknown): string =>
+  value === null || value === undefined
+    ? ''
+    : String(value).replace(/\s+/g, ' ').trim().slice(0, TEXT_CHARS_MAX);
+
+function timesOf(component: ICAL.Component, language: PdfLanguage): string {
+  const event = new ICAL.Event(component);
+  const { startDate, endDate } = event;
+  if (!startDate) return '';
+  const zone = startDate.isDate ? '' : zoneOf(startDate, component);
+  const words = rangeInWords(wallMs(startDate), endDate ? wallMs(endDate) : null, startDate.isDate, language);
+  return zone === '' ? words : `${words} (${zone})`;
+}
+
+/** As the date of the mail has it; by name where the file does not say what the name means. */
+function zoneOf(start: ICAL.Time, event: ICAL.Component): string {
+  if (start.zone === ICAL.Timezone.utcTimezone) return 'UTC';
+  if (start.zone === ICAL.Timezone.localTimezone || !start.zone)
+    return lineOf(event.getFirstProperty('dtstart')?.getParameter('tzid'));
+  const minutes = Math.round(start.utcOffset() / 60);
+  const two = (number: number): string => String(Math.floor(number)).padStart(2, '0');
+  const size = Math.abs(minutes);
+  return `UTC${minutes < 0 ? '-' : '+'}${two(size / 60)}:${two(size % 60)}`;
+}
+
+const wallMs = ({ year, month, day, hour, minute }: ICAL.Time): number =>
+  Date.UTC(year, month - 1, day, hour, minute);

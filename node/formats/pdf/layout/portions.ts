@@ -1,0 +1,163 @@
+/**
+ * A long letter in portions that are laid out one after the other: what is on its page needs no memory any more.
+ *
+ * Only what is longer than tens of pages is parted: a paragraph at its line ends, a table between rows, a box between its
+ * children. A table that arranges a whole letter in one cell becomes that cell's box.
+ */
+import type { Block, Box, BoxStyle, Inline, List, Paragraph, Table } from '#node/formats/pdf/text/model.ts';
+
+/** Ten pages. */
+const PORTION_CHARS = 20_000;
+/** Thirty pages. Each part of a table finds its own widths, so a shorter one stays whole. */
+const WHOLE_CHARS_MAX = 60_000;
+
+type TableRow = Table['rows'][number];
+type ListItem = List['items'][number];
+
+export function* portionsOf(blocks: Iterable<Block>): Generator<Block[]> {
+  let open: Block[] = [];
+  let chars = 0;
+  for (const block of blocks) {
+    for (const piece of partsOf(block)) {
+      const more = charsOf(piece);
+      if (chars > 0 && chars + more > PORTION_CHARS) {
+        // Room between two blocks belongs to the second.
+        const lastShown = open.findLastIndex(({ kind }) => kind !== 'gap');
+        yield open.slice(0, lastShown + 1);
+        open = open.slice(lastShown + 1);
+        chars = 0;
+      }
+      open.push(piece);
+      chars += more;
+    }
+  }
+  if (open.length > 0) yield open;
+}
+
+function* partsOf(block: Block): Generator<Block> {
+  const chars = charsOf(block);
+  if (block.kind === 'paragraph' && chars > PORTION_CHARS) yield* partsOfParagraph(block);
+  else if (chars <= WHOLE_CHARS_MAX) yield block;
+  else if (block.kind === 'box') yield* partsOfBox(block);
+  else if (block.kind === 'list') yield* partsOfList(block);
+  else if (block.kind === 'table') yield* partsOfTable(block);
+  else yield block;
+}
+
+/** At line ends; a text of this length without any, at a space. */
+function* partsOfParagraph(paragraph: Paragraph): Generator<Paragraph> {
+  let open: Inline[] = [];
+  let chars = 0;
+  for (const inline of paragraph.inlines) {
+    if (inline.kind !== 'text') {
+      open.push(inline);
+      continue;
+    }
+    let rest = inline.text;
+    while (chars + rest.length > PORTION_CHARS) {
+      const room = Math.max(1, PORTION_CHARS - chars);
+      const lineEnd = rest.lastIndexOf('\n', room);
+      const end = Math.max(lineEnd === -1 ? rest.lastIndexOf(' ', room) : lineEnd, -1) + 1;
+      if (end === 0 && chars === 0) break; // No place to part it at: a word of ten pages.
+      yield { ...paragraph, inlines: [...open, { ...inline, text: rest.slice(0, end) }] };
+      open = [];
+      chars = 0;
+      rest = rest.slice(end);
+    }
+    if (rest === '') continue;
+    open.push({ ...inline, text: rest });
+    chars += rest.length;
+  }
+  if (open.length > 0) yield { ...paragraph, inlines: open };
+}
+
+function* partsOfBox(box: Box): Generator<Box> {
+  const portions = [...portionsOf(box.children)];
+  for (const [i, children] of portions.entries()) {
+    yield { ...box, style: openStyle(box.style, i > 0, i < portions.length - 1), children };
+  }
+}
+
+/** Without the edge and room at the end where the box goes on. */
+function openStyle(style: BoxStyle, above: boolean, below: boolean): BoxStyle {
+  const { padding, border } = style;
+  return {
+    ...style,
+    padding: { ...padding, top: above ? 0 : padding.top, bottom: below ? 0 : padding.bottom },
+    border: { ...border, top: above ? null : border.top, bottom: below ? null : border.bottom },
+  };
+}
+
+function* partsOfList(list: List): Generator<List> {
+  for (const item of list.items) {
+    const portions = charsIn(item.children) > WHOLE_CHARS_MAX ? portionsOf(item.children) : [item.children];
+    let { marker }: ListItem = item;
+    for (const children of portions) {
+      yield { ...list, items: [{ marker, children }] };
+      marker = { ...marker, inlines: [] };
+    }
+  }
+}
+
+function* partsOfTable(table: Table): Generator<Block> {
+  let open: TableRow[] = [];
+  let chars = 0;
+  let spannedUntil = 0;
+  for (const [i, row] of table.rows.entries()) {
+    const more = charsOfRow(row);
+    const isFull = chars + more > PORTION_CHARS && i >= spannedUntil;
+    if (open.length > 0 && (isFull || chars + more > WHOLE_CHARS_MAX)) {
+      yield { ...table, rows: open };
+      open = [];
+      chars = 0;
+    }
+    if (more > WHOLE_CHARS_MAX) {
+      yield* cellsAsBoxes(row, table);
+      continue;
+    }
+    spannedUntil = Math.max(spannedUntil, ...row.cells.map((cell) => i + cell.rows));
+    open.push(row);
+    chars += more;
+  }
+  if (open.length > 0) yield { ...table, rows: open };
+}
+
+/** With what is behind them, on which their colours can be read. */
+function* cellsAsBoxes(row: TableRow, table: Table): Generator<Block> {
+  for (const { style, children } of row.cells) {
+    const background = style.background ?? row.background ?? table.style.background;
+    yield* partsOf({ kind: 'box', tag: null, style: { ...style, width: null, background }, children });
+  }
+}
+
+const counted = new WeakMap<Block, number>();
+
+function charsOf(block: Block): number {
+  let chars = counted.get(block);
+  if (chars === undefined) {
+    chars = countOf(block);
+    counted.set(block, chars);
+  }
+  return chars;
+}
+
+function countOf(block: Block): number {
+  switch (block.kind) {
+    case 'paragraph':
+      return block.inlines.reduce((sum, one) => sum + (one.kind === 'text' ? one.text.length : 1), 0);
+    case 'box':
+      return charsIn(block.children);
+    case 'list':
+      return block.items.reduce((sum, { children }) => sum + charsIn(children), 0);
+    case 'table':
+      return block.rows.reduce((sum, row) => sum + charsOfRow(row), 0);
+    case 'picture':
+    case 'rule':
+    case 'gap':
+      return 1;
+  }
+}
+
+const charsIn = (blocks: readonly Block[]): number => blocks.reduce((sum, block) => sum + charsOf(block), 0);
+const charsOfRow = ({ cells }: TableRow): number =>
+  cells.reduce((sum, { children }) => sum + charsIn(children) + 1, 0);

@@ -1,0 +1,156 @@
+/**
+ * What a mail shows, as blocks: its texts, pictures between them, an invitation, mails that it forwards. Told beside them:
+ * which pictures they show, and which texts were too long to be shown whole.
+ */
+import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
+import { textOf } from '#domain/partners/pdf/part-text.ts';
+import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
+import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
+import { ALL_SIDES, type Block, type Colour, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
+import { forwardedRows } from './forwarded-rows.ts';
+import { POINTS_PER_PIXEL } from './html/css-length.ts';
+import { htmlBlocks } from './html/html-blocks.ts';
+import { LinkNotes } from './html/link-notes.ts';
+import { invitationRows } from './invitation.ts';
+import { BODY, GREY, LIGHT, paragraph, words } from './layout/styles.ts';
+import { MailPictures } from './mail-pictures.ts';
+import { headingTable } from './own-pages.ts';
+import { plainTextBlocks } from './plain-text.ts';
+
+export interface MailBody {
+  readonly blocks: readonly Block[];
+  readonly shownPictures: ReadonlySet<MimeEntity>;
+  readonly cutTexts: readonly MimeEntity[];
+}
+
+/** Three hundred pages. */
+const PLAIN_CHARS_MAX = 600_000;
+const PART_GAP = 10;
+/** Behind an invitation. */
+const PALE: Colour = [0.95, 0.96, 0.98];
+
+/** Pictures that are attached as well are in the file twice; many mail servers take 25 MB. */
+const SHOWN_FILES_OCTETS_MAX = 10_000_000;
+
+export interface BodyLook {
+  readonly labels: PdfLabels;
+  readonly language: PdfLanguage;
+  readonly width: number;
+  readonly height: number;
+}
+
+export function mailBody(octets: Octets, content: MailContent, look: BodyLook): MailBody {
+  const writer = new BodyWriter(octets, look);
+  const blocks = writer.blocksOf(content);
+  return {
+    blocks: [...blocks, ...linkList(writer.links.targets, look.labels)],
+    shownPictures: writer.pictures.shown,
+    cutTexts: writer.cutTexts,
+  };
+}
+
+class BodyWriter {
+  readonly links = new LinkNotes();
+  readonly pictures: MailPictures;
+  readonly cutTexts: MimeEntity[] = [];
+  readonly #octets: Octets;
+  readonly #look: BodyLook;
+  #fileOctets = 0;
+
+  constructor(octets: Octets, look: BodyLook) {
+    this.#octets = octets;
+    this.#look = look;
+    this.pictures = new MailPictures(octets);
+  }
+
+  blocksOf(content: MailContent): Block[] {
+    const blocks: Block[] = [];
+    for (const part of content.shown) {
+      if (part.kind === 'mail') blocks.push(...this.#forwarded(part.content));
+      else if (part.kind === 'picture') blocks.push(...this.#picture(part.entity));
+      else if (part.kind === 'invitation') blocks.push(...this.#invitation(part.entity));
+      else blocks.push(...this.#text(part.entity, content));
+    }
+    return blocks;
+  }
+
+  #text(entity: MimeEntity, content: MailContent): Block[] {
+    const { text, isCut } = textOf(this.#octets, entity);
+    const { value, parameters } = entity.contentType;
+    if (value === 'text/html') {
+      const { labels, width, height } = this.#look;
+      const made = htmlBlocks(text, {
+        ...{ width, height, links: this.links, pictureNotShown: labels.pictureNotShown },
+        picture: (source) => this.pictures.find(source, content.pictures),
+      });
+      if (isCut || made.isCut) this.cutTexts.push(entity);
+      return made.blocks;
+    }
+    const isFlowed = parameters.get('format')?.toLowerCase() === 'flowed';
+    const shown = text.slice(0, PLAIN_CHARS_MAX);
+    if (isCut || shown.length < text.length) this.cutTexts.push(entity);
+    return plainTextBlocks(shown, isFlowed, parameters.get('delsp')?.toLowerCase() === 'yes');
+  }
+
+  #picture(entity: MimeEntity): Block[] {
+    if (this.pictures.shown.has(entity)) return []; // The text has it.
+    this.#fileOctets += entity.end - entity.bodyStart;
+    if (this.#fileOctets > SHOWN_FILES_OCTETS_MAX) return [];
+    const image = this.pictures.ofPart(entity);
+    if (image === null) return [];
+    const size = { width: image.width * POINTS_PER_PIXEL, height: image.height * POINTS_PER_PIXEL };
+    return [
+      { kind: 'gap', height: PART_GAP },
+      { kind: 'picture', image, ...size, alt: fileNameOf(entity), place: 'left' },
+    ];
+  }
+
+  #invitation(entity: MimeEntity): Block[] {
+    const { language, labels } = this.#look;
+    const rows = invitationRows(textOf(this.#octets, entity).text, language, labels);
+    if (rows.length === 0) return [];
+    const style = { ...PLAIN_BOX, padding: ALL_SIDES(8), background: PALE };
+    return [
+      { kind: 'box', tag: 'Sect', style, children: [headingTable(rows)] },
+      { kind: 'gap', height: PART_GAP },
+    ];
+  }
+
+  /** Its heading and its text below a line, as a mail program shows it. */
+  #forwarded(content: MailContent): Block[] {
+    const { language, labels } = this.#look;
+    const title = { ...BODY, sizePt: 13.5, bold: true };
+    return [
+      { kind: 'gap', height: 2 * PART_GAP },
+      { kind: 'rule', colour: LIGHT, width: 1 },
+      { kind: 'gap', height: PART_GAP },
+      paragraph([words(labels.forwarded, { ...BODY, sizePt: 9.5, colour: GREY })]),
+      paragraph([words(content.heading.subject || labels.noSubject, title)], { tag: 'H2' }),
+      { kind: 'gap', height: 4 },
+      headingTable(forwardedRows(content, language, labels)),
+      { kind: 'gap', height: PART_GAP },
+      ...this.blocksOf(content),
+    ];
+  }
+}
+
+/** The targets of links, by their numbers in the text. */
+export function linkList(targets: readonly string[], labels: PdfLabels): Block[] {
+  if (targets.length === 0) return [];
+  const style = { ...BODY, sizePt: 8.5, colour: GREY };
+  const items = targets.map((target, i) => ({
+    marker: paragraph([words(`[${i + 1}]`, style)], { tag: 'Lbl' }),
+    children: [paragraph([words(target, style)], { tag: 'LBody' })],
+  }));
+  return [
+    { kind: 'gap', height: 18 },
+    { kind: 'rule', colour: LIGHT, width: 0.75 },
+    { kind: 'gap', height: 6 },
+    paragraph([words(labels.links, { ...style, bold: true })]),
+    { kind: 'gap', height: 3 },
+    { kind: 'list', indent: 28, items, direction: 'ltr' },
+  ];
+}

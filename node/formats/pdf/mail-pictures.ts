@@ -1,0 +1,68 @@
+/**
+ * Pictures that a text names, from the mail itself: by Content-ID, or written into the address. Nothing is ever fetched.
+ */
+import { Buffer } from 'node:buffer';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { namedPart } from '#domain/partners/pdf/named-part.ts';
+import type { PdfImage } from './image/image.ts';
+import { readImage } from './image/read-image.ts';
+
+/** A photograph from a telephone; what is larger stays an attachment. */
+const PICTURE_OCTETS_MAX = 12_000_000;
+/** All together are in memory at once. */
+export const PICTURES_OCTETS_MAX = 40_000_000;
+/** Signatures repeat theirs; a gallery has some dozens. */
+export const PICTURES_MAX = 300;
+const DATA = /^data:image\/[\w.+-]+;base64,/i;
+
+export class MailPictures {
+  readonly shown = new Set<MimeEntity>();
+  readonly #octets: Octets;
+  readonly #read = new Map<MimeEntity | string, PdfImage | null>();
+  #sizeBytes = 0;
+
+  constructor(octets: Octets) {
+    this.#octets = octets;
+  }
+
+  /** Null: not in the mail, of a format that a PDF cannot hold, damaged, or too large. `byId` are the parts it may name. */
+  find(source: string, byId: ReadonlyMap<string, MimeEntity>): PdfImage | null {
+    const text = source.trim();
+    if (DATA.test(text))
+      return this.#remember(text, () => Buffer.from(text.slice(text.indexOf(',') + 1), 'base64'));
+    const entity = namedPart(text, byId);
+    return entity === undefined ? null : this.ofPart(entity);
+  }
+
+  ofPart(entity: MimeEntity): PdfImage | null {
+    const image = this.#remember(entity, () => pictureOctets(this.#octets, entity));
+    if (image !== null) this.shown.add(entity);
+    return image;
+  }
+
+  #remember(key: MimeEntity | string, read: () => Buffer | null): PdfImage | null {
+    const known = this.#read.get(key);
+    if (known !== undefined) return known;
+    if (this.#read.size >= PICTURES_MAX) return null;
+    const octets = read();
+    const room = PICTURES_OCTETS_MAX - this.#sizeBytes;
+    const image = octets === null || octets.length > room ? null : readImage(octets);
+    if (image !== null) this.#sizeBytes += image.octets.length + (image.mask?.length ?? 0);
+    this.#read.set(key, image);
+    return image;
+  }
+}
+
+/** The octets of a picture; null when it is too large to be shown. */
+export function pictureOctets(octets: Octets, entity: MimeEntity): Buffer | null {
+  const pieces: Uint8Array[] = [];
+  let sizeBytes = 0;
+  for (const piece of decodedBody(octets, entity)) {
+    sizeBytes += piece.length;
+    if (sizeBytes > PICTURE_OCTETS_MAX) return null;
+    pieces.push(Uint8Array.from(piece)); // A piece is only lent.
+  }
+  return Buffer.concat(pieces);
+}

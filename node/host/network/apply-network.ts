@@ -1,0 +1,156 @@
+/** Makes a change of the network hold, and takes it back: what is needed for that is known before anything is touched. */
+import { chmodSync, lstatSync, mkdirSync, readlinkSync, rmSync } from 'node:fs';
+import { BlockList, isIP, SocketAddress } from 'node:net';
+import { hostname } from 'node:os';
+import { dirname, join } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { syncFolder } from '#node/platform/files/sync-folder.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import type { LinkSettings, NetworkChange } from './network-change.ts';
+import { linkFile, networkFiles, RESOLV_CONF } from './network-files.ts';
+import { ipLinks, type LinkState, networkFileOf, readNetwork, runProgram } from './read-network.ts';
+
+const LOOK_MS = 200;
+const LOOKS_MAX = 150; // systemd-networkd sets an address within a second; half a minute on a machine that is very busy.
+
+/** The machine as it is to be. */
+export interface NetworkPlan {
+  /** Path below the root → text; null: there is no such file. */
+  readonly files: Readonly<Record<string, string | null>>;
+  readonly hostname: string | null;
+  readonly services: readonly string[];
+  /** Interfaces that are set up anew: systemd-networkd leaves addresses and routes that it finds at its start. */
+  readonly links: readonly string[];
+}
+
+/** Told to the caller as it is. */
+export class NetworkRefusal extends Error {
+  readonly code = 'refused';
+}
+
+const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 4 ? 'ipv4' : 'ipv6');
+
+function refuseLink({ name, dhcp, addresses, routes }: LinkSettings, known: LinkState | undefined): void {
+  if (!known) throw new NetworkRefusal(`This machine has no interface ${name}.`);
+  if (known.fixedBy === 'unmanaged')
+    throw new NetworkRefusal(
+      `${name} was not set up by systemd-networkd, so a change could not be undone. Move it there first.`,
+    );
+  if (known.fixedBy === 'special')
+    throw new NetworkRefusal(
+      `${name} has settings that would be lost (a VLAN, a bond, special routes). Change it on the machine.`,
+    );
+  const near = new BlockList();
+  near.addSubnet('fe80::', 10, 'ipv6');
+  for (const [host = '', bits] of addresses.map((one) => one.split('/')))
+    near.addSubnet(host, Number(bits), familyOf(host));
+  const far = routes.find(({ via }) => !near.check(via, familyOf(via)));
+  if (far && !dhcp) throw new NetworkRefusal(`The router ${far.via} is in none of the networks of ${name}.`);
+}
+
+/** Null: /etc/resolv.conf is a file of its own. */
+function resolverLink(root: string): string | null {
+  const path = join(root, RESOLV_CONF);
+  return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() ? readlinkSync(path) : null;
+}
+
+/** Touches nothing. Rejects with NetworkRefusal where the change would not hold, or could not be undone. */
+export async function planChange(
+  root: string,
+  change: NetworkChange,
+): Promise<{ forth: NetworkPlan; back: NetworkPlan }> {
+  const { interfaces } = await readNetwork(root);
+  const links = change.interfaces ?? [];
+  for (const link of links)
+    refuseLink(
+      link,
+      interfaces.find(({ name }) => name === link.name),
+    );
+  if (new Set(links.map(({ name }) => name)).size < links.length)
+    throw new NetworkRefusal('An interface is named twice.');
+  const resolver = resolverLink(root);
+  const usesResolved = resolver?.includes('systemd/resolve') ?? false;
+  if (change.dns && resolver !== null && !usesResolved)
+    throw new NetworkRefusal(
+      `Another program writes /etc/resolv.conf (${resolver}). Change the DNS servers there.`,
+    );
+  const services = [
+    ...(change.interfaces ? ['systemd-networkd'] : []),
+    ...(change.dns && usesResolved ? ['systemd-resolved'] : []),
+    ...(change.timeServers ? ['systemd-timesyncd'] : []),
+  ];
+  for (const service of services)
+    await runProgram(root, 'systemctl', 'is-active', service).catch(() => {
+      throw new NetworkRefusal(`This change needs ${service}, which does not run on this machine.`);
+    });
+  const now = (path: string): string | null => readTextIfThere(join(root, path));
+  const texts = (await ipLinks(root)).map(({ ifname, ifindex }): [string, string] => {
+    const file = networkFileOf(root, ifindex);
+    return [ifname, (file && now(file)) ?? ''];
+  });
+  const files = networkFiles(change, { hosts: now('etc/hosts') ?? '', usesResolved, links: new Map(texts) });
+  const names = links.map(({ name }) => name);
+  return {
+    forth: { files, hostname: change.hostname ?? null, services, links: names },
+    back: {
+      files: Object.fromEntries(Object.keys(files).map((path) => [path, now(path)])),
+      hostname: change.hostname ? hostname() : null,
+      services,
+      links: names,
+    },
+  };
+}
+
+/** Files first: whatever fails after them, the next start of the machine has them. Can be repeated. */
+export async function applyPlan(root: string, plan: NetworkPlan): Promise<void> {
+  for (const [name, text] of Object.entries(plan.files)) {
+    const path = join(root, name);
+    // The services read them as users of their own.
+    if (mkdirSync(dirname(path), { recursive: true })) chmodSync(dirname(path), 0o755);
+    if (text === null) rmSync(path, { force: true });
+    else {
+      writeDurable(path, text, 0o644);
+      chmodSync(path, 0o644);
+    }
+    syncFolder(dirname(path));
+  }
+  if (plan.hostname !== null) await runProgram(root, 'hostname', plan.hostname);
+  try {
+    if (plan.links.length > 0) await clearLinks(root, plan.links);
+  } finally {
+    for (const service of plan.services) await runProgram(root, 'systemctl', 'restart', service);
+  }
+}
+
+/** IPv4 routes go with the addresses. */
+async function clearLinks(root: string, names: readonly string[]): Promise<void> {
+  await runProgram(root, 'systemctl', 'stop', 'systemd-networkd');
+  for (const { ifname } of (await ipLinks(root)).filter((link) => names.includes(link.ifname))) {
+    await runProgram(root, 'ip', '-6', 'route', 'flush', 'dev', ifname, 'protocol', 'static');
+    await runProgram(root, 'ip', 'address', 'flush', 'dev', ifname, 'scope', 'global');
+  }
+}
+
+function canonical(range: string): string {
+  const [address = '', bits] = range.split('/');
+  return `${new SocketAddress({ address, family: familyOf(address) }).address}/${bits}`;
+}
+
+/** Resolves when the interfaces have their new fixed addresses and no others: only then does a confirmation prove anything. */
+export async function tookEffect(root: string, { interfaces = [] }: NetworkChange): Promise<void> {
+  const sorted = (addresses: readonly string[]): string =>
+    [...new Set(addresses.map(canonical))].sort().join();
+  for (let looks = 1; ; looks += 1) {
+    const [state, links] = await Promise.all([readNetwork(root), ipLinks(root)]);
+    const behind = interfaces.find(({ name, addresses }) => {
+      const index = links.find(({ ifname }) => ifname === name)?.ifindex ?? 0;
+      const has = state.interfaces.find((link) => link.name === name)?.addresses ?? [];
+      return networkFileOf(root, index) !== `/${linkFile(name)}` || sorted(has) !== sorted(addresses);
+    });
+    if (!behind) return;
+    if (looks === LOOKS_MAX)
+      throw new Error(`${behind.name} has not got its addresses: see journalctl -u systemd-networkd`);
+    await wait(LOOK_MS);
+  }
+}

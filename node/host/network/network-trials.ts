@@ -1,0 +1,140 @@
+/**
+ * A change of the network is a trial: it is undone unless somebody keeps it in time.
+ *
+ * The way back is on stable storage before anything is touched. Whoever starts and finds one there takes it: so neither a
+ * restart of the machine nor a wrong clock can make a trial stay. The time is counted by the monotonic clock.
+ */
+import { join } from 'node:path';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { applyPlan, type NetworkPlan, NetworkRefusal, planChange, tookEffect } from './apply-network.ts';
+import type { NetworkChange } from './network-change.ts';
+import type { EndedTrial, NetworkKeeper, Trial } from './network-port.ts';
+
+const ANSWER_LEAVES_MS = 1000; // For the gateway to record the act and to answer the browser.
+const UNDO_AGAIN_MS = 15_000; // systemd refuses a service that is started five times in ten seconds.
+
+interface Kept {
+  readonly open: { readonly id: string; readonly change: NetworkChange; readonly back: NetworkPlan } | null;
+  readonly last: EndedTrial | null;
+}
+
+export class NetworkTrials implements Omit<NetworkKeeper, 'state'> {
+  readonly #root: string;
+  readonly #file: string;
+  readonly #log: Log;
+  #kept: Kept;
+  #stage: Trial['stage'] = 'undoing';
+  #untilMs = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(root: string, log: Log) {
+    this.#root = root;
+    this.#file = join(root, 'var/lib/sealgate-network/trial.json');
+    this.#log = log;
+    this.#kept = JSON.parse(readTextIfThere(this.#file) ?? '{"open":null,"last":null}') as Kept;
+  }
+
+  async trials(): ReturnType<NetworkKeeper['trials']> {
+    const { open, last } = this.#kept;
+    const leftMs = Math.max(0, Math.round(this.#untilMs - performance.now()));
+    return { trial: open && { id: open.id, change: open.change, stage: this.#stage, leftMs }, last };
+  }
+
+  begin({ id, change, seconds }: Parameters<NetworkKeeper['begin']>[0]): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.#kept.open)
+        throw new NetworkRefusal('Another change is being tried. Keep it or undo it first.');
+      const { forth, back } = await planChange(this.#root, change);
+      this.#save({ ...this.#kept, open: { id, change, back } });
+      this.#log.warn({ trial: id, change }, 'a change of the network is tried');
+      this.#stage = 'applying';
+      this.#untilMs = performance.now() + seconds * 1000;
+      this.#later(ANSWER_LEAVES_MS, async () => {
+        try {
+          await applyPlan(this.#root, forth);
+          await tookEffect(this.#root, change);
+        } catch (error) {
+          return this.#undo('failed', (error as Error).message);
+        }
+        this.#stage = 'waits';
+        this.#untilMs = performance.now() + seconds * 1000;
+        this.#later(seconds * 1000, () => this.#undo('not-confirmed'));
+      });
+    });
+  }
+
+  keep({ id }: { id: string }): Promise<void> {
+    return this.#inTurn(async () => {
+      this.#refuseOther(id);
+      if (this.#stage !== 'waits')
+        throw new NetworkRefusal('The change is not in effect yet. Wait a moment.');
+      this.#end('kept', '');
+    });
+  }
+
+  undo({ id }: { id: string }): Promise<void> {
+    return this.#inTurn(async () => {
+      this.#refuseOther(id);
+      this.#stage = 'undoing';
+      this.#later(ANSWER_LEAVES_MS, () => this.#undo('asked'));
+    });
+  }
+
+  /** At the start and at the end of this process: nobody watches over a trial without it. */
+  interrupt(): Promise<void> {
+    return this.#inTurn(() => this.#undo('interrupted'));
+  }
+
+  #refuseOther(id: string): void {
+    if (this.#kept.open?.id !== id || this.#stage === 'undoing')
+      throw new NetworkRefusal('This change is not being tried any more. Look at the network as it is now.');
+  }
+
+  async #undo(end: EndedTrial['end'], problem = ''): Promise<void> {
+    const { open } = this.#kept;
+    if (!open) return;
+    this.#stage = 'undoing';
+    try {
+      await applyPlan(this.#root, open.back);
+      this.#end(end, problem);
+    } catch (error) {
+      this.#log.error(
+        { trial: open.id, error: (error as Error).message },
+        'not undone yet, it is tried again',
+      );
+      this.#later(UNDO_AGAIN_MS, () => this.#undo(end, problem));
+    }
+  }
+
+  #end(end: EndedTrial['end'], problem: string): void {
+    const id = this.#kept.open?.id ?? '';
+    this.#save({ open: null, last: { id, end, problem, atMs: Date.now() } });
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#log.warn({ trial: id, end, problem }, end === 'kept' ? 'the change stays' : 'the change is undone');
+  }
+
+  #save(kept: Kept): void {
+    writeDurable(this.#file, JSON.stringify(kept));
+    this.#kept = kept;
+  }
+
+  /** Instead of whatever was to come next, also when that has its turn already. */
+  #later(waitMs: number, work: () => Promise<void>): void {
+    clearTimeout(this.#timer);
+    const timer = setTimeout(
+      () => void this.#inTurn(async () => (this.#timer === timer ? work() : undefined)),
+      waitMs,
+    );
+    this.#timer = timer;
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const done = this.#turn.then(work);
+    this.#turn = done.catch(() => {}); // Its caller is told.
+    return done;
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * `sealgate network serve --root / --socket PATH`: the one part of Sealgate that runs as root. It changes host name, addresses,
+ * routes, DNS and time servers for the gateway, and nothing else (docs/system.md).
+ *
+ * It reads nothing that the gateway's user can write, not even `sealgate.yaml`, and checks every request itself.
+ */
+import { resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { z } from 'zod';
+import { SettingsError } from '#node/platform/config/settings-error.ts';
+import { ipcServer } from '#node/platform/ipc/server.ts';
+import { processLog } from '#node/platform/runtime/log.ts';
+import { NetworkRefusal } from './apply-network.ts';
+import { networkChange, TRIAL_SECONDS_MAX } from './network-change.ts';
+import { NetworkTrials } from './network-trials.ts';
+import { readNetwork } from './read-network.ts';
+
+const GROUP_MAY_CALL = 0o660;
+
+const named = z.strictObject({ id: z.uuid() });
+const beginning = named.extend({
+  change: networkChange,
+  seconds: z.number().int().min(1).max(TRIAL_SECONDS_MAX),
+});
+
+function checked<T>(schema: z.ZodType<T>, params: unknown): T {
+  const read = schema.safeParse(params);
+  if (read.success) return read.data;
+  throw new NetworkRefusal(
+    read.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '),
+  );
+}
+
+export async function serveNetwork(args: string[]): Promise<void> {
+  const options = { root: { type: 'string' }, socket: { type: 'string' } } as const;
+  const { root: given, socket } = parseArgs({ args, options, strict: false }).values;
+  if (typeof given !== 'string' || typeof socket !== 'string')
+    throw new SettingsError(
+      'sealgate network serve --root / --socket PATH\nOn Debian: systemctl enable --now sealgate-network',
+    );
+  const root = resolve(given);
+  const log = processLog('network');
+  const trials = new NetworkTrials(root, log);
+  const server = await ipcServer(socket, {
+    mode: GROUP_MAY_CALL,
+    calls: {
+      state: () => readNetwork(root),
+      trials: () => trials.trials(),
+      begin: (params: unknown) => trials.begin(checked(beginning, params)),
+      keep: (params: unknown) => trials.keep(checked(named, params)),
+      undo: (params: unknown) => trials.undo(checked(named, params)),
+    },
+    onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),
+  });
+  for (const signal of ['SIGTERM', 'SIGINT'])
+    process.once(signal, async () => {
+      await server.close();
+      await trials.interrupt();
+      process.exit(0);
+    });
+  // Only now: a second one of these has ended at the socket, and has not undone the trial of the first.
+  await trials.interrupt();
+}

@@ -1,0 +1,116 @@
+/**
+ * One process under the supervisor: started, started again when it dies, and stopped.
+ *
+ * A process that dies is started again after a wait that doubles from BACKOFF_MIN_MS to BACKOFF_MAX_MS and is forgotten after it has
+ * run for STEADY_MS. Nothing of a mail is lost meanwhile: it is on disk.
+ */
+
+import type { Settings } from '#node/platform/config/settings.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
+import { isPackaged } from '#node/platform/runtime/unit.ts';
+import { forwardLog } from '#node/platform/syslog/forward-log.ts';
+import { type Launched, launchChild, launchUnit } from './launch.ts';
+import { environmentOf, heapOf } from './process-memory.ts';
+import { type ProcessName, permissionsOf } from './process-table.ts';
+import type { StartNews } from './supervisor-link.ts';
+
+const BACKOFF_MIN_MS = 100;
+const BACKOFF_MAX_MS = 30_000; // An operator who mends something sees it work within half a minute.
+const STEADY_MS = 60_000;
+const READY_WAIT_MS = 60_000; // Replay of a large log at first start; afterwards the next process is started anyway.
+
+export interface KeptProcess {
+  /** It runs, or waits for its next start. */
+  isKept(): boolean;
+  /** Resolves when it serves for the first time, however long that takes. */
+  readonly served: Promise<void>;
+  /**
+   * Resolves with null once it serves, else with what is wrong; it is tried again all the same.
+   * `patient`: a wrong setting does not end the wait, for it may be mended meanwhile.
+   * `justRead`: the first run takes these. Any later one reads the file, which may have changed by then, as may the program.
+   */
+  start(patient: boolean, justRead?: Settings): Promise<string | null>;
+  stop(): Promise<void>;
+}
+
+/** `words`: the program, and what follows the name of the process. `current`: with the settings that hold now. */
+export function keptProcess(
+  name: ProcessName,
+  { main, args }: { readonly main: string; readonly args: readonly string[] },
+  current: () => ProcessContext,
+): KeptProcess {
+  const { log } = current();
+  let run: (Launched & { readonly gone: Promise<void> }) | null = null;
+  let timer: NodeJS.Timeout | undefined;
+  let kept = false;
+  let backoffMs = BACKOFF_MIN_MS;
+  let tell: (news: StartNews) => void = () => {};
+  const served = Promise.withResolvers<void>();
+
+  function launch(settings: Settings | null): void {
+    const context = current();
+    const startedAtMs = performance.now();
+    const options = permissionsOf(name, context.settings, context.layout);
+    const { promise: gone, resolve: isGone } = Promise.withResolvers<void>();
+    const launched = (isPackaged() ? launchUnit : launchChild)({
+      name,
+      words: [...heapOf(name), ...options, main, name, ...args],
+      environment: environmentOf(name, context, options.length > 0),
+      forwards: forwardLog(context),
+      settings,
+      onNews(news) {
+        // `systemctl status sealgate` shows only the lines of the supervisor.
+        if (news === 'ready') served.resolve();
+        else if (isPackaged()) log.error({ process: name, problem: news.problem }, 'does not start');
+        tell(news);
+      },
+      onFault: (error) => log.error({ process: name, error: error.message }, 'cannot start'),
+      onEnd: ended,
+    });
+    run = { ...launched, gone };
+    function ended(how: object): void {
+      run = null;
+      isGone();
+      if (!kept) return;
+      if (performance.now() - startedAtMs > STEADY_MS) backoffMs = BACKOFF_MIN_MS;
+      log.warn({ process: name, ...how, againInMs: backoffMs }, 'process ended, starting it again');
+      // One that waited in vain for another at its first attempt is ready with the next.
+      timer = setTimeout(launch, backoffMs, null);
+      backoffMs = Math.min(backoffMs * 2, BACKOFF_MAX_MS);
+    }
+  }
+
+  return {
+    isKept: () => kept,
+    served: served.promise,
+    start(patient, justRead) {
+      kept = true;
+      backoffMs = BACKOFF_MIN_MS;
+      const { promise, resolve } = Promise.withResolvers<string | null>();
+      let problem = 'It is not ready after a minute. The log says why.';
+      const given = setTimeout(() => resolve(problem), READY_WAIT_MS);
+      tell = (news) => {
+        if (news === 'ready') return resolve(null);
+        problem = String(news.problem);
+        if (!patient) resolve(problem);
+      };
+      launch(justRead ?? null);
+      return promise.finally(() => clearTimeout(given));
+    },
+    async stop() {
+      kept = false;
+      clearTimeout(timer);
+      tell({ problem: 'It was stopped before it was ready.' });
+      const running = run;
+      if (!running) return;
+      running.stop();
+      const kill = setTimeout(() => {
+        log.error({ process: name }, 'did not stop in time');
+        running.kill();
+      }, STOP_WAIT_MS);
+      await running.gone;
+      clearTimeout(kill);
+    },
+  };
+}

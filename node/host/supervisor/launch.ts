@@ -1,0 +1,147 @@
+/** One run of a process, as the supervisor sees it: a child of its own, or a service of systemd (node/platform/runtime/unit.ts). */
+import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
+import { SUPERVISOR_VARIABLE } from '#node/platform/runtime/started-by.ts';
+import { connectToUnit, unitNameOf, writeUnitWords } from '#node/platform/runtime/unit.ts';
+import { passLine, passLines } from '#node/platform/syslog/forward-log.ts';
+import {
+  SETTINGS_FOLLOW_VARIABLE,
+  type StartNews,
+  type UnitNews,
+  type UnitOrder,
+} from './supervisor-link.ts';
+
+/** Of `sealgate.service`; each process may read it. */
+const WORDS_FOLDER = '/run/sealgate';
+const NEWS_BYTES_MAX = 256 * 1024;
+/** A connection that comes before systemd has seen the end of the last run is closed unanswered. */
+const EARLY_AGAIN_MS = 50;
+const EARLY_TRIES = 3;
+
+export interface LaunchOrder {
+  readonly name: string;
+  /** For Node. */
+  readonly words: readonly string[];
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Its log lines have to pass the supervisor. */
+  readonly forwards: boolean;
+  /** Null: it reads the file itself. */
+  readonly settings: Settings | null;
+  onNews(news: StartNews): void;
+  onFault(error: Error): void;
+  /** Once, and never before the launch has returned. */
+  onEnd(how: Readonly<Record<string, unknown>>): void;
+}
+
+export interface Launched {
+  stop(): void;
+  kill(): void;
+}
+
+export function launchChild({
+  words,
+  environment,
+  forwards,
+  settings,
+  onNews,
+  onFault,
+  onEnd,
+}: LaunchOrder): Launched {
+  const child = spawn(process.execPath, words, {
+    stdio: ['ignore', 'inherit', forwards ? 'pipe' : 'inherit', 'ipc'],
+    env: {
+      ...process.env,
+      ...environment,
+      [SUPERVISOR_VARIABLE]: String(process.pid),
+      [SETTINGS_FOLLOW_VARIABLE]: settings ? '1' : undefined,
+    },
+  });
+  if (settings && child.connected) child.send(settings, () => {}); // Only a child that has ended does not get them.
+  if (child.stderr) passLines(child.stderr);
+  child.once('message', (news) => onNews(news as StartNews));
+  const { pid } = child;
+  child.on('error', (error) => {
+    onFault(error);
+    if (pid === undefined) onEnd({ code: null, signal: null }); // Out of processes or descriptors: no `exit` follows.
+  });
+  child.on('exit', (code, signal) => onEnd({ code, signal }));
+  return { stop: () => child.kill('SIGTERM'), kill: () => child.kill('SIGKILL') };
+}
+
+export function launchUnit({
+  name,
+  words,
+  environment,
+  forwards,
+  settings,
+  onNews,
+  onFault,
+  onEnd,
+}: LaunchOrder): Launched {
+  const unit = `${unitNameOf(name)}.service`;
+  const ended = (): void => onEnd({ see: `journalctl -u ${unit}` });
+  let pid: number | null = null;
+  let isStopped = false;
+  let socket: ReturnType<typeof connectToUnit> | undefined;
+
+  function call(triesLeft: number): void {
+    const own = connectToUnit(name);
+    socket = own;
+    const read = frameReader(take, () => NEWS_BYTES_MAX);
+    own.write(encodeFrame({ forwards, settings } satisfies UnitOrder));
+    own.on('data', (piece) => {
+      try {
+        read(piece);
+      } catch (error) {
+        onFault(error as Error);
+        kill();
+      }
+    });
+    own.on('error', (error: NodeJS.ErrnoException) => error.syscall === 'connect' && onFault(error));
+    own.on('end', () => own.destroy());
+    own.on('close', () => {
+      if (pid === null && triesLeft > 0)
+        setTimeout(() => (isStopped ? ended() : call(triesLeft - 1)), EARLY_AGAIN_MS);
+      else ended();
+    });
+  }
+
+  function take(message: unknown): void {
+    const told = message as UnitNews;
+    if ('pid' in told) pid ??= Number(told.pid);
+    else if ('line' in told) passLine(String(told.line));
+    else onNews(told.news);
+  }
+
+  function kill(): void {
+    isStopped = true;
+    try {
+      // The process has named its own id, and may have been taken over.
+      if (pid !== null && readFileSync(`/proc/${pid}/cgroup`, 'utf8').includes(`/${unit}\n`))
+        return void process.kill(pid, 'SIGKILL');
+    } catch {
+      // It has ended just now.
+    }
+    socket?.destroy();
+  }
+
+  try {
+    const variables = Object.entries(environment).flatMap(([key, value]) =>
+      value ? [`${key}=${value}`] : [],
+    );
+    writeUnitWords(`${WORDS_FOLDER}/${name}.words`, [...variables, process.execPath, ...words]);
+    call(EARLY_TRIES);
+  } catch (error) {
+    onFault(error as Error);
+    setImmediate(ended);
+  }
+  return {
+    stop() {
+      isStopped = true;
+      socket?.end();
+    },
+    kill,
+  };
+}

@@ -1,0 +1,153 @@
+/** The supervisor's side of supervisor-client.ts: one request at a time, and none before the gateway has started. */
+import { rmSync, writeFileSync } from 'node:fs';
+import { setTimeout as wait } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { settingsFileOf } from '#node/platform/config/edit-settings.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { ipcServer } from '#node/platform/ipc/server.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import type { KeptProcess } from './kept-process.ts';
+import { isWanted, PROCESS_NAMES, type ProcessName } from './process-table.ts';
+import type { FailedStart, RestartAnswer, RestartReport, WayBack } from './supervisor-client.ts';
+
+const ANSWER_LEAVES_MS = 1000; // For `web` to record the act and to answer the browser before it is stopped.
+
+/**
+ * Processes whose restart costs more than a moment (a vote in the cluster, a typed PIN), and the only settings that they read.
+ * Every other process is restarted at any change.
+ */
+const READS_ONLY: Partial<Record<ProcessName, readonly (keyof Settings)[]>> = {
+  ledger: ['node', 'cluster', 'hsm'],
+  hsm: ['hsm'],
+  keys: ['node', 'hsm', 'statusKeyFile'],
+  peer: ['node', 'cluster', 'hsm', 'spool', 'receive'],
+};
+
+interface Supervised {
+  readonly processes: ReadonlyMap<ProcessName, KeptProcess>;
+  readonly started: Promise<unknown>;
+  readSettings(): Settings;
+  /** From now on processes get their rights by these. */
+  useSettings(settings: Settings): void;
+}
+
+function concerns(name: ProcessName, before: Settings, after: Settings): boolean {
+  // Its lines pass through the supervisor only if it was started so. That is not worth a PIN that has to be typed again.
+  if (name !== 'hsm' && !before.logs.syslog && after.logs.syslog) return true;
+  const all = Object.keys({ ...before, ...after }) as (keyof Settings)[];
+  const read = READS_ONLY[name] ?? all.filter((key) => key !== 'ignored');
+  return read.some((key) => !isDeepStrictEqual(before[key], after[key]));
+}
+
+/** Stops and starts processes, and knows by which settings each runs. */
+function restarter(
+  { settings: first, layout }: ProcessContext,
+  supervised: Supervised,
+  isClosed: () => boolean,
+) {
+  const { processes } = supervised;
+  const runsBy = new Map(PROCESS_NAMES.map((name) => [name, first]));
+  const isKept = (name: ProcessName): boolean => processes.get(name)?.isKept() === true;
+  return {
+    /** Throws with a message for the operator. */
+    read(): Settings {
+      const settings = supervised.readSettings();
+      if (settings.data !== layout.root)
+        throw new Error('data: another data folder needs a restart of the whole gateway, on its machine.');
+      supervised.useSettings(settings);
+      return settings;
+    },
+    outdated: (settings: Settings): ProcessName[] =>
+      PROCESS_NAMES.filter((name) =>
+        isWanted(name, settings, layout)
+          ? !isKept(name) || concerns(name, runsBy.get(name) ?? first, settings)
+          : isKept(name),
+      ),
+    /** All are stopped before any starts: one may take the port of another. */
+    async renew(names: readonly ProcessName[], settings: Settings): Promise<FailedStart[]> {
+      for (const name of [...names].reverse()) if (!isClosed()) await processes.get(name)?.stop();
+      const starts = names.map(async (name) => {
+        if (isClosed() || !isWanted(name, settings, layout)) return [];
+        runsBy.set(name, settings);
+        const problem = await processes.get(name)?.start(false);
+        return problem ? [{ name, problem }] : [];
+      });
+      return (await Promise.all(starts)).flat();
+    },
+  };
+}
+
+export async function serveRestarts(
+  context: ProcessContext,
+  supervised: Supervised,
+): Promise<{ close(): Promise<void> }> {
+  const { layout, log } = context;
+  let closed = false;
+  let last: RestartReport | null = null;
+  let turn: Promise<unknown> = supervised.started;
+  const { read, outdated, renew } = restarter(context, supervised, () => closed);
+
+  type Tell = (answer: RestartAnswer) => void;
+  async function carryOut(
+    chosen: (settings: Settings) => ProcessName[],
+    tell: Tell,
+    wayBack?: WayBack,
+  ): Promise<void> {
+    const settings = read();
+    // Not any file that the caller names: this user decides what each process runs.
+    if (wayBack && wayBack.path !== settingsFileOf(context.settings))
+      throw new Error('The way back is not the file of the settings.');
+    const names = chosen(settings);
+    log.warn({ processes: names }, 'restart on request');
+    const restarted = names.filter((name) => isWanted(name, settings, layout));
+    const stopped = names.filter((name) => !restarted.includes(name));
+    const report = (failed: FailedStart[], undone: boolean, webFollows: boolean): void => {
+      last = { kind: 'done', atMs: Date.now(), restarted, stopped, failed, undone, webFollows };
+      tell(last);
+    };
+    const failed = await renew(
+      names.filter((name) => name !== 'web'),
+      settings,
+    );
+    if (names.includes('web') && (failed.length === 0 || !wayBack)) {
+      report(failed, false, true);
+      await wait(ANSWER_LEAVES_MS);
+      failed.push(...(await renew(['web'], settings)));
+    }
+    if (failed.length === 0 || !wayBack || closed) return report(failed, false, false);
+    log.error({ failed }, 'the new settings do not work, the former ones are put back');
+    if (wayBack.text === null) rmSync(wayBack.path, { force: true });
+    else writeFileSync(wayBack.path, wayBack.text, { flush: true });
+    const former = read();
+    report([...failed, ...(await renew(outdated(former), former))], true, false);
+  }
+
+  const inTurn = (chosen: (settings: Settings) => ProcessName[], wayBack?: WayBack): Promise<RestartAnswer> =>
+    new Promise((tell) => {
+      turn = turn
+        .then(() => carryOut(chosen, tell, wayBack))
+        .catch((error: Error) => {
+          log.error({ error: error.message }, 'restart not carried out');
+          tell({ kind: 'refused', problem: error.message });
+        });
+    });
+
+  const server = await ipcServer(layout.supervisorSocket, {
+    calls: {
+      restart: ({ name }: { name: ProcessName }) =>
+        inTurn((settings) => {
+          if (PROCESS_NAMES.includes(name) && isWanted(name, settings, layout)) return [name];
+          throw new Error(`This gateway has no process ${name}.`);
+        }),
+      reload: ({ wayBack }: { wayBack?: WayBack }) => inTurn(outdated, wayBack ?? undefined),
+      last: () => last,
+    },
+    onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),
+  });
+  return {
+    close() {
+      closed = true;
+      return server.close();
+    },
+  };
+}

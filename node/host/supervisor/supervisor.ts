@@ -1,0 +1,120 @@
+/**
+ * Supervisor: starts the processes of a gateway, keeps them running, restarts them on request, stops everything cleanly.
+ *
+ * A process that needs another one (keys the ledger, receive the spool key) waits for it by itself.
+ */
+
+import { spawn } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { bracketed } from '#node/platform/config/bracketed.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { SettingsError } from '#node/platform/config/settings-error.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
+import { isPackaged, PACKAGE_DATA, PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
+import { endForwarding } from '#node/platform/syslog/forward-log.ts';
+import { keptProcess } from './kept-process.ts';
+import { ownFolder } from './own-part.ts';
+import { isWanted, PROCESS_NAMES } from './process-table.ts';
+import { serveRestarts } from './serve-restarts.ts';
+
+const MEMBER_LOOK_MS = 500; // After `sealgate cluster init`.
+
+const MAIN = fileURLToPath(new URL('../../main.ts', import.meta.url));
+
+/** `readSettings`: as the file has them now; throws with a message for the operator. */
+export async function superviseGateway(
+  context: ProcessContext,
+  args: readonly string[],
+  readSettings: () => Settings,
+): Promise<RunningProcess> {
+  const { layout } = context;
+  let { settings } = context;
+  if (isPackaged()) refuseOtherPlaces(context);
+  mkdirSync(layout.root, { recursive: true, mode: FOLDER_MODE });
+  // A webmail server of its own shares nothing with the gateway of a try-out but the folder.
+  await ownFolder(
+    context,
+    PROCESS_NAMES.filter((name) => name !== 'webmail' || isWanted(name, settings, layout)),
+  );
+  const current = (): ProcessContext => ({ ...context, settings });
+  const processes = new Map(
+    PROCESS_NAMES.map((name) => [name, keptProcess(name, { main: MAIN, args }, current)]),
+  );
+  const wanted = [...processes].filter(([name]) => isWanted(name, settings, layout));
+
+  /** `peer` runs from the moment on that this gateway has joined a cluster or made one. */
+  const watching = setInterval(() => {
+    if (!isWanted('peer', settings, layout)) return;
+    clearInterval(watching);
+    const peer = processes.get('peer');
+    if (peer && !peer.isKept()) void peer.start(true);
+  }, MEMBER_LOOK_MS).unref();
+
+  // All at once: whoever needs another waits for its socket or file, and two cores are busy instead of one.
+  const started = Promise.all(wanted.map(([, kept]) => kept.start(true, settings)));
+  const restarts = await serveRestarts(context, {
+    processes,
+    started,
+    readSettings,
+    useSettings(next) {
+      settings = next;
+    },
+  });
+  const late = (await started).flatMap((problem, index) =>
+    problem === null ? [] : [`  ${wanted[index]?.[0]}: ${problem}`],
+  );
+  // The others work meanwhile, and the admin page may be the way to mend it.
+  if (late.length > 0)
+    console.log(['Sealgate runs, but these processes do not serve yet:', ...late].join('\n'));
+  void Promise.all(wanted.map(([, kept]) => kept.served)).then(() => announce(context));
+  // Node cannot write to this kind of socket (sd_notify(3)).
+  if (process.env.NOTIFY_SOCKET)
+    spawn('systemd-notify', ['--ready'], { stdio: 'ignore' }).on('error', () => {});
+  return {
+    async stop() {
+      clearInterval(watching);
+      await restarts.close();
+      for (const kept of [...processes.values()].reverse()) await kept.stop();
+      await endForwarding();
+    },
+  };
+}
+
+function refuseOtherPlaces({ settings, layout }: ProcessContext): void {
+  if (settings.file === undefined)
+    throw new SettingsError(`${PACKAGE_SETTINGS} is missing. Put it back, or restore a backup.`);
+  if (layout.root !== PACKAGE_DATA)
+    throw new SettingsError(
+      `data: the services of the Debian package work in ${PACKAGE_DATA}. Mount another disk there.`,
+    );
+}
+
+/** On standard output: the one thing a newcomer reads. */
+function announce({ settings }: ProcessContext): void {
+  const { listeners } = settings.receive;
+  const lines = [
+    `Sealgate is ready.`,
+    `  Admin page   ${urlOf(settings.web)}`,
+    ...listeners.map((l) => `  Mail ${l.zone.padEnd(8)}${bracketed(l.address)}:${l.port}`),
+  ];
+  if (settings.portal) lines.push(`  Portal       ${urlOf(settings.portal)}`);
+  if (settings.tryOut)
+    lines.push('  Try-out: nothing leaves this machine; what was sent is on the page under Mailbox.');
+  console.log(lines.join('\n'));
+}
+
+function urlOf({
+  address,
+  port,
+  tls,
+  tlsCertificate,
+}: {
+  address: string;
+  port: number;
+  tls?: string | undefined;
+  tlsCertificate?: string | undefined;
+}): string {
+  return `${tlsCertificate === undefined && tls !== 'own-ca' ? 'http' : 'https'}://${bracketed(address)}:${port}/`;
+}

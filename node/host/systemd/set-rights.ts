@@ -1,0 +1,125 @@
+/**
+ * Gives the data folder the owners and ACLs of the rights table. As root, while no process runs.
+ *
+ * What the processes make inherits its ACL and needs nothing. So this touches the content only when the table or the users have
+ * changed, when the folder is a copy, where a mode was narrowed, and where somebody else has made a file: root by `restore` or `cluster join`, or an earlier
+ * version with one user. No link in it is followed.
+ */
+import { createHash } from 'node:crypto';
+import { lstatSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { contentAcl, folderAcl, type Ids, ROOT_IDS, type Users } from './acl-text.ts';
+import {
+  type FolderRights,
+  folderRights,
+  runFolderOf,
+  socketPlaces,
+  TLS_SERVERS,
+  type Who,
+} from './rights-table.ts';
+import { RightsError, setfacl } from './setfacl.ts';
+
+const BLOCKS_AT_ONCE = 10_000;
+
+export function setRights(layout: Layout, users: Users): void {
+  const rows = [...folderRights(layout), ...asideRights(layout)].sort(
+    (a, b) => a.path.length - b.path.length,
+  );
+  for (const { path } of rows) if (path !== layout.root) ensureFolder(path);
+  // Of a backup's test that a power cut has ended.
+  for (const name of readdirSync(layout.unpacked)) rmSync(join(layout.unpacked, name), { recursive: true });
+  for (const entry of readdirSync(layout.owners, { withFileTypes: true }))
+    if (!entry.isFile()) rmSync(join(layout.owners, entry.name), { recursive: true });
+  linkSockets(layout);
+  const folders = rows.map((row) => folderAcl(row, users)).join('');
+  setfacl(['--restore=-'], folders);
+
+  const stamp = join(runFolderOf(layout), 'rights');
+  // A copy has other inodes, and may have lost its ACLs.
+  const now = createHash('sha256')
+    .update(`${statSync(layout.keys).ino} ${folders}`)
+    .digest('hex');
+  const isKnown = readTextIfThere(stamp) === now;
+  const named = new Set([stamp, join(layout.root, 'lost+found'), ...rows.map(({ path }) => path)]);
+  const blocks: string[] = [];
+  for (const row of rows) {
+    const makers = new Set(
+      [...row.write, ...(row.guests ?? []), ...(row.use ?? [])].map((who) => users[who].uid),
+    );
+    for (const { path, isFolder, uid, mode } of contentOf(row.path, named)) {
+      const owner = ownerOf(row, path, users);
+      const isShown = !isFolder && row.shown?.test(basename(path)) === true;
+      const needed = isShown ? 0o044 : isFolder ? 0o050 : 0o040; // The group's bits are the mask of the ACL.
+      const isOwnedWell = row.write.length > 0 ? makers.has(uid) : uid === owner.uid;
+      if (isKnown && isOwnedWell && (mode & needed) === needed) continue;
+      const own = withOldCertificate(row, path, layout);
+      blocks.push(contentAcl(own, users, { path, owner, isFolder, isShown }));
+      if (blocks.length === BLOCKS_AT_ONCE) setfacl(['--restore=-'], blocks.splice(0).join(''));
+    }
+  }
+  if (blocks.length > 0) setfacl(['--restore=-'], blocks.join(''));
+  if (!isKnown) writeFileSync(stamp, now, { flush: true });
+}
+
+/** The log from before a join: `ledger` looks in it for what the cluster does not know. */
+function asideRights({ root }: Layout): FolderRights[] {
+  mkdirSync(root, { recursive: true, mode: 0o700 });
+  return readdirSync(root)
+    .filter((name) => name.startsWith('before-join-'))
+    .flatMap((name): FolderRights[] => [
+      { path: join(root, name), write: [], pass: ['ledger'], isLeftOut: true },
+      { path: join(root, name, 'ledger'), write: ['ledger'], isLeftOut: true },
+    ]);
+}
+
+function ensureFolder(path: string): void {
+  const found = lstatSync(path, { throwIfNoEntry: false });
+  if (!found) mkdirSync(path, { mode: 0o700 });
+  else if (!found.isDirectory())
+    throw new RightsError(
+      `${path} has to be a folder. The services follow no link to another disk: mount it there.`,
+    );
+}
+
+function linkSockets(layout: Layout): void {
+  for (const { path, folder } of socketPlaces(layout)) {
+    if (dirname(path) === folder) continue;
+    for (const link of [path, tokenFileOf(path)]) {
+      if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink()) continue;
+      rmSync(link, { force: true });
+      symlinkSync(join(basename(folder), basename(link)), link);
+    }
+  }
+}
+
+/** Files and folders; a socket is made anew by its server. */
+function* contentOf(
+  folder: string,
+  named: ReadonlySet<string>,
+): Generator<{ path: string; isFolder: boolean; uid: number; mode: number }> {
+  for (const name of readdirSync(folder)) {
+    const path = join(folder, name);
+    const found = named.has(path) ? undefined : lstatSync(path, { throwIfNoEntry: false }); // etcd may be at work.
+    if (!found?.isFile() && !found?.isDirectory()) continue;
+    yield { path, isFolder: found.isDirectory(), uid: found.uid, mode: found.mode };
+    if (found.isDirectory()) yield* contentOf(path, named);
+  }
+}
+
+/** In a folder of root, a file has the name of its process in front. */
+function ownerOf({ path: folder, write, guests = [] }: FolderRights, path: string, users: Users): Ids {
+  const [first = ''] = relative(folder, path).split(/[./]/);
+  const other: Who | undefined =
+    first === 'tls-reports' ? 'protect' : first === 'syslog-problem' ? 'start' : undefined;
+  const who = write[0] ?? guests.find((guest) => guest === first || guest === other);
+  return who ? users[who] : ROOT_IDS;
+}
+
+/** Without users of their own, the servers' certificates lie side by side in one folder. */
+function withOldCertificate(row: FolderRights, path: string, { serverCertificates }: Layout): FolderRights {
+  const server = TLS_SERVERS.find((name) => path === join(serverCertificates, `${name}.pem`));
+  return server ? { ...row, read: [...(row.read ?? []), server] } : row;
+}

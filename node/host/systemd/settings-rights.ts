@@ -1,0 +1,79 @@
+/**
+ * Who may touch the folder of the settings. As root, while no process runs.
+ *
+ * Every process reads `sealgate.yaml`; `web` replaces it, and the supervisor puts the former text back. A file in this folder that the
+ * settings name becomes readable for the processes that need it. Files elsewhere are never touched: `web` decides what is named.
+ */
+import { chmodSync, chownSync, existsSync, lstatSync, realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { loadSettings } from '#node/platform/config/load-settings.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { SettingsError } from '#node/platform/config/settings-error.ts';
+import { type NamedPath, pathsIn } from '#node/platform/config/settings-files.ts';
+import type { Users } from './acl-text.ts';
+import { EVERYBODY, TLS_SERVERS, type Who } from './rights-table.ts';
+import { setfacl } from './setfacl.ts';
+
+/**
+ * New files get the group of `web`, which the supervisor is in. Not sticky: there, with `fs.protected_regular`, neither the supervisor
+ * nor root's editor could write a file of `web` (proc(5)).
+ */
+const FOLDER_MODE = 0o2770;
+/** Others are only those who may enter the folder. */
+const SETTINGS_MODE = 0o664;
+const OWNER_WRITES = 0o200;
+
+/** By the first word of the entry. */
+const READERS: Readonly<Record<string, readonly Who[]>> = {
+  hsm: ['hsm'],
+  statusKeyFile: ['keys', 'backup'],
+  cluster: ['ledger', 'backup'],
+  validate: ['validate'],
+  logs: ['start', 'web', 'backup'],
+  extensions: ['start', 'protect', 'web', 'backup'],
+  send: ['send', 'web', 'backup'],
+  fetch: ['fetch', 'send', 'web', 'backup'],
+  // `web` tries them before a change of the settings.
+  ...Object.fromEntries(TLS_SERVERS.map((server) => [server, [server, 'web', 'backup']])),
+};
+
+function readersOf({ entry }: NamedPath): Who[] {
+  const more = { tlsCertificate: ['protect'], tlsCaFile: ['receive'] } as Readonly<Record<string, Who[]>>;
+  return [...(READERS[String(entry[0])] ?? []), ...(more[String(entry.at(-1))] ?? [])];
+}
+
+export function setSettingsRights(file: string, users: Users): void {
+  const folder = realpathSync(dirname(file));
+  const found = lstatSync(file, { throwIfNoEntry: false });
+  // Without the right to write it, the owner of the machine keeps the file to himself.
+  const isKept = found !== undefined && (found.mode & OWNER_WRITES) === 0;
+  chownSync(folder, 0, users.web.gid);
+  chmodSync(folder, FOLDER_MODE);
+  setfacl(['-m', `group::${isKept ? 'r-x' : 'rwx'},group:${users.start.gid}:r-x`, folder]);
+  // What is no longer named is no longer given.
+  setfacl(['-R', '-P', '-x', EVERYBODY.map((who) => `user:${users[who].uid}`).join(','), folder]);
+  if (found?.isFile()) {
+    chownSync(file, isKept ? 0 : users.web.uid, users.web.gid);
+    chmodSync(file, isKept ? 0o444 : SETTINGS_MODE);
+  }
+  for (const named of namedIn(file)) {
+    const readers = readersOf(named).map((who) => users[who].uid);
+    const path = existsSync(named.path) ? realpathSync(named.path) : '';
+    if (readers.length === 0 || !path.startsWith(`${folder}/`)) continue;
+    const grant = (letters: string): string => readers.map((uid) => `user:${uid}:${letters}`).join(',');
+    setfacl(['-R', '-P', '-m', grant('rX'), path]);
+    // On the way to a link, too.
+    for (const end of new Set([path, join(realpathSync(dirname(named.path)), 'file')]))
+      for (let above = dirname(end); above.startsWith(`${folder}/`); above = dirname(above))
+        setfacl(['-m', grant('rx'), above]);
+  }
+}
+
+function namedIn(file: string): NamedPath[] {
+  try {
+    return pathsIn(settingsSchema, loadSettings(file, undefined));
+  } catch (error) {
+    if (error instanceof SettingsError) return []; // The supervisor says so.
+    throw error;
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * What SPF, DKIM, DMARC and ARC say of a mail from outside, as it came (RFC 7208, 6376, 7489, 8617), by the library mailauth.
+ *
+ * Never rejects: without an answer of DNS the result is `temperror`, and the mail goes on. None of it says who wrote the mail:
+ * a reader is told about signatures of persons only (domain/mail/verdict.ts).
+ */
+import { Readable } from 'node:stream';
+import type { ReceivedMail } from '#domain/mail/line.ts';
+import {
+  type CheckedMail,
+  type CheckResults,
+  type ResultWord,
+  resultWord,
+} from '#domain/policy/mail-authentication.ts';
+import { mayConnect } from '#node/platform/fetch/address-guard.ts';
+import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
+
+const CHECK_MS = 8_000; // For all questions of one mail together.
+const QUESTION_MS = 5_000;
+/** SPF alone has ten (RFC 7208 §4.6.4) with what they lead to; a stranger chooses how many signatures there are. */
+const QUESTIONS_MAX = 80;
+const LINE_MAX = 900;
+
+type Ports = Pick<FetchPort, 'dnsRecords'>;
+
+export async function checkMail(
+  { header, octets }: ReceivedMail,
+  hostname: string,
+  fetch: Ports,
+): Promise<CheckedMail> {
+  const dns = questions(fetch);
+  const { peerAddress, helo } = header.session;
+  const { sender } = header.envelope;
+  try {
+    const { authenticate } = await import('mailauth'); // Large, and only needed where this is on.
+    const found = await authenticate(Readable.from(octets.chunks(), { objectMode: false }), {
+      ip: peerAddress,
+      helo,
+      ...(sender !== null && { sender }),
+      mta: hostname,
+      resolver: dns.resolve as never,
+      disableBimi: true,
+      strict: true,
+    });
+    const { dkim, arc, dmarc } = found;
+    const spf = found.spf || null;
+    // A server of the own network has taken it from somebody whom only that server has seen.
+    const isRelayed = !mayConnect(peerAddress, null) && spf?.status.result !== 'pass';
+    const dkimWords = (dkim.results ?? []).map(({ status }) => resultWord(status.result));
+    const dmarcWord = dmarc ? resultWord(dmarc.status.result) : 'none';
+    const words: CheckResults = {
+      spf: isRelayed ? 'none' : resultWord(spf?.status.result),
+      dkim: best(dkimWords),
+      dmarc: isRelayed && dmarcWord === 'fail' ? 'none' : dmarcWord,
+      arc: arc ? resultWord(arc.status.result) : 'none',
+    };
+    const parts = [
+      ...(dkim.results ?? []).map(({ info }) => info),
+      ...(isRelayed ? ['spf=none (taken from a server of the own network)'] : [spf?.info]),
+      ...(isRelayed && dmarcWord === 'fail'
+        ? ['dmarc=none (SPF is not known)']
+        : [dmarc ? dmarc.info : undefined]),
+      arc ? arc.info : undefined,
+    ].filter((part): part is string => typeof part === 'string' && part !== '');
+    const chain = words.arc === 'pass' || words.arc === 'none' ? words.arc : 'fail';
+    return { words, results: resultsText(hostname, parts), chain: dns.isSilent() ? null : chain };
+  } catch {
+    // What the library cannot read is nobody's proof.
+    const words: CheckResults = { spf: 'temperror', dkim: 'temperror', dmarc: 'temperror', arc: 'none' };
+    const parts = ['spf=temperror', 'dkim=temperror', 'dmarc=temperror'];
+    return { words, results: resultsText(hostname, parts), chain: null };
+  }
+}
+
+const RANKS: readonly ResultWord[] = ['pass', 'temperror', 'fail', 'policy', 'permerror', 'neutral', 'none'];
+
+/** One good signature is enough (RFC 6376 §6.1). */
+const best = (words: readonly ResultWord[]): ResultWord =>
+  RANKS.find((word) => words.includes(word)) ?? 'none';
+
+/** Each method on a line of its own; what a stranger has put into one breaks none. */
+function resultsText(hostname: string, parts: readonly string[]): string {
+  const lines = parts.map((part) => part.replace(/\s+/g, ' ').replace(/[^\x20-\x7e]/g, '?'));
+  const kept = lines.map((line) =>
+    line.length > LINE_MAX ? withoutComments(line).slice(0, LINE_MAX) : line,
+  );
+  return [hostname, ...(kept.length > 0 ? kept : ['none'])].join(';\r\n\t');
+}
+
+const withoutComments = (text: string): string => text.replace(/ ?\([^()]*\)/g, '');
+
+interface Questions {
+  resolve(name: string, type: string): Promise<unknown>;
+  /** At least one question has no answer. */
+  isSilent(): boolean;
+}
+
+function questions(fetch: Ports): Questions {
+  const endsAt = performance.now() + CHECK_MS;
+  let asked = 0;
+  let silent = false;
+  return {
+    isSilent: () => silent,
+    async resolve(name, type = 'A') {
+      const left = Math.round(Math.min(QUESTION_MS, endsAt - performance.now()));
+      asked += 1;
+      if (left <= 0 || asked > QUESTIONS_MAX) {
+        silent = true;
+        throw dnsError('ETIMEOUT', 'no time is left');
+      }
+      const end = await fetch.dnsRecords({ name, type: type as RecordType, timeoutMs: left });
+      if (end.kind === 'ok') return end.records;
+      if (end.kind === 'none') throw dnsError(end.code, 'no such record');
+      silent = true;
+      throw dnsError('ETIMEOUT', end.detail);
+    },
+  };
+}
+
+const dnsError = (code: string, message: string): Error => Object.assign(new Error(message), { code });

@@ -1,0 +1,147 @@
+/**
+ * The very last step of a mail before the queue: fields in front of it that sign or seal what will be sent, octet by octet.
+ *
+ * - By one of ours, or by the gateway itself, for somebody outside: signed by the mail domain of From (DKIM).
+ * - From outside: the results of the checks, sealed (ARC); the seal alone where it is passed on to somebody outside.
+ *
+ * Signatures that the own mail server has made for the same domain go, unless the mail leaves as it came: what is protected
+ * is not what they signed, and filters count a broken signature against a mail.
+ */
+import { addressListIn } from '#domain/formats/address/address-list.ts';
+import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
+import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
+import { asSent, type LeavingMail } from './as-sent.ts';
+import { forgedResults } from './foreign-results.ts';
+import { withoutInternalHosts } from './internal-hosts.ts';
+import { type MailParts, partsOf, withFields } from './mail-parts.ts';
+import { arcFields } from './seal-mail.ts';
+import { dkimFields } from './sign-mail.ts';
+import { type MailSigning, type Signer, signerAbove } from './signing-key.ts';
+
+export interface LeavingCopy extends QueueCopy {
+  /** Whose words it has, as the connection has proven: of somebody in this mail domain of ours, or the gateway's own. */
+  readonly writtenBy?: { readonly domain: string } | 'gateway' | null;
+  /** It leaves as it came. */
+  readonly untouched?: boolean;
+  /** Of a mail from outside; null: it was not checked. */
+  readonly checked?: CheckedMail | null;
+  /** What is queued when this one has been taken. */
+  readonly followedBy?: readonly LeavingCopy[];
+}
+
+export interface SigningPorts {
+  readonly keys: Pick<KeysPort, 'sign'>;
+  readonly hostname: string;
+  /** Folder for what is too large for the memory. */
+  readonly scratch: string;
+  /** The setting `protect.hideInternalHosts`. */
+  readonly hidesInternalHosts?: boolean | undefined;
+}
+
+/** The same copy where nothing is to be said about it. */
+export async function finishCopy(
+  copy: LeavingCopy,
+  signing: MailSigning,
+  ports: SigningPorts,
+): Promise<QueueCopy> {
+  const { header, writtenBy, checked } = copy;
+  const signs = header.zone === 'outside' && writtenBy != null && Object.keys(signing.signers).length > 0;
+  const cleans = header.zone === 'inside' && checked !== undefined && signing.checks.listeners.length > 0;
+  const hides = ports.hidesInternalHosts && header.zone === 'outside' && !header.webmail;
+  if (!signs && !cleans && !checked && !hides) return copy;
+  const pieces = hides ? withHostsHidden(copy.pieces, ports) : copy.pieces;
+  if (!signs && !cleans && !checked) return { header, pieces };
+  const { whole, parts } = partsOf(pieces, ports.scratch);
+  if (!parts) return { header, pieces: whole.chunks() };
+  if (!signs) return sealed(copy, parts, signing, ports);
+  const domain = signerOf(copy, parts.header, signing);
+  if (domain === null) return { header, pieces: whole.chunks() };
+  const mail = { header, parts };
+  // A signature that stays must go on fitting.
+  const isSigned = copy.untouched && fieldsNamed(parts.header, 'dkim-signature').length > 0;
+  const leaving = isSigned ? mail : asSent(mail, whole, ports.scratch);
+  return signed(copy, leaving, domain, signing, ports);
+}
+
+function withHostsHidden(
+  pieces: Iterable<Uint8Array>,
+  { hostname, scratch }: SigningPorts,
+): Iterable<Uint8Array> {
+  const { whole, parts } = partsOf(pieces, scratch);
+  return parts ? inOrder(NOTHING, withoutInternalHosts(parts, hostname)) : whole.chunks();
+}
+
+function* inOrder(fields: Uint8Array, { header, rest }: MailParts): Generator<Uint8Array> {
+  yield Buffer.concat([fields, headerBytes(header)]);
+  yield* rest.chunks();
+}
+
+/** The mail domain that answers for it; null: none may, or it has no keys. */
+function signerOf({ writtenBy }: LeavingCopy, header: Header, signing: MailSigning): string | null {
+  const from = domainOfFrom(header);
+  if (from === null || !writtenBy) return null;
+  if (writtenBy === 'gateway') return signerAbove(from, signing);
+  return from === writtenBy.domain && Object.hasOwn(signing.signers, from) ? from : null;
+}
+
+async function signed(
+  { untouched }: LeavingCopy,
+  { header, parts }: LeavingMail,
+  domain: string,
+  { signers }: MailSigning,
+  { keys }: SigningPorts,
+): Promise<QueueCopy> {
+  const isOld = (field: HeaderField): boolean => field.key === 'dkim-signature' && isOf(field, domain);
+  const mail = untouched ? parts : withFields(parts, (field) => (isOld(field) ? NOTHING : field.raw));
+  const fields = await dkimFields(mail, domain, signers[domain] ?? [], keys, Date.now());
+  return { header, pieces: inOrder(fields, mail) };
+}
+
+async function sealed(
+  { header, checked }: LeavingCopy,
+  parts: MailParts,
+  signing: MailSigning,
+  { keys, hostname }: SigningPorts,
+): Promise<QueueCopy> {
+  const { envelope, zone } = header;
+  const forged = new Set(zone === 'inside' ? forgedResults(parts.header, hostname) : []);
+  const mail = withFields(parts, (field) => (forged.has(field) ? NOTHING : field.raw));
+  if (!checked) return { header, pieces: inOrder(NOTHING, mail) };
+  const { results, chain } = checked;
+  const told = zone === 'inside' ? Buffer.from(`Authentication-Results: ${results}\r\n`, 'latin1') : NOTHING;
+  const signer = sealerOf(signing, envelope.recipients[0]?.address ?? '');
+  const seal = signer && chain && (await arcFields(mail, signer, { results, chain }, keys, Date.now()));
+  return { header, pieces: inOrder(Buffer.concat([seal || NOTHING, told]), mail) };
+}
+
+/** RSA: that is what all who check seals can read. */
+function sealerOf({ checks, signers }: MailSigning, recipient: string): Signer | null {
+  if (!checks.seals) return null;
+  const domain = checks.sealer ?? recipient.slice(recipient.lastIndexOf('@') + 1).toLowerCase();
+  const key = signers[domain]?.find(({ algorithm }) => algorithm === 'rsa-sha256');
+  return key ? { domain, key } : null;
+}
+
+const NOTHING = new Uint8Array();
+
+/** Null: there is no single one. */
+function domainOfFrom(header: Header): string | null {
+  const [field, ...others] = fieldsNamed(header, 'from');
+  if (!field || others.length > 0) return null;
+  const list = addressListIn(field);
+  if (!list.ok) return null;
+  const domains = new Set(list.mailboxes.map(({ address }) => address.domain));
+  const [domain = null] = domains;
+  return domains.size === 1 ? domain : null;
+}
+
+const isOf = ({ value }: HeaderField, domain: string): boolean =>
+  /(?:^|;)\s*d\s*=\s*([^;\s]+)/.exec(value)?.[1]?.toLowerCase() === domain;
+
+function headerBytes({ fields, malformed }: Header): Buffer {
+  const lines = [...fields, ...malformed];
+  if (malformed.length > 0) lines.sort((a, b) => a.start - b.start);
+  return Buffer.concat(lines.map(({ raw }) => raw));
+}

@@ -1,0 +1,91 @@
+/** DKIM, ARC and the results about strangers' mail, as the mail line uses them: what it finds, and the last step of what leaves. */
+
+import { checksAt, NO_CHECKS } from '#domain/mail/dkim/mail-checks.ts';
+import type { ReceivedMail } from '#domain/mail/line.ts';
+import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import type { QueueCopy, QueueWriter } from '#node/storage/queue/queue-writer.ts';
+import { checkMail } from './check-mail.ts';
+import { finishCopy, type LeavingCopy, type SigningPorts } from './leaving-copy.ts';
+import type { MailSigning } from './signing-key.ts';
+
+export interface MailAuthentication {
+  /** Null: mail at this listener is not checked. */
+  check(mail: ReceivedMail): Promise<CheckedMail | null>;
+  finish(copies: readonly LeavingCopy[]): Promise<readonly QueueCopy[]>;
+}
+
+export interface AuthenticationPorts extends SigningPorts {
+  readonly fetch: Pick<FetchPort, 'dnsRecords'>;
+  readonly signing: () => Promise<MailSigning> | MailSigning;
+}
+
+export function mailAuthentication(ports: AuthenticationPorts): MailAuthentication {
+  const { signing, fetch, hostname } = ports;
+  return {
+    async check(mail) {
+      const { zone, listener } = mail.header.session;
+      if (zone !== 'outside') return null;
+      const { checks, signers } = await signing();
+      if (!checksAt(checks, listener)) return null;
+      const checked = await checkMail(mail, hostname, fetch);
+      return checks.seals && checks.sealer === null ? { ...checked, sealers: Object.keys(signers) } : checked;
+    },
+    async finish(copies) {
+      const now = await signing();
+      return Promise.all(copies.map((copy) => finishCopy(copy, now, ports)));
+    },
+  };
+}
+
+/** The queue behind it. */
+export const finishing = (
+  queue: Pick<QueueWriter, 'write'>,
+  { finish }: Pick<MailAuthentication, 'finish'>,
+): { write(copies: readonly LeavingCopy[]): Promise<void> } => ({
+  async write(copies) {
+    const finished = await finish(copies);
+    await queue.write(await Promise.all(finished.map((copy, i) => withFollowing(copy, copies[i], finish))));
+  },
+});
+
+/** Finished now: whoever queues them later has no key to sign them with. */
+async function withFollowing(
+  copy: QueueCopy,
+  leaving: LeavingCopy | undefined,
+  finish: MailAuthentication['finish'],
+): Promise<QueueCopy> {
+  if (!leaving?.followedBy) return copy;
+  const then = (await finish(leaving.followedBy)).map(({ header, pieces }) => ({
+    header,
+    mail: Buffer.concat([...pieces]).toString('base64'),
+  }));
+  return { ...copy, header: { ...copy.header, then } };
+}
+
+const FRESH_MS = 1000;
+
+/** Asked for once a second, not for each mail: most gateways have nothing to say here. `ask`: null when it is still the same. */
+export function knownSigning(
+  ask: (version: string) => Promise<MailSigning | null>,
+): () => Promise<MailSigning> | MailSigning {
+  let known: MailSigning | null = null;
+  let asking: Promise<MailSigning> | null = null;
+  let freshUntilMs = 0;
+  const renew = async (): Promise<MailSigning> => {
+    try {
+      known = (await ask(known?.version ?? '')) ?? known ?? NOTHING_SIGNS;
+      freshUntilMs = performance.now() + FRESH_MS;
+      return known;
+    } finally {
+      asking = null;
+    }
+  };
+  return () => {
+    if (known && performance.now() < freshUntilMs) return known;
+    asking ??= renew();
+    return asking;
+  };
+}
+
+const NOTHING_SIGNS: MailSigning = { version: '', checks: NO_CHECKS, signers: {} };

@@ -1,0 +1,86 @@
+/** A mail on its way out, so that it can be read twice: hashed first, since its signature stands in front of it. */
+import { createHash } from 'node:crypto';
+import { HEADER_BYTES_MAX, type Header, type HeaderField, parseHeader } from '#domain/formats/mime/header.ts';
+import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+
+export interface MailParts {
+  readonly header: Header;
+  /** With the empty line in front of it, where there is one. */
+  readonly rest: Octets;
+  /** RFC 6376 §3.4.4, base64. */
+  bodyHash(): Promise<string>;
+}
+
+const EMPTY_LINE = Buffer.from('\r\n\r\n');
+const LINE_END_BYTES = 2;
+
+/** Null for the header: it is beyond the limits, so that nobody could check a signature either. */
+export function partsOf(
+  pieces: Iterable<Uint8Array>,
+  scratchFolder: string,
+): { readonly whole: Octets; readonly parts: MailParts | null } {
+  const scratch = sealedScratch(scratchFolder);
+  for (const piece of pieces) scratch.write(piece);
+  const whole = scratch.octets();
+  const start = Buffer.from(whole.slice(0, Math.min(whole.sizeBytes, HEADER_BYTES_MAX + EMPTY_LINE.length)));
+  const end = headerEnd(start, whole.sizeBytes);
+  const header = end < 0 ? null : parseHeader(start.subarray(0, end), 0);
+  if (!header) return { whole, parts: null };
+  const { sizeBytes } = whole;
+  const rest: Octets = {
+    sizeBytes: sizeBytes - end,
+    slice: (from, to) => whole.slice(end + from, end + to),
+    chunks: (from = 0, to = sizeBytes - end) => whole.chunks(end + from, end + to),
+  };
+  let hash: Promise<string> | null = null;
+  return {
+    whole,
+    parts: {
+      header,
+      rest,
+      bodyHash() {
+        hash ??= hashOf(
+          rest.sizeBytes > LINE_END_BYTES ? rest.chunks(LINE_END_BYTES) : octetsOf(start).chunks(0, 0),
+        );
+        return hash;
+      },
+    },
+  };
+}
+
+function headerEnd(start: Buffer, sizeBytes: number): number {
+  if (start[0] === 0x0d && start[1] === 0x0a) return 0;
+  const found = start.indexOf(EMPTY_LINE);
+  if (found >= 0) return found + LINE_END_BYTES;
+  return start.length === sizeBytes ? sizeBytes : -1;
+}
+
+const EMPTY_HASH = createHash('sha256').digest('base64');
+
+async function hashOf(body: Iterable<Uint8Array>): Promise<string> {
+  const { dkimBody } = await import('mailauth/lib/dkim/body/index.js'); // Only where something signs.
+  const hash = dkimBody('relaxed', 'sha256');
+  let isEmpty = true;
+  for (const piece of body) {
+    isEmpty = false;
+    hash.update(piece);
+  }
+  return isEmpty ? EMPTY_HASH : hash.digest('base64');
+}
+
+/** Each field as `write` gives it; nothing: it goes. */
+export function withFields(parts: MailParts, write: (field: HeaderField) => Uint8Array): MailParts {
+  const written = parts.header.fields.map((field) => ({
+    start: field.start,
+    bytes: write(field),
+    raw: field.raw,
+  }));
+  if (written.every(({ bytes, raw }) => bytes === raw)) return parts;
+  const lines = [...written, ...parts.header.malformed.map(({ start, raw }) => ({ start, bytes: raw }))];
+  const header = parseHeader(
+    Buffer.concat(lines.sort((a, b) => a.start - b.start).map(({ bytes }) => bytes)),
+    0,
+  );
+  return header ? { ...parts, header } : parts;
+}

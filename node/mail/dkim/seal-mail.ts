@@ -1,0 +1,66 @@
+/**
+ * An ARC set (RFC 8617 §5.1): what the gateway found out about a mail before it opened it, sealed, so that the own mail server
+ * can rely on it although the gateway has changed the mail.
+ */
+import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { MailParts } from './mail-parts.ts';
+import { relaxedField, signedFields, unsignedField, withSignature } from './signed-fields.ts';
+import { type Signer, signatureOf } from './signing-key.ts';
+
+const SETS_MAX = 50; // RFC 8617 §4.2.1
+/** In the order in which they are sealed (§5.1.1). */
+const SET = ['arc-authentication-results', 'arc-message-signature', 'arc-seal'] as const;
+
+/** `results`: as behind `Authentication-Results:`. `chain`: what the sets say that the mail came with. Null: none can be added. */
+export async function arcFields(
+  mail: MailParts,
+  { domain, key }: Signer,
+  { results, chain }: { readonly results: string; readonly chain: 'none' | 'pass' | 'fail' },
+  keys: Pick<KeysPort, 'sign'>,
+  nowMs: number,
+): Promise<Buffer | null> {
+  const { sets, isWhole } = setsOf(mail.header);
+  const count = sets.length;
+  if (count >= SETS_MAX || hasFailed(sets)) return null;
+  // A chain that a rule of ours has cut cannot be vouched for any more, nor was there one where none is left.
+  const state = count === 0 ? 'none' : chain === 'pass' && isWhole ? 'pass' : 'fail';
+  const instance = count + 1;
+  const at = Math.floor(nowMs / 1000);
+  const { algorithm, selector } = key;
+  const { names, text } = signedFields(mail.header, ['DKIM-Signature']);
+  const message =
+    `ARC-Message-Signature: i=${instance}; a=${algorithm}; c=relaxed/relaxed; d=${domain};\r\n` +
+    `\ts=${selector}; t=${at};\r\n\th=${names};\r\n\tbh=${await mail.bodyHash()};\r\n\tb=`;
+  const signed = withSignature(message, await signatureOf(keys, key, text + unsignedField(message)));
+  const told = `ARC-Authentication-Results: i=${instance}; ${results}\r\n`;
+  const seal = `ARC-Seal: i=${instance}; a=${algorithm}; t=${at}; cv=${state};\r\n\td=${domain}; s=${selector};\r\n\tb=`;
+  const own = [told, signed].map((field) => relaxedField(Buffer.from(field, 'latin1')));
+  // One that failed vouches for itself alone (§5.1.2).
+  const earlier =
+    state === 'pass' ? sets.flat().map((field) => relaxedField(field?.raw ?? new Uint8Array())) : [];
+  const sealed = [...earlier, ...own, unsignedField(seal)].join('\r\n');
+  return Buffer.from(withSignature(seal, await signatureOf(keys, key, sealed)) + signed + told, 'latin1');
+}
+
+type ArcSet = readonly (HeaderField | null)[];
+
+/** By instance, from the first. `isWhole`: each has its three fields, once. */
+function setsOf(header: Header): { sets: readonly ArcSet[]; isWhole: boolean } {
+  const sets: (HeaderField | null)[][] = [];
+  let isWhole = true;
+  for (const [place, key] of SET.entries()) {
+    for (const field of fieldsNamed(header, key)) {
+      const instance = Number(/(?:^|;)\s*i\s*=\s*(\d{1,2})\s*(?:;|$)/.exec(field.value)?.[1] ?? 0);
+      while (sets.length < Math.min(instance, SETS_MAX)) sets.push([null, null, null]);
+      const set = sets[instance - 1];
+      if (!set || set[place]) isWhole = false;
+      else set[place] = field;
+    }
+  }
+  return { sets, isWhole: isWhole && sets.flat().every((field) => field !== null) };
+}
+
+/** The last seal says that the chain has failed: nothing is added to it (§5.1 step 2). */
+const hasFailed = (sets: readonly ArcSet[]): boolean =>
+  /(?:^|;)\s*cv\s*=\s*fail\b/i.test(sets.at(-1)?.[2]?.value ?? '');

@@ -1,0 +1,261 @@
+/**
+ * Asks key servers and directories about partners whose key is not known, and remembers what they said.
+ *
+ * An answer is remembered for ASKED_MS. A server that fails gets no requests for a minute, or as its `Retry-After` says; until
+ * then every lookup reports that failure at once. An answer that comes too late for its message is kept for the next attempt.
+ */
+import { createHash } from 'node:crypto';
+import { setTimeout as wait } from 'node:timers/promises';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { type KeySource, sourcesFor } from '#domain/pki/partners/key-search.ts';
+import type { SignMethod } from '#domain/policy/facts.ts';
+import { nothing, type SourceAnswer } from '#node/pki/key-search/answer.ts';
+import { askSource, isKeyServer } from '#node/pki/key-search/ask-source.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { retryTime } from '#node/platform/fetch/retry-time.ts';
+import { within } from '#node/platform/fetch/within.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+const ASKED_MS = 3_600_000; // A partner who is told to publish his key is written to again within the hour.
+const NO_DIRECTORY_MS = 300_000; // A closed port may be a restart.
+const RETRY_WAIT_MS = 2000; // Messages that wait for a failing server must not occupy the workers.
+const NEWS_MS = 20 * ASKED_MS; // With the time until a key comes round, a partner's revocation reaches us within a day.
+const REQUEST_MS = 60_000; // Longer than a message waits: a slow server's answer serves the next attempt.
+const REFRESH_RETRY_MS = 60_000; // Doubles with each failed refresh, up to ASKED_MS.
+const DIRECTORY_KNOWN_MS = 72 * ASKED_MS; // An outage over a weekend. After that the directory may have been given up.
+const ENTRIES_MAX = 50_000; // Addresses of a busy hour; an entry is some hundred octets.
+
+type Failure = Exclude<SourceAnswer, { kind: 'answered' }>;
+
+const HAS_KEY = 'has a key';
+
+interface Asked {
+  /** Until then nobody asks again, and an answer that was not used serves. */
+  untilMs: number;
+  /** In progress, failed, or not used yet. */
+  answer: Promise<SourceAnswer> | null;
+  /** In words, for the trace. */
+  said: string;
+  /** Of the keys that a mail has had already: the same again are no news. */
+  seen: string;
+}
+
+/** What a source has for a key in use. */
+export interface Refreshed {
+  readonly source: string;
+  readonly files: readonly Uint8Array[];
+  /** Call it once the files are recorded; otherwise the next refresh fetches them again. */
+  done(): void;
+}
+
+interface SearchPorts {
+  readonly models: Pick<ReadModels, 'keySearch' | 'reach'>;
+  readonly fetch: FetchPort;
+  readonly keys: Pick<KeysPort, 'openToken'>;
+  readonly nowMs: () => number;
+}
+
+export interface PartnerKeySearch {
+  /** Names of the sources, in order, except those whose recent answer has been used. */
+  sourcesFor(address: string, methods: readonly SignMethod[]): string[];
+  /** Fetches a known OpenPGP key from the sources that are due; returns only what has changed since the last time. */
+  refresh(fingerprint: string, addresses: readonly string[]): Promise<Refreshed[]>;
+  /**
+   * `silent` when it has said nothing after `withinMs`; it may still answer, for the next mail. The same answer is given
+   * until it is `used`: a mail that has to try again needs it once more.
+   */
+  ask(source: string, address: string, withinMs: number): Promise<SourceAnswer>;
+  /** What was found is recorded, or was of no use. */
+  used(source: string, address: string): void;
+  /** What was said about this address lately; empty: nobody was asked. */
+  saidOf(address: string): string;
+  /** For a mail that waits: asks whoever is to be asked again; true when there is something to look at. */
+  hasNews(address: string, methods: readonly SignMethod[]): Promise<boolean>;
+}
+
+export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): PartnerKeySearch {
+  const asked = new Map<string, Asked>();
+  const paused = new Map<string, { readonly untilMs: number; readonly failure: Failure }>();
+  const refreshed = new Map<
+    string,
+    { readonly untilMs: number; readonly seen: string; readonly failures?: number }
+  >();
+  /** By server: when it last returned a key. */
+  const servedAtMs = new Map<string, number>();
+  const keyOf = (source: string, address: string): string => `${source}\n${addressKey(address)}`;
+  /** Tags are the partner's own: servers know him without. */
+  const known = (address: string): string => models.reach.namesOf(address).at(-1) ?? address;
+  const search = () => models.keySearch.search;
+
+  /** The partner's own server is another one for each domain. */
+  const serverOf = ({ name, kind }: KeySource, address: string): string =>
+    kind === 'wkd' || kind === 'dane' ? `${name}\n${address.slice(address.lastIndexOf('@') + 1)}` : name;
+
+  /** One request, unless the server is paused. Key servers limit lookups by address and by fingerprint separately. */
+  async function request(source: KeySource, address: string, fingerprint?: string): Promise<SourceAnswer> {
+    const server = serverOf(source, address);
+    const limited = fingerprint ? `${server}\nby fingerprint` : server;
+    const pause = paused.get(limited);
+    if (pause && pause.untilMs > nowMs()) return { ...pause.failure, retryAtMs: pause.untilMs };
+    const { waitMs } = search();
+    const running = askSource(source, keys, { fetch, address, fingerprint, timeoutMs: REQUEST_MS }).catch(
+      (error: Error): SourceAnswer => ({ kind: 'silent', why: error.message }),
+    );
+    if ((await within(waitMs, running)) === null)
+      updatePause(limited, { kind: 'silent', why: `no answer within ${waitMs} ms` });
+    const answer = withOutage(server, await running);
+    updatePause(limited, answer);
+    return answer;
+  }
+
+  function updatePause(server: string, answer: SourceAnswer): void {
+    // Requests that were already in flight do not cancel a `Retry-After`.
+    const pause = paused.get(server);
+    if (pause?.failure.retryAtMs !== undefined && pause.untilMs > nowMs()) return;
+    if (answer.kind === 'silent' && !answer.isIsolated)
+      remember(paused, server, { untilMs: retryTime(nowMs(), answer.retryAtMs), failure: answer });
+    else paused.delete(server);
+  }
+
+  /** A closed port or a wrong certificate does not mean "no key" at a Web Key Directory that has served keys recently. */
+  function withOutage(server: string, answer: SourceAnswer): SourceAnswer {
+    if (hasKeys(answer)) remember(servedAtMs, server, nowMs());
+    const isKnown = nowMs() - (servedAtMs.get(server) ?? Number.NEGATIVE_INFINITY) < DIRECTORY_KNOWN_MS;
+    return isKnown && answer.kind === 'answered' && answer.isUnreachable
+      ? { kind: 'silent', why: `${answer.note}, although it served keys recently` }
+      : answer;
+  }
+
+  function isOpen(source: KeySource, address: string): boolean {
+    const before = asked.get(keyOf(source.name, address));
+    return !before || before.untilMs <= nowMs() || before.answer !== null;
+  }
+
+  const dueFor = (address: string, methods: readonly SignMethod[]): KeySource[] =>
+    sourcesFor(search(), address, methods).filter((source) => isOpen(source, address));
+
+  function begin(source: KeySource, address: string): Asked {
+    const key = keyOf(source.name, address);
+    const before = asked.get(key);
+    if (before && before.untilMs > nowMs()) return before;
+    const answer = request(source, address).then((said) => {
+      entry.said = wordsFor(said);
+      if (said.kind !== 'answered') entry.untilMs = retryTime(nowMs(), said.retryAtMs);
+      else if (said.incomplete) entry.untilMs = retryTime(nowMs());
+      else entry.untilMs = nowMs() + (said.note ? NO_DIRECTORY_MS : ASKED_MS);
+      if (isComplete(said) && !hasKeys(said)) entry.answer = null;
+      return said;
+    });
+    const entry: Asked = {
+      untilMs: nowMs() + ASKED_MS,
+      answer,
+      said: 'no answer yet',
+      seen: before?.seen ?? '',
+    };
+    remember(asked, key, entry);
+    return entry;
+  }
+
+  async function refreshAt(source: KeySource, address: string, fingerprint: string): Promise<Refreshed[]> {
+    const byFingerprint = isKeyServer(source);
+    const key = `${keyOf(source.name, byFingerprint ? '' : address)}\n${fingerprint}`;
+    const before = refreshed.get(key);
+    if (before && before.untilMs > nowMs()) return [];
+    const answer = await request(source, address, byFingerprint ? fingerprint : undefined);
+    if (
+      answer.kind !== 'answered' ||
+      answer.note ||
+      (answer.incomplete && answer.found.openPgp.length === 0)
+    ) {
+      // With few keys, each one comes round every few seconds.
+      const { seen = '', failures = 0 } = before ?? {};
+      const untilMs = nowMs() + Math.min(REFRESH_RETRY_MS * 2 ** failures, ASKED_MS);
+      remember(refreshed, key, { untilMs, seen, failures: failures + 1 });
+      return [];
+    }
+    const seen = digestOf(answer);
+    const done = (): void => remember(refreshed, key, { untilMs: nowMs() + NEWS_MS, seen });
+    const files = answer.found.openPgp;
+    if (files.length > 0 && seen !== before?.seen) return [{ source: source.name, files, done }];
+    done();
+    return [];
+  }
+
+  return {
+    sourcesFor: (recipient, methods) => dueFor(known(recipient), methods).map(({ name }) => name),
+    async refresh(fingerprint, addresses) {
+      const requests = new Map<string, readonly [KeySource, string]>();
+      for (const address of addresses.map(known))
+        for (const source of sourcesFor(search(), address, ['openpgp']))
+          requests.set(isKeyServer(source) ? source.name : keyOf(source.name, address), [source, address]);
+      const found = [...requests.values()].map(([source, address]) =>
+        refreshAt(source, address, fingerprint),
+      );
+      return (await Promise.all(found)).flat();
+    },
+    async ask(name, recipient, withinMs) {
+      const address = known(recipient);
+      const source = search().sources.find((one) => one.name === name);
+      if (!source) return { kind: 'refused', why: 'it was removed meanwhile' };
+      const entry = begin(source, address);
+      if (!entry.answer) return nothing; // Another message has used the answer meanwhile.
+      const waitMs = paused.has(serverOf(source, address)) ? Math.min(withinMs, RETRY_WAIT_MS) : withinMs;
+      const late = wait(waitMs, { kind: 'silent', why: 'no answer in time' } as const, { ref: false });
+      const answer = await Promise.race([entry.answer, late]);
+      if (answer.kind === 'answered') entry.seen = digestOf(answer);
+      return answer;
+    },
+    used(name, recipient) {
+      const entry = asked.get(keyOf(name, known(recipient)));
+      // Not a failure or a new request that has taken the place of the answer meanwhile.
+      if (entry?.said === HAS_KEY) entry.answer = null;
+    },
+    saidOf(recipient) {
+      const address = known(recipient);
+      return search()
+        .sources.flatMap(({ name }) => {
+          const said = asked.get(keyOf(name, address))?.said;
+          return said === undefined ? [] : [`${name}: ${said}`];
+        })
+        .join('; ');
+    },
+    async hasNews(recipient, methods) {
+      const address = known(recipient);
+      const asking = dueFor(address, methods).map(async (source) => {
+        const entry = begin(source, address);
+        const answer = entry.answer && (await within(search().waitMs, entry.answer));
+        const isNew = answer !== null && hasKeys(answer) && digestOf(answer) !== entry.seen;
+        if (!isNew && answer && isComplete(answer)) entry.answer = null;
+        return isNew;
+      });
+      return (await Promise.all(asking)).some(Boolean);
+    },
+  };
+}
+
+/** The oldest goes when there are too many. */
+function remember<T>(all: Map<string, T>, key: string, value: T): void {
+  all.delete(key);
+  all.set(key, value);
+  if (all.size > ENTRIES_MAX) all.delete(all.keys().next().value as string);
+}
+
+function hasKeys(answer: SourceAnswer): boolean {
+  return answer.kind === 'answered' && answer.found.certificates.length + answer.found.openPgp.length > 0;
+}
+
+function digestOf(answer: SourceAnswer): string {
+  if (answer.kind !== 'answered') return '';
+  const hash = createHash('sha256');
+  for (const file of [...answer.found.certificates, ...answer.found.openPgp]) hash.update(file);
+  return hash.digest('base64');
+}
+
+const isComplete = (answer: SourceAnswer): boolean => answer.kind === 'answered' && !answer.incomplete;
+
+function wordsFor(answer: SourceAnswer): string {
+  if (answer.kind !== 'answered') return `no answer (${answer.why})`;
+  if (answer.incomplete) return `incomplete answer (${answer.incomplete})`;
+  return hasKeys(answer) ? HAS_KEY : `knows none${answer.note ? ` (${answer.note})` : ''}`;
+}

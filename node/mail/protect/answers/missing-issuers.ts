@@ -1,0 +1,45 @@
+/**
+ * Completes a path whose issuers neither came with the mail nor are known here: they are fetched from where the certificates
+ * say they are, one above the other, until an anchor is reached or nobody says more.
+ */
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
+import { findPath, type PathRequest } from '#node/formats/crypto/x509/path-builder.ts';
+
+const FETCHED_MAX = 4; // Of one path; each may cost the time of a silent server.
+
+/** What was found; empty when nothing is missing or nothing can be had. `fetchIssuers` asks for those of one. */
+export async function missingIssuers(
+  leaf: X509Certificate,
+  request: PathRequest,
+  fetchIssuers: (certificate: X509Certificate) => Promise<readonly X509Certificate[]>,
+): Promise<readonly X509Certificate[]> {
+  const found: X509Certificate[] = [];
+  for (let fetched = 0; fetched < FETCHED_MAX; fetched++) {
+    const intermediates = new CertificatePool([...request.intermediates.all(), ...found]);
+    const result = findPath(leaf, { ...request, intermediates });
+    if (result.ok || result.problem !== 'no-path') return found;
+    const top = topOf(leaf, intermediates);
+    if (top.isSelfIssued || top.extensions.issuerUrls.length === 0) return found;
+    const issuers = await fetchIssuers(top);
+    if (!issuers.some((one) => top.isSignedBy(one))) return found;
+    found.push(...issuers);
+  }
+  return found;
+}
+
+const SIGNATURES_MAX = 64; // As for a path: a mail may bring a hundred authorities of one name.
+
+/** Where the way up from the leaf ends, as far as that many signatures lead. */
+export function topOf(leaf: X509Certificate, intermediates: CertificatePool): X509Certificate {
+  const way = [leaf];
+  let signaturesLeft = SIGNATURES_MAX;
+  for (;;) {
+    const last = way.at(-1) as X509Certificate;
+    const next = intermediates
+      .issuersOf(last)
+      .find((one) => !way.includes(one) && signaturesLeft-- > 0 && last.isSignedBy(one));
+    if (!next) return last;
+    way.push(next);
+  }
+}

@@ -1,0 +1,67 @@
+/** Mails that the gateway writes by itself, beside the line: into the queue, durable when it resolves. */
+import { createHash } from 'node:crypto';
+import type { Envelope } from '#domain/formats/smtp/envelope.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { type QueuedKind, type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { type QueueCopy, type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
+
+export interface OwnMail {
+  /** The same mail has the same one, also on a second try. */
+  readonly id: string;
+  readonly spoolId: string;
+  readonly kind: QueuedKind;
+  readonly sender: string | null;
+  readonly to: string;
+  readonly zone: 'inside' | 'outside';
+  /** It leaves whatever the other side demands of TLS, and nobody is told when it does not arrive. */
+  readonly isTlsReport?: true;
+  /** Absent: as any mail. */
+  readonly expiresAtMs?: number;
+  pieces(messageId: string): Uint8Array[];
+}
+
+export type WriteOwnMail = (mail: OwnMail) => Promise<void>;
+
+/** The last step before the queue: DKIM. */
+export type FinishOwnMail = (copy: QueueCopy) => Promise<QueueCopy>;
+
+interface OwnMailPorts {
+  readonly hostname: string;
+  readonly nowMs: () => number;
+  /** Absent: none, for mails to our own people. */
+  readonly finish?: FinishOwnMail;
+}
+
+export function ownMails(ports: OwnMailPorts & { readonly layout: Layout }): WriteOwnMail {
+  let queue: QueueWriter | null = null; // Made at need: `send` may still be making the queue's key.
+  return async (mail) => {
+    queue ??= queueWriter(ports.layout);
+    await queue.write([await ownMailCopy(mail, ports)]);
+  };
+}
+
+/** As it is to be queued. */
+export async function ownMailCopy(mail: OwnMail, ports: OwnMailPorts): Promise<QueueCopy> {
+  const digest = createHash('sha256').update(mail.id).digest('hex').slice(0, 32);
+  const pieces = mail.pieces(`<${digest}@${ports.hostname}>`);
+  const { spoolId, kind, sender, to, zone } = mail;
+  const envelope: Envelope = {
+    sender,
+    recipients: [
+      kind === 'notice' || mail.isTlsReport ? { address: to, notify: ['NEVER'] } : { address: to },
+    ],
+    body: '7BIT',
+    smtpUtf8: /[^\x00-\x7f]/.test(to + (sender ?? '')),
+    requireTls: false,
+    dsn: {},
+  };
+  const queueId = queueIdOf(spoolId, 0, [to, mail.id]);
+  const createdAtMs = ports.nowMs();
+  const header: QueueHeader = {
+    ...{ v: 1, queueId, spoolId, envelope, createdAtMs, zone, kind, traceId: spoolId },
+    ...(mail.isTlsReport && { ignoresTlsDemands: true }),
+    ...(mail.expiresAtMs !== undefined && { expiresAtMs: mail.expiresAtMs }),
+  };
+  const copy = { header, pieces };
+  return (await ports.finish?.(copy)) ?? copy;
+}

@@ -1,0 +1,92 @@
+/**
+ * The verdict on a certificate that is trusted by its path: by the first path that holds and of which nothing is revoked,
+ * else by the one with the least against it.
+ */
+import type { SignatureProblem } from '#domain/mail/verdict.ts';
+import type { CertificatePath } from '#node/formats/crypto/x509/path-builder.ts';
+import type { PathFault, PathProblem } from '#node/formats/crypto/x509/path-validation.ts';
+import { leavesUntouched } from '#node/formats/crypto/x509/revocation.ts';
+import type { CertificateStatus } from '#node/pki/revocation/port.ts';
+
+const PATHS_MAX = 4; // Of a mesh of cross-certificates; each may cost the time of a silent server.
+
+export interface PathVerdict {
+  readonly problem: SignatureProblem | null;
+  /** Nobody says whether it is revoked: no list and no responder is named or known. */
+  readonly unchecked: boolean;
+  /** When something on the path was revoked, where that does not matter any more; null: nothing was. */
+  readonly revokedLaterAtMs: number | null;
+  /** Leaf first, anchor last; null: there is none. */
+  readonly path: CertificatePath | null;
+}
+
+/** `provenAtMs`: since when the signature is there at the latest, by a time stamp; null: nobody knows. */
+export function isRevokedFor(
+  status: CertificateStatus,
+  provenAtMs: number | null,
+): status is CertificateStatus & { kind: 'revoked' } {
+  return status.kind === 'revoked' && (provenAtMs === null || !leavesUntouched(status, provenAtMs));
+}
+
+/** `statusOf` tells it of each certificate but the anchor. */
+export async function pathVerdict(
+  paths: Generator<CertificatePath, PathFault>,
+  provenAtMs: number | null,
+  statusOf: (path: CertificatePath) => Promise<readonly CertificateStatus[]>,
+): Promise<PathVerdict> {
+  const lost = new Set<string>();
+  let best: PathVerdict | null = null;
+  for (let judged = 0; judged < PATHS_MAX; ) {
+    const next = paths.next();
+    if (next.done) return best ?? noPath(problemOf(next.value.problem));
+    const path = next.value;
+    // Another certificate for a stolen key makes nothing better.
+    if (path.some(({ publicKeySha256 }) => lost.has(publicKeySha256))) continue;
+    judged += 1;
+    const statuses = await statusOf(path);
+    const verdict = { ...saidOf(statuses, provenAtMs), path };
+    if (verdict.problem === null && !verdict.unchecked) return verdict;
+    if (statuses[0] && isRevokedFor(statuses[0], provenAtMs)) return verdict; // By its issuer, which is the same on every path.
+    if (best === null || rankOf(verdict) < rankOf(best)) best = verdict;
+    for (const [index, status] of statuses.entries()) {
+      const isStolen = status.kind === 'revoked' && /Compromise$/.test(status.reason);
+      if (isStolen) lost.add(path[index]!.publicKeySha256);
+    }
+  }
+  return best!;
+}
+
+export const noPath = (problem: SignatureProblem): PathVerdict => ({
+  problem,
+  unchecked: false,
+  revokedLaterAtMs: null,
+  path: null,
+});
+
+function saidOf(
+  statuses: readonly CertificateStatus[],
+  provenAtMs: number | null,
+): Omit<PathVerdict, 'path'> {
+  if (statuses.some((status) => isRevokedFor(status, provenAtMs))) return noPath('revoked');
+  const unknown = statuses.filter((status) => status.kind === 'unknown');
+  if (unknown.some(({ nobodySays }) => !nobodySays)) return noPath('revocation-unknown');
+  const later = statuses.flatMap((status) => (status.kind === 'revoked' ? [status.atMs] : []));
+  const revokedLaterAtMs = later.length > 0 ? Math.min(...later) : null;
+  return { problem: null, unchecked: unknown.length > 0, revokedLaterAtMs };
+}
+
+const rankOf = ({ problem }: PathVerdict): number => (problem === null ? 0 : problem === 'revoked' ? 2 : 1);
+
+function problemOf(problem: PathProblem): SignatureProblem {
+  switch (problem) {
+    case 'expired':
+    case 'not-yet-valid':
+      return 'expired';
+    case 'wrong-usage':
+      return 'wrong-usage';
+    case 'weak-algorithm':
+      return 'weak-algorithm';
+    default:
+      return 'not-trusted';
+  }
+}

@@ -1,0 +1,104 @@
+/** What a person or a mail domain signs with: what is there and good for long enough, else made at need. */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import type { CertifiedKey } from '#domain/users/person.ts';
+import type { OwnCertificate, Questions, SigningKeys } from '#node/mail/protect/pipeline/facts.ts';
+import { smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { ownCertificate } from './own-keys.ts';
+
+const RENEW_BEFORE_MS = 30 * 86_400_000; // A month: a partner's cached certificate is replaced before it ends.
+
+/** Makes what a person needs to sign, at first need. Resolves when it is in the log and in the read models. */
+export type Equip = (address: string, method: 'smime' | 'openpgp') => Promise<void>;
+
+const NONE: SigningKeys = { smime: null, openpgp: null };
+
+export interface SigningPorts {
+  readonly models: ReadModels;
+  readonly equip: Equip;
+  readonly nowMs: () => number;
+}
+
+/** Of whom the rule says: the author, or the domain of the author. */
+export async function signingKeysOf(
+  ports: SigningPorts,
+  { address, method, signAs, byStranger = false }: Questions['signingKeys'][0],
+): Promise<SigningKeys> {
+  const person = ports.models.people.person(address);
+  const domain = ports.models.people.domainOf(address);
+  // Each of them would take a seat.
+  if (byStranger && person === null && domain?.recipientCheck === 'none') return NONE;
+  const hasOwn = Boolean(person?.[method === 'smime' ? 'smime' : 'openPgp']);
+  // None are made for somebody who can do without.
+  const own = signAs === undefined || (signAs === 'domain-if-needed' && hasOwn);
+  const keys = own ? await signingKeys(ports, address, method) : NONE;
+  if (signAs === undefined || keys[method]) return keys;
+  return signingKeys(ports, domainKeysAddress(address.slice(address.lastIndexOf('@') + 1)), method);
+}
+
+/** Nothing for an address that is not ours. */
+export async function signingKeys(
+  ports: SigningPorts,
+  address: string,
+  method: 'smime' | 'openpgp',
+): Promise<SigningKeys> {
+  const { models, equip, nowMs } = ports;
+  const goodFor = (ms: number): SigningKeys | null =>
+    method === 'smime' ? smimeFor(models, address, nowMs(), ms) : openPgpUntil(models, address, nowMs() + ms);
+  const ready = goodFor(RENEW_BEFORE_MS);
+  if (ready) return ready;
+  if (models.people.domainOf(address) === null) return NONE;
+  try {
+    await equip(address, method);
+  } catch (error) {
+    // Due to be renewed, but good today: no mail waits for it. The hourly renewal tells what is wrong.
+    const today = goodFor(0);
+    if (today) return today;
+    throw error;
+  }
+  return goodFor(RENEW_BEFORE_MS) ?? NONE;
+}
+
+function smimeFor(
+  models: ReadModels,
+  address: string,
+  atMs: number,
+  renewBeforeMs: number,
+): SigningKeys | null {
+  if (!models.people.person(address)) return null;
+  const equipment = smimeEquipmentOf(models, address, atMs, renewBeforeMs);
+  if (!equipment) return null;
+  const { encryption, signature, postQuantum = [] } = equipment;
+  const smime = pairOf(models, signature, encryption);
+  const [opens, signs] = (['encrypt', 'sign'] as const).map((usage) =>
+    postQuantum.find((one) => models.certificates.get(one.certificate)?.facts.usages.includes(usage)),
+  );
+  const other = postQuantum.length > 0 && pairOf(models, signs ?? signature, opens ?? encryption);
+  return smime && { smime, ...(other && { postQuantum: other }), openpgp: null };
+}
+
+/** What signs, with where answers are to be encrypted to. */
+function pairOf(models: ReadModels, signs: CertifiedKey, opens: CertifiedKey): OwnCertificate | null {
+  const certificate = models.certificates.get(signs.certificate);
+  if (!certificate) return null;
+  const other = opens.certificate === signs.certificate ? null : models.certificates.get(opens.certificate);
+  const encryptionCertificate = other ? fromBase64Url(other.facts.der) : null;
+  return { ...ownCertificate(models, certificate, signs.keyId), encryptionCertificate };
+}
+
+/** Of one of our people who has a key that is good at that time. Nothing is made. */
+export function presentOpenPgpKey(models: ReadModels, address: string, atMs: number): Uint8Array | null {
+  return openPgpUntil(models, address, atMs)?.openpgp?.publicKey ?? null;
+}
+
+function openPgpUntil(models: ReadModels, address: string, untilMs: number): SigningKeys | null {
+  const equipment = models.people.person(address)?.openPgp;
+  const key = equipment ? models.ownKeys.get(equipment.keyId) : null;
+  if (key?.status !== 'active' || (equipment?.notAfter ?? Infinity) < untilMs) return null;
+  const publicKey = fromBase64Url(key.facts.publicKey);
+  return {
+    smime: null,
+    openpgp: { keyId: key.facts.keyId, publicKey, fingerprint: key.facts.fingerprint ?? '' },
+  };
+}

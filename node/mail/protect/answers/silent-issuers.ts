@@ -1,0 +1,48 @@
+/**
+ * Issuers of whose certificates nobody says whether they are revoked: many companies' own authorities publish no list. What
+ * `validate` says of one certificate that names no server then holds for all of them, and a house with many such partners asks
+ * once for each issuer instead of once for each partner.
+ */
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import type { CertificatePath } from '#node/formats/crypto/x509/path-builder.ts';
+import type { CertificateStatus, ValidatePort } from '#node/pki/revocation/port.ts';
+
+/** An administrator may put a list of the issuer into the folder of `validate` at any time. */
+const SILENT_MS = 60_000;
+
+type StatusOfPath = (path: CertificatePath) => Promise<readonly CertificateStatus[]>;
+
+export interface SilentIssuers {
+  /** `ask`: for all that is not known here. */
+  statusOf(path: CertificatePath, ask: StatusOfPath): ReturnType<ValidatePort['statusOf']>;
+  clear(): void;
+}
+
+export function silentIssuers(nowMs: () => number): SilentIssuers {
+  /** By the issuer's fingerprint. */
+  const known = new Map<string, { readonly status: CertificateStatus; readonly untilMs: number }>();
+
+  function knownOf(certificate: X509Certificate, issuer: X509Certificate): CertificateStatus | null {
+    const said = known.get(issuer.sha256);
+    return said && said.untilMs > nowMs() && namesNobody(certificate) ? said.status : null;
+  }
+
+  return {
+    async statusOf(path, ask) {
+      const issued = path.slice(0, -1).map((certificate, i) => ({ certificate, issuer: path[i + 1]! }));
+      const here = issued.flatMap(({ certificate, issuer }) => knownOf(certificate, issuer) ?? []);
+      if (here.length === issued.length) return here;
+      const statuses = await ask(path);
+      for (const [i, { issuer }] of issued.entries()) {
+        const status = statuses[i];
+        if (status?.kind === 'unknown' && status.forAllOfIssuer)
+          known.set(issuer.sha256, { status, untilMs: nowMs() + SILENT_MS });
+      }
+      return statuses;
+    },
+    clear: () => known.clear(),
+  };
+}
+
+const namesNobody = ({ extensions }: X509Certificate): boolean =>
+  extensions.crlUrls.length + extensions.deltaUrls.length + extensions.ocspUrls.length === 0;

@@ -1,0 +1,113 @@
+/**
+ * Tells `receive` which mail servers in clouds are ours, and `send` how mail goes back to them: two files, written anew when
+ * something of it changes. `receive` learns digests of secret words only; the file for `send` is sealed to the queue's key.
+ */
+
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { CLOUD_ADDRESSES } from '#domain/mail/cloud/cloud-addresses.ts';
+import type { CloudWords } from '#domain/mail/cloud/cloud-server.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { FILE_MODE } from '#node/platform/files/modes.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { type CloudFile, type CloudWay, wayDigest } from '#node/storage/queue/cloud-file.ts';
+import { Sealer } from '#node/storage/spool/sealed-file.ts';
+import type { NamedCloudServer } from '#projections/cloud-servers.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+const CHECK_MS = 500; // As for mail domains.
+
+interface Ports {
+  readonly layout: Pick<Layout, 'receiveCloud' | 'queueCloud' | 'queuePublicKey'>;
+  readonly models: Pick<ReadModels, 'cloudServers'>;
+  readonly keys: Pick<KeysPort, 'openToken'>;
+  readonly log: Log;
+}
+
+/** Gives the function that stops it. */
+export function publishCloudServers({ layout, models, keys, log }: Ports): () => void {
+  let published: string | null = null;
+  let isBusy = false;
+
+  async function publish(): Promise<void> {
+    const { version } = models.cloudServers;
+    const servers = models.cloudServers.all();
+    // Who never had one needs no files.
+    if (servers.length === 0 && !existsSync(layout.receiveCloud)) return;
+    if (!existsSync(layout.queuePublicKey)) return; // `send` is still making it.
+    const sealedTo = readFileSync(layout.queuePublicKey);
+    const state = `${version} ${sealedTo.toString('base64')}`;
+    if (state === published) return;
+    const ways = await Promise.all(servers.map((server) => wayOf(server, keys)));
+    const file: CloudFile = { v: 1, servers: ways };
+    writeWhole(layout.queueCloud, Buffer.concat(new Sealer(sealedTo).whole(file, [])), FILE_MODE);
+    // Last: what comes in can go out again.
+    writeWhole(
+      layout.receiveCloud,
+      Buffer.from(JSON.stringify({ v: 1, servers: servers.map(peerOf) })),
+      0o640,
+    );
+    published = state;
+  }
+
+  const look = (): void => {
+    if (isBusy) return;
+    isBusy = true;
+    publish()
+      .catch((error: Error) => log.error({ error: error.message }, 'mail servers in clouds not published'))
+      .finally(() => {
+        isBusy = false;
+      });
+  };
+  look();
+  const timer = setInterval(look, CHECK_MS);
+  return () => clearInterval(timer);
+}
+
+function writeWhole(path: string, bytes: Uint8Array, mode: number): void {
+  writeFileSync(`${path}.tmp`, bytes, { mode });
+  renameSync(`${path}.tmp`, path);
+}
+
+const valid = (words: CloudWords | undefined) =>
+  words ? [words.now, ...(words.before ? [words.before] : [])] : [];
+
+/** `way` is for the management, which waits for it before it tries the way back. */
+function peerOf({ name, settings, words, certificate, returns }: NamedCloudServer) {
+  const { kind, domains, tenantId, addresses, host, port } = settings;
+  const { ranges, unverified } = CLOUD_ADDRESSES[kind];
+  const proofs = kind === 'google-workspace' ? valid(words.proof).map(({ digest }) => digest) : [];
+  return {
+    name,
+    kind,
+    domains,
+    tenantId,
+    ranges: addresses ?? ranges,
+    unverified,
+    proofs,
+    mailboxHost: returns ? { host, port } : null,
+    way: wayDigest(settings, certificate?.certificate),
+  };
+}
+
+async function wayOf(
+  { name, settings, words, certificate, returns }: NamedCloudServer,
+  keys: Pick<KeysPort, 'openToken'>,
+): Promise<CloudWay> {
+  const { domains, host, relayHost, port, user } = settings;
+  const open = async (token: string): Promise<string> =>
+    Buffer.from(await keys.openToken({ purpose: 'server-password', token })).toString('utf8');
+  const wordsFor = (known: CloudWords | undefined): Promise<string[]> =>
+    Promise.all(valid(known).map(({ sealed }) => open(sealed)));
+  return {
+    name,
+    domains,
+    returns,
+    host,
+    relayHost,
+    port,
+    user: user && { name: user.name, password: await open(user.password) },
+    identity: certificate && { certificate: certificate.certificate, key: await open(certificate.key) },
+    words: { in: await wordsFor(words.incoming), out: await wordsFor(words.outgoing) },
+  };
+}

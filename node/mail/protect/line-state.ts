@@ -1,0 +1,81 @@
+/**
+ * What waits in the mail line, told to `web` by a small file, since it cannot be seen from outside: mails that something
+ * else than themselves keeps from going on, by reason, and facts that wait for the log.
+ */
+
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { z } from 'zod';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+
+const REASON_CHARS_MAX = 200;
+
+const stateSchema = z.object({
+  v: z.literal(1),
+  /** Facts in the outbox. */
+  facts: z.number().int().nonnegative(),
+  waits: z.array(z.object({ reason: z.string(), mails: z.number().int().positive() })),
+});
+export type LineState = Omit<z.infer<typeof stateSchema>, 'v'>;
+
+export interface LineStateTeller {
+  facts(count: number): void;
+  /** A mail waits because of this; null: it does not any more. */
+  mail(spoolId: string, reason: string | null): void;
+  /** By spool id. */
+  readonly reasons: ReadonlyMap<string, string>;
+}
+
+export function lineStateTeller({ lineState: path }: Pick<Layout, 'lineState'>): LineStateTeller {
+  const reasons = new Map<string, string>();
+  const counts = new Map<string, number>();
+  let facts = 0;
+  let told = '';
+
+  function count(reason: string, more: 1 | -1): void {
+    const mails = (counts.get(reason) ?? 0) + more;
+    if (mails > 0) counts.set(reason, mails);
+    else counts.delete(reason);
+  }
+
+  function tell(): void {
+    const waits = [...counts].map(([reason, mails]) => ({ reason, mails }));
+    const text = JSON.stringify({ v: 1, facts, waits });
+    if (text === told) return;
+    mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
+    writeFileSync(`${path}.new`, text, { mode: FILE_MODE });
+    renameSync(`${path}.new`, path);
+    told = text;
+  }
+  tell();
+
+  return {
+    reasons,
+    facts(count) {
+      facts = count;
+      tell();
+    },
+    mail(spoolId, given) {
+      const [before, reason] = [reasons.get(spoolId), given?.slice(0, REASON_CHARS_MAX)];
+      if (reason === before) return;
+      if (before !== undefined) count(before, -1);
+      if (reason === undefined) reasons.delete(spoolId);
+      else {
+        reasons.set(spoolId, reason);
+        count(reason, 1);
+      }
+      tell();
+    },
+  };
+}
+
+/** Nothing waits where nothing is told. */
+export function readLineState({ lineState: path }: Pick<Layout, 'lineState'>): LineState {
+  try {
+    const { facts, waits } = stateSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+    return { facts, waits };
+  } catch {
+    return { facts: 0, waits: [] };
+  }
+}

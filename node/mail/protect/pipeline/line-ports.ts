@@ -1,0 +1,49 @@
+/**
+ * What the stages of the line reach the world through.
+ */
+
+import type { ExtensionSettings } from '#node/formats/extensions/load-extensions.ts';
+import type { PdfRequest, PdfResult } from '#node/formats/pdf/port.ts';
+import type { LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
+import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { Ask } from './facts.ts';
+
+/** One mail as one encrypted PDF; its time and memory are the worker's, or the browser's that prints it. */
+export type MakePdf = (request: PdfRequest) => Promise<PdfResult>;
+
+/** What a worker thread is started with. */
+export interface LineSettings {
+  /** `protect.lookupWaitMs` and `protect.onLookupFailure`. Absent: no wait, and a bounce. */
+  readonly lookups?: { readonly waitMs: number; readonly onFailure: 'bounce' | 'follow-rule' };
+  readonly layout: Layout;
+  readonly node: string;
+  readonly hostname: string;
+  /** Names of listeners that take mail from another gateway of ours, with its status. */
+  readonly afterGateway: readonly string[];
+  /** HTML of PDFs is printed by the `render` process. */
+  readonly render: boolean;
+  /** Loaded in each worker before its first mail. */
+  readonly extensions?: ExtensionSettings;
+  /** Received fields of outgoing mail name no internal host. */
+  readonly hidesInternalHosts?: boolean;
+  /** What decisions see is recorded. */
+  readonly recordsDecisions: boolean;
+}
+
+/** The queue, with the last step of each copy before it (DKIM, ARC). */
+export interface LeavingQueue {
+  write(copies: readonly LeavingCopy[]): Promise<void>;
+}
+
+export interface LinePorts {
+  readonly settings: LineSettings;
+  readonly ask: Ask;
+  readonly keys: KeysPort;
+  readonly pdfKeys: PdfKeysPort;
+  readonly makePdf: MakePdf;
+  readonly queue: LeavingQueue;
+  /** Queue ids of what has left already, from a gateway that is gone; nearly always empty. */
+  readonly left: ReadonlySet<string>;
+}

@@ -1,0 +1,57 @@
+/** Marks the copies that go to a mail server in a cloud, so that they are known when they come round again. */
+
+import { HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
+import { type CloudWays, placeOf } from '#domain/mail/cloud/cloud-ways.ts';
+import { makeMark } from '#domain/mail/cloud/round-mark.ts';
+import type { LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+
+const HEADER_END = '\r\n\r\n';
+
+export async function markCopies(
+  copies: readonly LeavingCopy[],
+  ways: CloudWays | undefined,
+  keys: Pick<KeysPort, 'mac'>,
+): Promise<readonly LeavingCopy[]> {
+  if (!ways) return copies;
+  return Promise.all(
+    copies.map(async (copy) => {
+      const { followedBy } = copy;
+      const own = await marked(copy, ways, keys);
+      return followedBy ? { ...own, followedBy: await markCopies(followedBy, ways, keys) } : own;
+    }),
+  );
+}
+
+async function marked(copy: LeavingCopy, ways: CloudWays, keys: Pick<KeysPort, 'mac'>): Promise<LeavingCopy> {
+  const { recipients } = copy.header.envelope;
+  const places = new Set(
+    recipients.flatMap(({ address, comesBack }) => (comesBack ? [] : (placeOf(address, ways) ?? []))),
+  );
+  if (places.size === 0) return copy;
+  const { header, pieces } = peeked(copy.pieces);
+  const marks: Record<string, string> = {};
+  for (const place of header === null ? [] : places) {
+    marks[place] = await makeMark(place, header!, Date.now(), (data) =>
+      keys.mac({ purpose: 'status-header', data }),
+    );
+  }
+  return { ...copy, header: { ...copy.header, cloud: { out: ways.out, marks } }, pieces };
+}
+
+/** The header of what is still being made, and all of it again. */
+function peeked(pieces: Iterable<Uint8Array>): { header: Header | null; pieces: Iterable<Uint8Array> } {
+  const rest = pieces[Symbol.iterator]();
+  let start = Buffer.alloc(0);
+  while (start.length < HEADER_BYTES_MAX && !start.includes(HEADER_END)) {
+    const next = rest.next();
+    if (next.done) break;
+    start = Buffer.concat([start, next.value]);
+  }
+  const end = start.indexOf(HEADER_END);
+  const all = function* (): Generator<Uint8Array> {
+    yield start;
+    for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
+  };
+  return { header: end < 0 ? null : parseHeader(start.subarray(0, end + 2), 0), pieces: all() };
+}

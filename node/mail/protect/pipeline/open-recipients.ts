@@ -1,0 +1,45 @@
+/** Which recipients of an adopted message are still to be served, and which are to be bounced on an operator's order. */
+
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { Done } from '#node/cluster/shadow/done-recipients.ts';
+import { quarantinedIn, skippedRules } from '#node/cluster/shadow/progress.ts';
+
+export function openRecipients(header: SpoolHeader, done: Done): { open: SpoolHeader; bounced: SpoolHeader } {
+  const all = new Set(header.envelope.recipients.map(({ address }) => address.toLowerCase()));
+  const waiting = new Set(done.waiting.map((address) => address.toLowerCase()));
+  // When a rule has redirected the message, the waiting addresses do not tell whose delivery is open.
+  const isExact = waiting.size > 0 && waiting.isSubsetOf(all);
+  const left = header.envelope.recipients.filter(
+    ({ address }) => !done.recipients.has(address) && (!isExact || waiting.has(address.toLowerCase())),
+  );
+  const part = (isBounced: boolean): SpoolHeader => {
+    const recipients = left.filter(({ address }) => done.bounced.has(address) === isBounced);
+    const skipped = skippedRules(
+      done.left,
+      recipients.map(({ address }) => address),
+    );
+    const pastRules = [...new Set([...(header.pastRules ?? []), ...skipped])];
+    return {
+      ...header,
+      ...(skipped.length > 0 && { pastRules }),
+      envelope: { ...header.envelope, recipients },
+    };
+  };
+  return { open: part(false), bounced: part(true) };
+}
+
+/** What a rule has quarantined on the previous gateway stays quarantined, whatever the rules say now. */
+export function keepQuarantined(
+  plans: readonly RecipientPlan[],
+  left: ReadonlySet<string>,
+): readonly RecipientPlan[] {
+  const parts = quarantinedIn(left);
+  return plans.map((plan) => {
+    const { recipient } = plan;
+    const part = parts.find(({ recipients }) => recipients.includes(recipient));
+    if (!part || (plan.end.kind === 'hold' && plan.end.byRule)) return plan;
+    const end = { kind: 'hold', reason: part.reason, byRule: true } as const;
+    return { recipient, rule: part.rule, copies: [], end, reasons: [`rule: ${part.rule}`] };
+  });
+}

@@ -1,0 +1,23 @@
+/**
+ * A mail in the form in which it is judged by the rules and leaves: were it mended only after the rules, an attachment that
+ * they could not see would go out as they never decided.
+ */
+import { mendMail, withHeaderEnded } from '#domain/formats/mime/mend.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { entityOf, type OpeningMail } from './layer.ts';
+
+/** A mended part may show more to mend: a multipart whose boundary is known now. */
+const MENDS_MAX = 4;
+
+/** What a program of ours wrote wrongly is mended, so that the partner sees all of it; of other mail only the header's end. */
+export function wellFormed<M extends OpeningMail>(mail: M, isOurs: boolean): M {
+  let current = mail;
+  for (let turn = 0; turn < MENDS_MAX; turn += 1) {
+    const { octets, entity } = current;
+    const mended = isOurs ? mendMail(octets, entity, newBoundary) : withHeaderEnded(octets, entity);
+    const made = mended && entityOf(mended);
+    if (!made) return current;
+    current = { ...current, ...made };
+  }
+  return current;
+}

@@ -1,0 +1,55 @@
+/**
+ * In a cluster: tells `receive` until when it may refuse a recipient for good by what `receive-policy.json` says.
+ *
+ * A mail domain can be added on another gateway while this one is off, behind, or cut off. Until it has heard of that, its
+ * "no such domain" would send a mail back that the others take; so whom it does not know then is asked to try again later.
+ * The time is served on a socket, and a file says that it applies. A single gateway has no such file.
+ *
+ * On any gateway, a request first brings `receive-policy.json` up to date, so that a domain or user that was just added is not rejected.
+ */
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import type { LogStatus } from '#consensus/event-log.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { serveWord } from '#node/platform/ipc/told-word.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+const LOOK_MS = 1000;
+const LASTS_MS = 5000; // Some looks; a restart takes about as long.
+
+/** Gives the function that stops it; from then on nothing is refused for good. */
+export async function tellPolicyUntil(
+  { receivePolicyUntil: path, policyUntilSocket }: Pick<Layout, 'receivePolicyUntil' | 'policyUntilSocket'>,
+  models: Pick<ReadModels, 'position'>,
+  statusOf: () => Promise<LogStatus>,
+  refreshPolicy: () => Promise<void>,
+  log: Log,
+): Promise<() => Promise<void>> {
+  let stopped = false;
+  let untilMs = 0;
+  const complain = (error: Error): void =>
+    log.error({ error: error.message }, 'recipients cannot be refused for good');
+  const look = async (): Promise<void> => {
+    const atMs = Date.now();
+    const status = await statusOf().catch(() => null);
+    if (stopped || status === null) return;
+    if (status.mode === 'single') return rmSync(path, { force: true });
+    // Earlier versions read the time in it.
+    if (!existsSync(path)) writeFileSync(path, '0', { mode: 0o640 });
+    if (isAllHere(status, models.position)) untilMs = atMs + LASTS_MS;
+  };
+  void look().catch(complain);
+  const respond = (): Promise<string> => refreshPolicy().then(() => String(untilMs));
+  const socket = await serveWord(policyUntilSocket, respond, complain);
+  const timer = setInterval(() => void look().catch(complain), LOOK_MS);
+  return () => {
+    stopped = true;
+    clearInterval(timer);
+    return socket.close();
+  };
+}
+
+function isAllHere({ obstacle, quorumHead }: LogStatus, position: bigint): boolean {
+  const isCutOff = obstacle === 'no-quorum' || obstacle === 'fenced';
+  return !isCutOff && quorumHead !== null && position >= quorumHead;
+}

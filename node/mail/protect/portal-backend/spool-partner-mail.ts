@@ -1,0 +1,70 @@
+/** Puts a mail that a partner has written in a browser into the spool, under a header that is made here. */
+
+import { mkdirSync } from 'node:fs';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import type { WhileSpooling } from '#node/storage/spool/incoming-mail.ts';
+import { spoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
+import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
+
+const HEADER_BYTES_MAX = 64 * 1024; // Some addresses of 320 octets and the facts.
+
+export interface PartnerMail {
+  readonly header: SpoolHeader;
+  readonly octets: Octets;
+  readonly messageId: string;
+  /** `portal`, `webmail`: where it was written. */
+  readonly from: string;
+}
+
+/**
+ * The same as often as the mail is sent again.
+ */
+export const partnerSpoolId = (copies: Pick<SecondCopy, 'naming'>, id: string): string =>
+  `${copies.naming().node}.1.${id}`;
+
+/** `incoming` and `spare`: folders of its own. `lost`: what is not taken any more once a sync has failed. */
+export async function partnerSpool(
+  { settings, layout, log }: ProcessContext,
+  { incoming, spare, lost }: { readonly incoming: string; readonly spare: string; readonly lost: string },
+): Promise<SpoolWriter> {
+  const { spoolReady: ready } = layout;
+  for (const folder of [incoming, ready, spare]) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+  return SpoolWriter.open({
+    ...{ incoming, ready, spare, freeBytesMin: settings.receive.freeBytesMin },
+    publicKey: await spoolPublicKey(layout.spoolPublicKey),
+    onBroken: (error) => log.fatal({ error: error.message }, `spool sync failed: ${lost} is taken any more`),
+  });
+}
+
+/** Durable when it resolves; rejects as the spool does. */
+export async function spoolPartnerMail(
+  { spool, hostname }: { readonly spool: SpoolWriter; readonly hostname: string },
+  { header, octets, messageId, from }: PartnerMail,
+  beside: WhileSpooling | null,
+): Promise<void> {
+  const at = new Date(header.session.receivedAtMs).toUTCString().replace('GMT', '+0000');
+  const received = Buffer.from(
+    `Received: from ${from} by ${hostname} with HTTPS id ${header.spoolId};\r\n\t${at}\r\n` +
+      `Message-ID: ${messageId}\r\n`,
+  );
+  const mail = spool.incoming(header.spoolId, HEADER_BYTES_MAX);
+  await mail.push(received);
+  for (const chunk of octets.chunks()) await mail.push(chunk);
+  await spool.commit(mail, { ...header, sizeBytes: octets.sizeBytes + received.length }, beside);
+}
+
+export function partnerEnvelope(sender: string, recipients: readonly string[]): SpoolHeader['envelope'] {
+  const smtpUtf8 = /[^\x20-\x7e]/.test(sender + recipients.join(''));
+  return {
+    sender,
+    recipients: recipients.map((address) => ({ address })),
+    body: '7BIT',
+    smtpUtf8,
+    requireTls: false,
+    dsn: {},
+  };
+}

@@ -1,0 +1,134 @@
+/**
+ * Brings a partner's answer into the mail line: two spooled mails, one for whom it answers, one that becomes the
+ * partner's copy as a PDF, each in a cluster with its copy on another gateway, as any accepted mail; then the event that makes a second submission of the same form the same answer.
+ *
+ * What the portal wrote is believed for its octets only: envelope and session are made here, of the session that the
+ * desk opened. A crash between the steps repeats them under the same ids: nothing is lost, and the spool takes a mail of
+ * a known id once. While the log takes no changes the answer goes all the same, and its event waits in the outbox.
+ */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { joinOctets, windowOf } from '#domain/formats/mime/octets.ts';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
+import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import type { Outbox } from '#node/mail/protect/answers/outbox.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { derivedId } from '#node/storage/spool/derived-id.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import { SPOOL_FILE_SUFFIX, spoolIdOfFile } from '#node/storage/spool/spool-id.ts';
+import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
+import { PORTAL_LISTENER, type Submission } from './desk-port.ts';
+import type { PortalSession } from './portal-session.ts';
+import { partnerEnvelope, partnerSpoolId, spoolPartnerMail } from './spool-partner-mail.ts';
+
+export type AnswerForm = Omit<Submission, 'session'>;
+
+export interface SubmitParts {
+  readonly ledger: Pick<LedgerPort, 'readStream'>;
+  readonly outbox: Pick<Outbox, 'record' | 'holds'>;
+  readonly keys: Pick<KeysPort, 'openSealedKey'>;
+  readonly spool: SpoolWriter;
+  readonly secondCopy: Pick<SecondCopy, 'whileSpooling' | 'naming'>;
+  /** Where the portal puts its uploads. */
+  readonly folder: string;
+  readonly hostname: string;
+  readonly nowMs: () => number;
+}
+
+export type SubmitAnswer = (
+  session: PortalSession,
+  form: AnswerForm,
+) => Promise<{ readonly kind: 'sent' | 'ended' }>;
+
+export function submitAnswer(parts: SubmitParts): SubmitAnswer {
+  return async (session, form) => {
+    const file = `${form.upload}${SPOOL_FILE_SUFFIX}`;
+    if (spoolIdOfFile(file) === null) return { kind: 'ended' }; // Not a name that the portal gives.
+    const path = join(parts.folder, file);
+    const stream = pdfRepliesStream(session.writer, session.recipient);
+    const known = foldStream(pdfRepliesDecider, await parts.ledger.readStream(stream));
+    const submission = answerId(session, form);
+    const requestId = `portal|${submission}`;
+    const isKnown = known.some((reply) => reply.submission === submission);
+    if (!isKnown && !parts.outbox.holds(requestId)) {
+      const { spoolId, sizeBytes } = await spoolBoth(parts, session, { ...form, submission }, path);
+      const { attachments } = form;
+      const at = parts.nowMs();
+      const command = { type: 'RecordPdfReply', submission, spoolId, attachments, sizeBytes, at } as const;
+      const actor = `partner/${session.recipient}`;
+      const meta = { requestId, actor, reason: 'answer', atMs: at };
+      const pair = { sender: session.writer, recipient: session.recipient };
+      // With a full outbox, too, the answer is on its way: it is missing in the list of earlier ones only.
+      await parts.outbox.record({ of: 'pdf-reply', pair, command, meta });
+    }
+    rmSync(path, { force: true });
+    return { kind: 'sent' };
+  };
+}
+
+async function spoolBoth(
+  parts: SubmitParts,
+  session: PortalSession,
+  { submission, beginsAt }: AnswerForm,
+  path: string,
+): Promise<{ spoolId: string; sizeBytes: number }> {
+  const upload = await openSealedFile<SpoolHeader>(path, (box) => parts.keys.openSealedKey({ box }));
+  try {
+    const atMs = parts.nowMs();
+    const spoolId = partnerSpoolId(parts.secondCopy, submission);
+    const copyId = partnerSpoolId(parts.secondCopy, copyOf(submission));
+    const facts = sessionFacts(session, spoolId, upload.header, atMs);
+    const { sizeBytes } = upload.octets;
+    const messageId = `<${submission}@${parts.hostname}>`;
+    const octets = joinOctets([
+      windowOf(upload.octets, beginsAt, sizeBytes),
+      windowOf(upload.octets, 0, beginsAt),
+    ]);
+    const common = { v: 1, session: facts, messageIdMade: null } as const;
+    const inside = partnerEnvelope(session.recipient, [session.writer]);
+    const own = partnerEnvelope(session.writer, [session.recipient]);
+    const portalCopy = { sender: session.pairSender, recipient: session.recipient, writer: session.writer };
+    const answer = { ...common, spoolId, envelope: inside, sizeBytes };
+    const mail = { octets, messageId, from: 'portal' };
+    await spoolPartnerMail(parts, { ...mail, header: answer }, parts.secondCopy.whileSpooling(spoolId));
+    const copy = { ...common, spoolId: copyId, envelope: own, sizeBytes, portalCopy };
+    const beside = parts.secondCopy.whileSpooling(copyId);
+    // The answer is accepted: what it takes to be told so must not be refused any more.
+    const quietly = beside && ((...copied: Parameters<typeof beside>) => beside(...copied).catch(() => {}));
+    await spoolPartnerMail(parts, { ...mail, header: copy }, quietly);
+    return { spoolId, sizeBytes };
+  } finally {
+    upload.close();
+  }
+}
+
+function sessionFacts(
+  session: PortalSession,
+  spoolId: string,
+  upload: SpoolHeader,
+  receivedAtMs: number,
+): SpoolHeader['session'] {
+  const { peerAddress, peerPort, localPort } = upload.session; // For the trace only.
+  return {
+    ...{ sessionId: spoolId, listener: PORTAL_LISTENER, zone: 'outside', helo: 'portal', esmtp: true },
+    ...{ tls: null, authenticatedAs: session.recipient },
+    ...{ peerAddress, peerPort, localPort, receivedAtMs },
+  };
+}
+
+/**
+ * Of the letter, its pair, the form and what was written in it: sent twice it is the same, and nobody's answer is taken
+ * for another one's, nor for an earlier try of the same form that was changed since.
+ */
+function answerId(
+  { pairSender, recipient, writer, formToken }: PortalSession,
+  { submission, content }: AnswerForm,
+): string {
+  const facts = JSON.stringify([pairSender, recipient, writer, formToken, submission, content]);
+  return derivedId(submission, `answer|${facts}`);
+}
+
+const copyOf = (submission: string): string => derivedId(submission, `copy|${submission}`);

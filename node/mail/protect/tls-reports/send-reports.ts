@@ -1,0 +1,142 @@
+/**
+ * Once a day: tells other domains how TLS with their mail servers went, where they ask for it (RFC 8460).
+ *
+ * Each gateway reports its own connections of the day before, some hours into the new day. A mail with a report leaves even
+ * where TLS fails, since it may be about that, and is counted in no report.
+ */
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import { z } from 'zod';
+import type { WriteOwnMail } from '#node/mail/protect/answers/own-mails.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { boundsOf, dayOf, readTlsResults } from '#node/storage/queue/tls-results.ts';
+import { type ReportFacts, reportBody, submitterOf } from './report-body.ts';
+import { reportMail } from './report-mail.ts';
+import { type ReportUri, reportUris } from './report-uris.ts';
+
+const LOOK_MS = 600_000;
+const DAY_MS = 86_400_000;
+const SPREAD_MS = 4 * 3_600_000; // §4.1: not all at midnight.
+const TRIED_MS = DAY_MS; // §5.5
+const LIFETIME_MS = DAY_MS;
+const AT_ONCE = 8;
+const TXT = 16;
+const DNS_MS = 10_000;
+const POST_MS = 30_000;
+const ANSWER_BYTES_MAX = 65_536;
+
+const HOST_NAME = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
+
+const doneSchema = z.object({ day: z.string(), domains: z.array(z.string()) });
+
+export interface TlsReportPorts {
+  readonly settings: Settings;
+  readonly layout: Layout;
+  readonly fetch: Pick<FetchPort, 'askDns' | 'post'>;
+  readonly write: WriteOwnMail;
+  readonly nowMs: () => number;
+  readonly log: Log;
+}
+
+/** Gives the function that stops it. */
+export function keepSendingTlsReports(ports: TlsReportPorts): () => void {
+  if (ports.settings.send.tlsReports === undefined) return () => {};
+  let isBusy = false;
+  const look = async (): Promise<void> => {
+    if (isBusy || !existsSync(ports.layout.queuePublicKey)) return; // At the first start `send` still makes it.
+    isBusy = true;
+    await sendTlsReports(ports).catch((error: Error) =>
+      ports.log.warn({ error: error.message }, 'reports on TLS were not sent'),
+    );
+    isBusy = false;
+  };
+  void look();
+  const timer = setInterval(() => void look(), LOOK_MS);
+  return () => clearInterval(timer);
+}
+
+/** Those of yesterday that are due and not sent yet. */
+export async function sendTlsReports(ports: TlsReportPorts): Promise<void> {
+  const { settings, layout, nowMs } = ports;
+  const day = dayOf(nowMs() - DAY_MS);
+  const dueMs = boundsOf(day).toMs + delayOf(settings.node, day);
+  if (nowMs() < dueMs || nowMs() >= dueMs + TRIED_MS) return;
+  const done = readDone(layout, day);
+  const left = Object.entries(readTlsResults(layout, day)).filter(
+    ([domain]) => HOST_NAME.test(domain) && !done.has(domain),
+  );
+  for (let at = 0; at < left.length; at += AT_ONCE) {
+    const some = left.slice(at, at + AT_ONCE);
+    const sent = await Promise.all(
+      some.map(([domain, results]) => report(ports, { ...ownFacts(settings), domain, day, results })),
+    );
+    for (const [n, [domain]] of some.entries()) if (sent[n]) done.add(domain);
+    if (sent.includes(true)) {
+      writeDurable(layout.tlsReported, JSON.stringify({ day, domains: [...done] }));
+    }
+  }
+}
+
+function ownFacts({ node, send }: Settings): Pick<ReportFacts, 'organisation' | 'contact' | 'node'> {
+  const { contact = '', organisation } = send.tlsReports ?? {};
+  return { contact, organisation: organisation ?? submitterOf({ contact }), node };
+}
+
+/** The same at every look. */
+export function delayOf(node: string, day: string): number {
+  return createHash('sha256').update(`${node} ${day}`).digest().readUInt32BE() % SPREAD_MS;
+}
+
+function readDone(layout: Layout, day: string): Set<string> {
+  try {
+    const done = doneSchema.parse(JSON.parse(readFileSync(layout.tlsReported, 'utf8')));
+    return new Set(done.day === day ? done.domains : []);
+  } catch {
+    return new Set();
+  }
+}
+
+/** False: try again later. */
+async function report(ports: TlsReportPorts, facts: ReportFacts): Promise<boolean> {
+  const end = await ports.fetch.askDns({ name: `_smtp._tls.${facts.domain}`, type: TXT, timeoutMs: DNS_MS });
+  if (end.kind !== 'ok') return false;
+  const uris = reportUris(end.records.map((text) => Buffer.from(text).toString()));
+  if (uris.length === 0) return true;
+  const packed = await promisify(gzip)(reportBody(facts));
+  for (const uri of uris) if (await submit(ports, facts, uri, packed)) return true; // §3: one of them will do.
+  return false;
+}
+
+async function submit(
+  { fetch, write, nowMs, log }: TlsReportPorts,
+  facts: ReportFacts,
+  uri: ReportUri,
+  packed: Uint8Array,
+): Promise<boolean> {
+  if (uri.kind === 'https') {
+    const headers = { 'content-type': 'application/tlsrpt+gzip' };
+    const limits = { timeoutMs: POST_MS, bytesMax: ANSWER_BYTES_MAX };
+    const end = await fetch.post({ url: uri.url, body: packed, headers, ...limits });
+    if (end.kind !== 'ok')
+      log.info({ domain: facts.domain, why: end.detail }, 'a report on TLS was not taken');
+    return end.kind === 'ok';
+  }
+  await write({
+    id: `tls-report ${facts.node} ${facts.day} ${facts.domain}`,
+    spoolId: `${facts.node}.0.tls-reports`,
+    kind: 'mail',
+    sender: facts.contact,
+    to: uri.address,
+    zone: 'outside',
+    isTlsReport: true,
+    expiresAtMs: nowMs() + LIFETIME_MS,
+    pieces: (messageId) => reportMail({ facts, to: uri.address, nowMs: nowMs(), messageId, packed }),
+  });
+  return true;
+}

@@ -1,0 +1,67 @@
+/** Hands the password of a webmail account to the messenger, where the policy has one (docs/pdfmail.md); recorded once. */
+
+import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
+import type { Outbox } from '#node/mail/protect/answers/outbox.ts';
+import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
+import type { AccountPorts } from '#node/partners/webmail-accounts/new-password.ts';
+import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
+import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+export interface HandOverPorts extends AccountPorts {
+  readonly models: ReadModels;
+  readonly feed: Pick<ModelsFeed, 'reached'>;
+  readonly ledger: AccountPorts['ledger'] & Pick<LedgerPort, 'head'>;
+  readonly keys: AccountPorts['keys'] & Pick<KeysPort, 'signOrder'>;
+  readonly pdfKeys: Pick<PdfKeysPort, 'webmailPassword'>;
+  readonly fetch: Pick<FetchPort, 'post'>;
+  readonly outbox: Pick<Outbox, 'record' | 'holds'>;
+  readonly node: string;
+  readonly nowMs: () => number;
+  readonly log: Log;
+}
+
+/** False: the messenger has not taken it. True also where there is nothing to hand over. */
+export async function isHandedOver(
+  ports: HandOverPorts,
+  account: WebmailAccount,
+  sender: string,
+): Promise<boolean> {
+  const { address, password, handedOver, chosenAt } = account;
+  const { delivery, messengerUrl } = ports.models.pdf.policy;
+  if (delivery !== 'messenger' || messengerUrl === null || handedOver || chosenAt !== null) return true;
+  const stream = webmailAccountStream(address);
+  const order = `${stream}#${password}`;
+  const meta = {
+    requestId: `webmail|handed to the messenger|${order}`,
+    actor: `node/${ports.node}`,
+    reason: 'handed to the messenger',
+    atMs: ports.nowMs(),
+  };
+  if (ports.outbox.holds(meta.requestId)) return true;
+  const done = await handOver(
+    ports,
+    messengerUrl,
+    {
+      order,
+      sender,
+      recipient: address,
+      password: await ports.pdfKeys.webmailPassword({ stream, version: password }),
+      language: partnerLanguageOf(ports.models, account, sender),
+    },
+    ports.nowMs(),
+  );
+  if (done.kind === 'failed') {
+    ports.log.warn({ detail: done.detail }, 'the messenger did not take a password');
+    return false;
+  }
+  const command = { type: 'RecordWebmailHandOver', password, at: meta.atMs } as const;
+  const end = await ports.outbox.record({ of: 'webmail-account', address, command, meta });
+  if (end === 'recorded') await ports.feed.reached((await ports.ledger.head()).position);
+  return true;
+}

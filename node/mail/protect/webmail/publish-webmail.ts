@@ -1,0 +1,105 @@
+/** Tells `send` the webmail servers, who the gateways are there, and what the servers are to know: a file sealed to the queue's key. */
+
+import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { lookOfDomain } from '#node/mail/protect/portal-backend/look.ts';
+import { LANGUAGES } from '#node/partners/portal/texts/languages.ts';
+import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
+import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { FILE_MODE } from '#node/platform/files/modes.ts';
+import { readIfThere } from '#node/platform/files/read-if-there.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-file.ts';
+import { Sealer } from '#node/storage/spool/sealed-file.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { NamedWebmailServer } from '#projections/webmail.ts';
+
+const CHECK_MS = 500; // As for mail domains.
+
+interface Ports {
+  readonly layout: Pick<Layout, 'queueWebmail' | 'queuePublicKey' | 'spoolPublicKey'>;
+  readonly models: ReadModels;
+  readonly keys: Pick<KeysPort, 'openToken'>;
+  readonly pdfKeys: Pick<PdfKeysPort, 'webmailNameKey'>;
+  readonly log: Log;
+}
+
+/** Gives the function that stops it. */
+export function publishWebmail({ layout, models, keys, pdfKeys, log }: Ports): () => void {
+  let published: string | null = null;
+  let position = -1n;
+  let isBusy = false;
+
+  async function publish(): Promise<void> {
+    const servers = models.webmail.servers();
+    // Who never had one needs no file.
+    if (servers.length === 0 && !existsSync(layout.queueWebmail)) return;
+    const spoolKey = readIfThere(layout.spoolPublicKey);
+    const sealedTo = readIfThere(layout.queuePublicKey);
+    if (!spoolKey || !sealedTo) return; // They are still being made.
+    const keysNow = Buffer.concat([spoolKey, sealedTo]).toString('base64');
+    if (position === models.position && published?.startsWith(keysNow)) return;
+    const { position: seen } = models;
+    const settings = sharedSettings(models, await pdfKeys.webmailNameKey({}), spoolKey);
+    const file: WebmailFile = {
+      v: 1,
+      servers: await Promise.all(servers.map((server) => wayOf(server, keys))),
+      settings,
+    };
+    const state = `${keysNow}${JSON.stringify(file)}`;
+    if (state !== published) {
+      writeFileSync(`${layout.queueWebmail}.tmp`, Buffer.concat(new Sealer(sealedTo).whole(file, [])), {
+        mode: FILE_MODE,
+      });
+      renameSync(`${layout.queueWebmail}.tmp`, layout.queueWebmail);
+    }
+    published = state;
+    position = seen;
+  }
+
+  const look = (): void => {
+    if (isBusy) return;
+    isBusy = true;
+    publish()
+      .catch((error: Error) => log.error({ error: error.message }, 'webmail servers not published'))
+      .finally(() => {
+        isBusy = false;
+      });
+  };
+  look();
+  const timer = setInterval(look, CHECK_MS);
+  return () => clearInterval(timer);
+}
+
+function sharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: Uint8Array): SharedSettings {
+  const { webmail, people, pdf } = models;
+  const { policy } = webmail;
+  const domains = [...people.domains()].map(({ domain }) => domain).sort();
+  const lookDomain = policy.look ?? domains[0] ?? '';
+  const looks = LANGUAGES.map((language) => [language, lookOfDomain(models, lookDomain, language)] as const);
+  return {
+    v: 1,
+    url: policy.url ?? '',
+    looks: Object.fromEntries(looks) as SharedSettings['looks'],
+    nameKey: toBase64Url(nameKey),
+    spoolKey: toBase64Url(spoolKey),
+    charactersMin: pdf.policy.chosenCharactersMin,
+    secondFactor: policy.secondFactor,
+    keepDays: policy.keepDays,
+    filesMax: policy.filesMax,
+    attachmentsBytesMax: policy.attachmentsMbMax * 1024 * 1024,
+    domains,
+  };
+}
+
+async function wayOf(
+  { name, host, port, fingerprint, secret, certificate, key }: NamedWebmailServer,
+  keys: Pick<KeysPort, 'openToken'>,
+): Promise<WebmailWay> {
+  const open = async (token: string): Promise<string> =>
+    Buffer.from(await keys.openToken({ purpose: 'server-password', token })).toString('utf8');
+  const identity = { certificate, key: await open(key) };
+  return { name, host, port, fingerprint, secret: await open(secret), identity };
+}

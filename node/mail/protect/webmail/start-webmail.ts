@@ -1,0 +1,53 @@
+/** What `protect` does for webmail: it tells `send` the servers, and takes what comes from them. */
+
+import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { type FinishOwnMail, ownMails } from '#node/mail/protect/answers/own-mails.ts';
+import { partnerSpool } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
+import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { Journal } from '#node/storage/trace/journal.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { noteObeyer } from './obey-note.ts';
+import { publishWebmail } from './publish-webmail.ts';
+import { takePosts } from './take-posts.ts';
+
+export interface WebmailNeeds {
+  readonly models: ReadModels;
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+  readonly keys: KeysPort;
+  readonly pdfKeys: PdfKeysPort;
+  readonly journal: Journal;
+  /** The last step of the gateway's own mails. */
+  readonly finish: FinishOwnMail;
+  readonly nowMs: () => number;
+}
+
+export async function startWebmail(
+  context: ProcessContext,
+  { models, ledger, keys, pdfKeys, journal, finish, nowMs }: WebmailNeeds,
+): Promise<RunningProcess> {
+  const { settings, layout, log } = context;
+  const stopPublishing = publishWebmail({ layout, models, keys, pdfKeys, log });
+  const spool = await partnerSpool(context, {
+    ...{ incoming: layout.webmailIncoming, spare: layout.webmailSpare },
+    lost: 'nothing from webmail',
+  });
+  const { node, hostname } = settings;
+  const copies = secondCopy(layout, node, log);
+  const write = ownMails({ layout, hostname, nowMs, finish });
+  const obey = noteObeyer({ ledger, journal, keys, models, write, hostname, node, nowMs });
+  const stopTaking = takePosts({
+    ...{ layout, models, keys, ledger, spool, obey, write, node, hostname, nowMs, log },
+    secondCopy: copies,
+  });
+  return {
+    async stop() {
+      stopPublishing();
+      await stopTaking();
+      await spool.close();
+      copies.close();
+    },
+  };
+}

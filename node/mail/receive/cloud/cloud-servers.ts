@@ -1,0 +1,89 @@
+/**
+ * The mail servers in clouds that may prove to be ours, as `protect` last told them in a file (node/mail/protect/cloud/).
+ *
+ * Looked at again at most every CHECK_MS. Without the file there are none; one that cannot be read changes nothing.
+ */
+import { readFileSync, statSync } from 'node:fs';
+import { BlockList, isIPv6 } from 'node:net';
+import { z } from 'zod';
+import { CLOUD_KINDS } from '#domain/mail/cloud/cloud-settings.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+
+const CHECK_MS = 250; // As for mail domains.
+
+const file = z.object({
+  v: z.literal(1),
+  servers: z.array(
+    z.object({
+      name: z.string(),
+      kind: z.enum(CLOUD_KINDS),
+      domains: z.array(z.string()),
+      tenantId: z.string().nullable(),
+      ranges: z.array(z.string()),
+      /** From here comes mail that the cloud itself could not verify. */
+      unverified: z.array(z.string()),
+      /** SHA-256 of the words that count, base64url. */
+      proofs: z.array(z.string()),
+      mailboxHost: z.object({ host: z.string(), port: z.number() }).nullable().default(null),
+    }),
+  ),
+});
+
+export interface CloudPeer {
+  readonly name: string;
+  readonly kind: z.infer<typeof file>['servers'][number]['kind'];
+  /** Mail domains whose mailboxes are there. */
+  readonly domains: ReadonlySet<string>;
+  readonly tenantId: string | null;
+  readonly proofs: readonly Buffer[];
+  /** Where mail for its domains is delivered; null while the mailer table decides that. */
+  readonly mailboxHost?: { readonly host: string; readonly port: number } | null;
+  readonly ranges: BlockList;
+  readonly unverified: BlockList;
+}
+
+/** Gives those that there are now; cheap. */
+export function cloudPeersFrom(path: string, log: Log): () => readonly CloudPeer[] {
+  let peers: readonly CloudPeer[] = [];
+  let version = '';
+  let checkedMs = Number.NEGATIVE_INFINITY;
+  return () => {
+    const nowMs = performance.now();
+    if (nowMs - checkedMs < CHECK_MS) return peers;
+    checkedMs = nowMs;
+    try {
+      const found = statSync(path, { throwIfNoEntry: false });
+      const stamp = found ? `${found.ino} ${found.mtimeMs} ${found.size}` : '';
+      if (stamp === version) return peers;
+      peers = found ? file.parse(JSON.parse(readFileSync(path, 'utf8'))).servers.map(peerOf) : [];
+      version = stamp;
+    } catch (error) {
+      log.error({ error: (error as Error).message }, 'mail servers in clouds not read');
+    }
+    return peers;
+  };
+}
+
+function peerOf(server: z.infer<typeof file>['servers'][number]): CloudPeer {
+  const { name, kind, domains, tenantId, ranges, unverified, proofs, mailboxHost } = server;
+  return {
+    name,
+    kind,
+    domains: new Set(domains),
+    tenantId,
+    mailboxHost,
+    proofs: proofs.map((digest) => Buffer.from(digest, 'base64url')),
+    ranges: listOf(ranges),
+    unverified: listOf(unverified),
+  };
+}
+
+function listOf(ranges: readonly string[]): BlockList {
+  const list = new BlockList();
+  for (const range of ranges) {
+    const [address = '', prefix] = range.split('/');
+    const family = isIPv6(address) ? 'ipv6' : 'ipv4';
+    list.addSubnet(address, Number(prefix ?? (family === 'ipv6' ? 128 : 32)), family);
+  }
+  return list;
+}

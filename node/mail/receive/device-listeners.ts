@@ -1,0 +1,11 @@
+/** The listeners of `receive.submission`: one with STARTTLS, one with TLS from the start. */
+import type { Settings } from '#node/platform/config/settings.ts';
+import type { ListenerSettings } from './server.ts';
+
+export function listenersForDevices({ receive: { submission } }: Settings): ListenerSettings[] {
+  if (!submission) return [];
+  const { address, peers, port, tlsPort } = submission;
+  const of = (name: string, at: number | 'none', isTls: boolean): ListenerSettings[] =>
+    at === 'none' ? [] : [{ name, address, port: at, peers, zone: 'outside', forDevices: true, isTls }];
+  return [...of('submission', port, false), ...of('submission-tls', tlsPort, true)];
+}

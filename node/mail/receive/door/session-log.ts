@@ -1,0 +1,46 @@
+/**
+ * What the operational log has about one session, where an operator wants it: how it went, or each command and reply.
+ *
+ * Never a password: of commands that are not known to be without one, only that they were there.
+ */
+import type { Log } from '#node/platform/runtime/log.ts';
+
+const SHOWN =
+  /^(?:HELO|EHLO|MAIL|RCPT|DATA|BDAT|RSET|NOOP|QUIT|VRFY|ETRN|STARTTLS|XCLIENT)(?: |$)|^AUTH [\w-]+(?= |$)/i;
+const CHARS_MAX = 500;
+
+export class SessionLog {
+  readonly #log: Log;
+  readonly #session: string;
+  readonly #hasCommands: boolean;
+  readonly #startedMs = performance.now();
+  #mails = 0;
+  #refused = 0;
+
+  constructor(log: Log, session: string, kind: 'sessions' | 'commands') {
+    this.#log = log;
+    this.#session = session;
+    this.#hasCommands = kind === 'commands';
+  }
+
+  command(line: Buffer): void {
+    if (!this.#hasCommands) return;
+    const said = line.toString('utf8').slice(0, CHARS_MAX);
+    const shown = SHOWN.exec(said)?.[0] ?? '';
+    const command = shown === '' ? '(not shown)' : /^AUTH/i.test(shown) ? shown : said;
+    this.#log.info({ session: this.#session, command }, 'smtp');
+  }
+
+  reply(code: number, text: string): void {
+    if (code >= 400) this.#refused += 1;
+    if (code === 250 && text.startsWith('Ok: queued as ')) this.#mails += 1;
+    if (this.#hasCommands) this.#log.info({ session: this.#session, reply: `${code} ${text}` }, 'smtp');
+  }
+
+  ended(facts: { readonly peerAddress: string; readonly listener: string; readonly helo: string }): void {
+    const { peerAddress: peer, listener, helo } = facts;
+    const seconds = Math.round((performance.now() - this.#startedMs) / 1000);
+    const told = { peer, listener, helo, mails: this.#mails, refused: this.#refused, seconds };
+    this.#log.info({ session: this.#session, ...told }, 'session ended');
+  }
+}

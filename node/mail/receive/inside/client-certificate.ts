@@ -1,0 +1,121 @@
+/**
+ * What a TLS client proves by its certificate: names, and who issued it. Whom that lets in is decided elsewhere.
+ *
+ * OpenSSL judges the chain during the handshake and ends no session for it. Here the authority at its top is found, since
+ * "valid" alone would be a certificate that anybody can buy. Public authorities issue no more certificates for clients
+ * (extended key usage), so that one for servers counts as well.
+ */
+import { X509Certificate } from 'node:crypto';
+import { getCACertificates, setDefaultCACertificates, TLSSocket } from 'node:tls';
+import type { ClientCertificate } from '#domain/formats/smtp/envelope.ts';
+import { sha256 } from '#node/platform/auth/scram.ts';
+
+const ISSUERS_MAX = 5;
+const MODULUS_BITS_MIN = 2048;
+const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
+const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
+
+interface Authority {
+  readonly certificate: X509Certificate;
+  /** `public`, or its fingerprint. */
+  readonly name: string;
+}
+
+/** By subject; read when the first client shows a certificate. */
+let authorities: Map<string, Authority[]> | null = null;
+/** Those that all the world trusts, as they were before ours came. */
+let publicOnes: readonly string[] | null = null;
+let ownOnes: readonly string[] = [];
+
+/**
+ * PEM of further authorities, for the handshakes of TLS contexts that are made from now on.
+ *
+ * They are Node's default ones from then on, since a context with a list of its own would name it to every client, and mail
+ * servers that are in no such list show nothing then.
+ */
+export function trustAuthorities(own: readonly string[]): void {
+  if (own.join() === ownOnes.join()) return;
+  publicOnes ??= getCACertificates('default');
+  setDefaultCACertificates([...publicOnes, ...own]);
+  ownOnes = own;
+  authorities = null;
+}
+
+/** Another value: the contexts of TLS are out of date. */
+export const trustedAuthorities = (): readonly string[] => ownOnes;
+
+/** Null: it showed none, or the connection has no TLS. */
+export function clientCertificateOf(socket: unknown): ClientCertificate | null {
+  if (!(socket instanceof TLSSocket)) return null;
+  const shown = socket.getPeerX509Certificate();
+  if (!shown) return null;
+  // Set by smtp-server from OpenSSL's verdict; a string, whatever the types say.
+  const problem = socket.authorized ? '' : String(socket.authorizationError ?? 'not verified');
+  const isProven = (problem === '' || problem === 'INVALID_PURPOSE') && isForTls(shown);
+  const nowMs = Date.now();
+  return {
+    sha256: plainHex(shown),
+    keySha256: sha256(shown.publicKey.export({ type: 'spki', format: 'der' })).toString('hex'),
+    isInTime: shown.validFromDate.getTime() <= nowMs && nowMs <= shown.validToDate.getTime(),
+    names: namesOf(shown),
+    issuer: shown.issuer.replaceAll('\n', ', '),
+    authority: isProven ? authorityOf(shown) : null,
+  };
+}
+
+const plainHex = ({ fingerprint256 }: X509Certificate): string =>
+  fingerprint256.replaceAll(':', '').toLowerCase();
+
+function isForTls({ keyUsage }: X509Certificate): boolean {
+  // Node's name for the extended key usages.
+  return keyUsage === undefined || keyUsage.includes(CLIENT_AUTH) || keyUsage.includes(SERVER_AUTH);
+}
+
+/** RFC 6125 §6.4.4: the common name counts only when there are no DNS names. Node puts odd ones, which could hold others, in quotes. */
+function namesOf({ subjectAltName = '', subject }: X509Certificate): string[] {
+  if (subjectAltName.includes('"')) return [];
+  const dns = [...subjectAltName.matchAll(/(?:^|, )DNS:([^,\s]+)/g)].map(([, name]) => name!);
+  const common = /^CN=([^\s"\\]+)$/m.exec(subject)?.[1];
+  return (dns.length === 0 && common ? [common] : dns).map((name) => name.toLowerCase());
+}
+
+/** Every step is signed, and by an authority. A known one is looked for first: clients also send older ways up. */
+function authorityOf(shown: X509Certificate): string | null {
+  authorities ??= bySubject();
+  let certificate = shown;
+  for (let step = 0; step <= ISSUERS_MAX; step += 1) {
+    const known = authorities.get(certificate.issuer) ?? [];
+    const found = known.find((authority) => isIssuedBy(certificate, authority.certificate));
+    if (found) return found.name;
+    const next = certificate.issuerCertificate;
+    if (!next || !isIssuedBy(certificate, next)) return null;
+    certificate = next;
+  }
+  return null;
+}
+
+const isIssuedBy = (certificate: X509Certificate, issuer: X509Certificate): boolean =>
+  issuer.ca &&
+  certificate.checkIssued(issuer) &&
+  certificate.verify(issuer.publicKey) &&
+  hasStrongKey(certificate) &&
+  hasStrongKey(issuer) &&
+  !/md[245]|sha1(?!\d)/i.test(certificate.signatureAlgorithm ?? '');
+
+/** OpenSSL's own limits are off on listeners that accept old TLS versions. */
+function hasStrongKey({ publicKey }: X509Certificate): boolean {
+  const { modulusLength = MODULUS_BITS_MIN, namedCurve = '' } = publicKey.asymmetricKeyDetails ?? {};
+  return modulusLength >= MODULUS_BITS_MIN && !/\D1\d\d/.test(namedCurve); // Curves below 200 bits.
+}
+
+function bySubject(): Map<string, Authority[]> {
+  const found = new Map<string, Authority[]>();
+  const add = (pem: string, name: string | null): void => {
+    const certificate = new X509Certificate(pem);
+    const same = found.get(certificate.subject) ?? [];
+    found.set(certificate.subject, [...same, { certificate, name: name ?? plainHex(certificate) }]);
+  };
+  for (const pem of ownOnes) add(pem, null); // First: an operator named them.
+  for (const pem of publicOnes ?? getCACertificates('default')) add(pem, 'public');
+  return found;
+}

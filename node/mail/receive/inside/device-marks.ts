@@ -1,0 +1,98 @@
+/**
+ * When each device brought a mail last, and whom the doors for devices turned away: for the page, in a file beside the trace.
+ *
+ * A name that nobody has is not kept: people type their password there.
+ */
+import { writeFileSync } from 'node:fs';
+import { z } from 'zod';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+
+const WRITE_MS = 2000;
+const REFUSED_MAX = 50;
+
+const why = z.enum([
+  'password',
+  'elsewhere',
+  'ended',
+  'locked',
+  'no-sign-in',
+  'no-tls',
+  'old-tls',
+  'no-trust',
+  'sender',
+  'limit',
+]);
+export type WhyRefused = z.infer<typeof why>;
+
+const deviceMarksSchema = z.object({
+  v: z.literal(1),
+  devices: z.record(z.string(), z.object({ atMs: z.number(), peer: z.string(), by: z.string() })),
+  /** The newest last; one for each peer and reason. */
+  refused: z.array(
+    z.object({
+      atMs: z.number(),
+      peer: z.string(),
+      device: z.string().nullable(),
+      why,
+      detail: z.string(),
+      count: z.number(),
+    }),
+  ),
+});
+export type DeviceMarks = z.infer<typeof deviceMarksSchema>;
+
+/** Null: there are none, or the file was cut off. */
+export function marksIn(text: string | null): DeviceMarks | null {
+  try {
+    return text === null ? null : deviceMarksSchema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}
+
+export interface MarkDevices {
+  /** Where it was let in last; null: nowhere yet. */
+  lastPeer(device: string): string | null;
+  brought(device: string, peer: string, by: string): void;
+  refused(refused: { peer: string; device: string | null; why: WhyRefused; detail: string }): void;
+  close(): void;
+}
+
+export function markDevices(path: string, log: Log): MarkDevices {
+  const marks = marksIn(readTextIfThere(path)) ?? { v: 1, devices: {}, refused: [] };
+  let timer: NodeJS.Timeout | null = null;
+  const write = (): void => {
+    timer = null;
+    try {
+      writeFileSync(path, JSON.stringify(marks));
+    } catch (error) {
+      log.error({ error: (error as Error).message }, 'state of the devices not written');
+    }
+  };
+  const changed = (): void => {
+    timer ??= setTimeout(write, WRITE_MS);
+  };
+  return {
+    lastPeer: (device) => marks.devices[device]?.peer ?? null,
+    brought(device, peer, by) {
+      marks.devices[device] = { atMs: Date.now(), peer, by };
+      changed();
+    },
+    refused(one) {
+      const at = marks.refused.findIndex(({ peer, device, why: because }) => {
+        return peer === one.peer && device === one.device && because === one.why;
+      });
+      const [before] = at === -1 ? [] : marks.refused.splice(at, 1);
+      // Once: a device that was not told of its new password tries for weeks.
+      if (!before) log.warn(one, 'device turned away');
+      marks.refused.push({ ...one, atMs: Date.now(), count: (before?.count ?? 0) + 1 });
+      if (marks.refused.length > REFUSED_MAX) marks.refused.shift();
+      changed();
+    },
+    close() {
+      if (timer) clearTimeout(timer);
+      if (timer) write();
+    },
+  };
+}

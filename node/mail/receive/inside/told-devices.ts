@@ -1,0 +1,121 @@
+/** Devices that prove that they are inside, as `protect` last told them in a file (node/mail/protect/tell-devices.ts). */
+import { z } from 'zod';
+import type { ClientCertificate } from '#domain/formats/smtp/envelope.ts';
+import { compilePatterns, type Matcher } from '#domain/policy/pattern.ts';
+import { type PeerMatcher, peersIn } from '#node/platform/auth/peer-list.ts';
+import { readVerifier, type ScramVerifier } from '#node/platform/auth/scram.ts';
+import { isRange } from '#node/platform/config/written-settings.ts';
+import { toldFile } from '#node/platform/files/told-file.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { trustAuthorities } from './client-certificate.ts';
+
+const certificate = z.union([
+  z.object({ by: z.literal('fingerprint'), sha256: z.string() }),
+  /** `authority`: `public`, or the SHA-256 of one of `authorities`. */
+  z.object({ by: z.literal('name'), name: z.string(), authority: z.string() }),
+]);
+
+const devicesFile = z.object({
+  v: z.literal(1),
+  devices: z.array(
+    z.object({
+      name: z.string(),
+      senders: z.array(z.string()),
+      peers: z.array(z.string()),
+      byAddress: z.boolean(),
+      mailsPerHour: z.number().nullable(),
+      endsAtMs: z.number().nullable(),
+      passwords: z.array(z.object({ verifier: z.string(), untilMs: z.number().nullable() })),
+      certificates: z.array(certificate),
+    }),
+  ),
+  /** PEM, beside those that all the world trusts. */
+  authorities: z.array(z.string()),
+});
+
+export type DevicesFile = z.infer<typeof devicesFile>;
+
+export interface ToldDevice {
+  readonly name: string;
+  readonly mayWriteAs: Matcher;
+  readonly isAllowedFrom: PeerMatcher;
+  readonly byAddress: boolean;
+  readonly mailsPerHour: number | null;
+  readonly endsAtMs: number | null;
+  readonly passwords: readonly { readonly verifier: ScramVerifier; readonly untilMs: number | null }[];
+  readonly certificates: readonly z.infer<typeof certificate>[];
+}
+
+/** The passwords that count now. */
+export const counting = ({ passwords }: ToldDevice): ScramVerifier[] =>
+  passwords.filter(({ untilMs }) => untilMs === null || Date.now() < untilMs).map(({ verifier }) => verifier);
+
+export interface ToldDevices {
+  /** Null: there is none of this name now, or not from this peer. */
+  named(name: string, peer: string): ToldDevice | null;
+  /** For the operator: what keeps it away, if it is not its password. */
+  whyNot(name: string, peer: string): { device?: ToldDevice; why: 'elsewhere' | 'ended' | 'password' };
+  withCertificate(shown: ClientCertificate, peer: string): ToldDevice | null;
+  withAddress(peer: string): ToldDevice | null;
+  /** Some device proves itself by a certificate. */
+  wantCertificates(): boolean;
+}
+
+interface Told {
+  readonly devices: ReadonlyMap<string, ToldDevice>;
+  readonly withCertificates: readonly ToldDevice[];
+  readonly withAddresses: readonly ToldDevice[];
+}
+
+const NOBODY: Told = { devices: new Map(), withCertificates: [], withAddresses: [] };
+
+export function toldDevices(path: string, log: Log): ToldDevices {
+  const file = toldFile(path, read, log);
+  const current = (): Told => file() ?? NOBODY;
+  const hasEnded = ({ endsAtMs }: ToldDevice): boolean => endsAtMs !== null && Date.now() >= endsAtMs;
+  const isThere = (device: ToldDevice, peer: string): boolean =>
+    device.isAllowedFrom(peer) && !hasEnded(device);
+  return {
+    named(name, peer) {
+      const device = current().devices.get(name.toLowerCase());
+      return device && isThere(device, peer) ? device : null;
+    },
+    whyNot(name, peer) {
+      const device = current().devices.get(name.toLowerCase());
+      if (!device) return { why: 'password' };
+      if (hasEnded(device)) return { device, why: 'ended' };
+      return { device, why: device.isAllowedFrom(peer) ? 'password' : 'elsewhere' };
+    },
+    withCertificate: (shown, peer) =>
+      current().withCertificates.find((device) => isThere(device, peer) && isProvenBy(device, shown)) ?? null,
+    withAddress: (peer) => current().withAddresses.find((device) => isThere(device, peer)) ?? null,
+    wantCertificates: () => current().withCertificates.length > 0,
+  };
+}
+
+/** A fingerprint needs no authority; the end of a certificate counts all the same. */
+const isProvenBy = ({ certificates }: ToldDevice, shown: ClientCertificate): boolean =>
+  certificates.some((one) =>
+    one.by === 'fingerprint'
+      ? shown.isInTime && (one.sha256 === shown.sha256 || one.sha256 === shown.keySha256)
+      : one.authority === shown.authority && shown.names.includes(one.name),
+  );
+
+function read(text: string): Told {
+  const { devices, authorities } = devicesFile.parse(JSON.parse(text));
+  trustAuthorities(authorities);
+  const all = devices.map(
+    ({ senders, peers, passwords, ...device }): ToldDevice => ({
+      ...device,
+      mayWriteAs: compilePatterns(senders, 'address'),
+      // One that is none holds nobody, and stops no other device.
+      isAllowedFrom: peers.length === 0 ? () => true : peersIn(peers.filter(isRange)),
+      passwords: passwords.map(({ verifier, untilMs }) => ({ verifier: readVerifier(verifier), untilMs })),
+    }),
+  );
+  return {
+    devices: new Map(all.map((device) => [device.name, device])),
+    withCertificates: all.filter(({ certificates }) => certificates.length > 0),
+    withAddresses: all.filter(({ byAddress }) => byAddress),
+  };
+}

@@ -1,0 +1,94 @@
+/**
+ * Turns a bare CR or LF in a message into CRLF. The end of the message is found first (body-reader.ts, or the BDAT count), and
+ * `send` dot-stuffs the result, so no repaired line end can start a second message.
+ *
+ * As in Postfix, any number of CRs before an LF is one line end.
+ */
+import { bufferOver } from '#domain/formats/mime/text.ts';
+import { HeaderEnd } from './trace-fields.ts';
+
+const CR = 0x0d;
+const LF = 0x0a;
+const CR_RUN_MAX = 1000;
+const BINARY_LABEL = /content-transfer-encoding:\s*binary/i;
+const LABEL_BYTES_MAX = 64;
+
+/**
+ * - `all`: every line end; for devices, whose firmware nobody can change.
+ * - `unambiguous`: not a bare CR in the header, which may or may not end a field, and nothing in a message with a part that is
+ *   labelled binary, where the bytes may be content.
+ * - `body`: the same, and nothing in the header, because its fields prove whose message it is.
+ */
+export type RepairScope = 'all' | 'unambiguous' | 'body';
+
+/** One instance for each message; it sees the pieces in order. */
+export class LineEndRepair {
+  readonly #scope: RepairScope;
+  readonly #headerEnd = new HeaderEnd();
+  /** Offsets count the repaired bytes. */
+  #bytes = 0;
+  #headerBytes = Number.POSITIVE_INFINITY;
+  #firstBare = Number.POSITIVE_INFINITY;
+  #firstBareCr = Number.POSITIVE_INFINITY;
+  /** Length of the run of CRs at the end of the input. Only its first CR has been passed on. */
+  #crs = 0;
+  #tail = '';
+  #hasBinaryPart = false;
+
+  constructor(scope: RepairScope) {
+    this.#scope = scope;
+  }
+
+  /** `hasBareLineEnd`: in this piece or an earlier one. Returns null if the message must be rejected. */
+  repair(piece: Uint8Array, hasBareLineEnd: boolean): Uint8Array | null {
+    if (!hasBareLineEnd) this.#crs = piece.at(-1) === CR ? 1 : 0;
+    const repaired = hasBareLineEnd ? this.#rewrite(piece) : piece;
+    if (repaired === null || this.#scope === 'all') return repaired;
+    if (this.#headerBytes === Number.POSITIVE_INFINITY) {
+      const end = this.#headerEnd.find(repaired);
+      if (end !== -1) this.#headerBytes = end + 2;
+    }
+    this.#bytes += repaired.length;
+    this.#findBinaryLabel(bufferOver(repaired));
+    const forbidden = this.#scope === 'body' ? this.#firstBare : this.#firstBareCr;
+    return forbidden < this.#headerBytes || (hasBareLineEnd && this.#hasBinaryPart) ? null : repaired;
+  }
+
+  /** The bytes that complete a message whose last byte is a CR. */
+  finish(): Uint8Array | null {
+    return this.#crs === 0 ? new Uint8Array() : this.repair(Uint8Array.of(LF), true);
+  }
+
+  #rewrite(piece: Uint8Array): Uint8Array | null {
+    const out = Buffer.allocUnsafe(2 * (piece.length + this.#crs));
+    let length = 0;
+    let crs = this.#crs;
+    for (const byte of piece) {
+      if (byte === CR) {
+        if (crs === 0) out[length++] = CR;
+        crs += 1;
+        if (crs > CR_RUN_MAX) return null;
+        continue;
+      }
+      if (crs !== (byte === LF ? 1 : 0)) this.#firstBare = Math.min(this.#firstBare, this.#bytes + length);
+      if (byte === LF && crs === 0) out[length++] = CR;
+      else if (byte !== LF && crs > 0) {
+        this.#firstBareCr = Math.min(this.#firstBareCr, this.#bytes + length);
+        length += out.write(`\n${'\r\n'.repeat(crs - 1)}`, length, 'latin1');
+      }
+      out[length++] = byte;
+      crs = 0;
+    }
+    this.#crs = crs;
+    return out.subarray(0, length);
+  }
+
+  #findBinaryLabel(piece: Buffer): void {
+    if (this.#hasBinaryPart) return;
+    const mayHaveLabel = piece.includes('inary') || piece.includes('INARY');
+    const text = piece.toString('latin1', 0, mayHaveLabel ? piece.length : LABEL_BYTES_MAX);
+    this.#hasBinaryPart = BINARY_LABEL.test(this.#tail + text);
+    const end = piece.toString('latin1', Math.max(0, piece.length - LABEL_BYTES_MAX));
+    this.#tail = (this.#tail + end).slice(-LABEL_BYTES_MAX);
+  }
+}

@@ -1,0 +1,190 @@
+/**
+ * One mail while its octets come in: checks it, puts our fields in front, hands it to the spool.
+ *
+ * What is wrong is remembered and told at the end of the message; its octets are dropped from then on. `finish` never
+ * rejects: its reply is 250 only when the mail is on stable storage.
+ */
+
+import { inspect } from '#domain/formats/mime/findings.ts';
+import { HEADER_BYTES_MAX, HEADER_FIELDS_MAX } from '#domain/formats/mime/header.ts';
+import { bufferOver } from '#domain/formats/mime/text.ts';
+import type { Envelope, SessionFacts, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import type { IncomingMail } from '#node/storage/spool/incoming-mail.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+import { SpoolError } from '#node/storage/spool/spool-writer.ts';
+import type { CloudConnection } from './cloud/cloud-connection.ts';
+import { proveCloudMail } from './cloud/cloud-proof.ts';
+import type { ReceiveContext } from './context.ts';
+import type { MessageSink } from './message-sink.ts';
+import { REPLIES, type Reply } from './replies.ts';
+import { HeaderEnd, makeFields, readHeader } from './trace-fields.ts';
+
+const OWN_FIELDS_MAX = 4; // Received, Message-ID, Date, From.
+const CLOUD_SLACK_BYTES = 600; // A server's name and two marks.
+const HEADER_SLACK_BYTES = 256; // Digits of the size, a made Message-ID.
+
+/** Sees the header, up to its last line end, before the mail is stored; a reply refuses the mail. */
+export type HeaderJudge = (header: Buffer) => Reply | null;
+
+/** What the message belongs to. */
+export interface ClosedTransaction {
+  readonly envelope: Envelope;
+  readonly session: SessionFacts;
+  readonly headerJudge: HeaderJudge | null;
+  /** It comes from a cloud. `isProvisional`: some recipients are elsewhere. */
+  readonly cloud?: { readonly connection: CloudConnection; readonly isProvisional: boolean };
+}
+
+export class MailIntake implements MessageSink {
+  readonly spoolId: string;
+  readonly #context: ReceiveContext;
+  #transaction: ClosedTransaction;
+  readonly #mail: IncomingMail;
+  /** What came before the end of the header; null behind it. */
+  #head: Uint8Array[] | null = [];
+  #headBytes = 0;
+  readonly #headerEnd = new HeaderEnd();
+  #sizeBytes = 0;
+  #messageIdMade: string | null = null;
+  #refusal: Reply | null = null;
+
+  constructor(context: ReceiveContext, transaction: ClosedTransaction) {
+    this.#context = context;
+    this.#transaction = transaction;
+    const { node, epoch } = context.secondCopy.naming();
+    this.spoolId = newSpoolId(node, epoch, transaction.session.receivedAtMs);
+    const draft = this.#header(Number.MAX_SAFE_INTEGER, transaction.session.receivedAtMs);
+    const headerBytes = Buffer.byteLength(JSON.stringify(draft)) + HEADER_SLACK_BYTES + this.spoolId.length;
+    const { hostname } = context.settings;
+    const cloudBytes = transaction.cloud ? CLOUD_SLACK_BYTES : 0;
+    this.#mail = context.spool.incoming(this.spoolId, headerBytes + hostname.length + cloudBytes);
+  }
+
+  /** As far as it is known; the header of a mail from a cloud says whose it is. */
+  get session(): SessionFacts {
+    return this.#transaction.session;
+  }
+
+  /** Octets received, without our own fields. */
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  get isRefused(): boolean {
+    return this.#refusal !== null;
+  }
+
+  /** False: another gateway may have taken over the mails that are named like this one. */
+  get isCurrent(): boolean {
+    const { node, epoch } = this.#context.secondCopy.naming();
+    return this.spoolId.startsWith(`${node}.${epoch}.`);
+  }
+
+  /** A promise asks to wait with the next piece; it never rejects. */
+  push(piece: Uint8Array): Promise<void> | undefined {
+    this.#sizeBytes += piece.length;
+    if (this.#refusal !== null) return undefined;
+    if (this.#sizeBytes > this.#context.settings.receive.sizeBytesMax) return this.refuse(REPLIES.tooBig);
+    if (this.#head === null) return this.#mail.push(piece);
+    this.#head.push(piece);
+    this.#headBytes += piece.length;
+    const end = this.#headerEnd.find(piece);
+    if (end === -1 && this.#headBytes <= HEADER_BYTES_MAX) return undefined;
+    if (end === -1 || end > HEADER_BYTES_MAX) return this.refuse(REPLIES.headerTooLong);
+    return this.#begin(this.#head.length === 1 ? bufferOver(piece) : Buffer.concat(this.#head), end);
+  }
+
+  /** The first refusal stands. Releases what the mail holds. */
+  refuse(reply: Reply): undefined {
+    if (this.#refusal !== null) return;
+    this.#refusal = reply;
+    this.#head = null;
+    this.#mail.abort();
+  }
+
+  /** The message has ended. */
+  async finish(): Promise<Reply> {
+    if (this.#refusal === null && this.#head !== null) {
+      const head = Buffer.concat(this.#head);
+      await this.#begin(head, head.length); // A mail without a body.
+    }
+    if (this.#refusal !== null) return this.#refusal;
+    const header = this.#header(this.#mail.sizeBytes, Date.now());
+    try {
+      const beside = this.#context.secondCopy.whileSpooling(this.spoolId);
+      await this.#context.spool.commit(this.#mail, header, beside);
+    } catch (error) {
+      if (!(error instanceof SpoolError)) throw error;
+      this.#context.log.error(
+        { spoolId: this.spoolId, code: error.code, error: error.message },
+        'not spooled',
+      );
+      if (error.code === 'not-copied') return REPLIES.notCopied;
+      return error.code === 'spool-full' ? REPLIES.storageFull : REPLIES.localError;
+    }
+    return { code: 250, status: '2.0.0', text: `Ok: queued as ${this.spoolId}` };
+  }
+
+  /** The session ended within the message. */
+  abort(): void {
+    this.refuse(REPLIES.localError);
+  }
+
+  #begin(head: Buffer, end: number): Promise<void> | undefined {
+    const facts = readHeader(head.subarray(0, end));
+    const { settings } = this.#context;
+    if (facts.receivedLines > settings.receive.receivedLinesMax) return this.refuse(REPLIES.loop);
+    if (facts.fields > HEADER_FIELDS_MAX - OWN_FIELDS_MAX) return this.refuse(REPLIES.tooManyFields);
+    const refused = this.#transaction.headerJudge?.(head.subarray(0, end)) ?? null;
+    if (refused !== null) return this.refuse(refused);
+    // Only the content of parts may be binary (RFC 3030 §3): in the header such a line end would hide or show a field.
+    if (this.#transaction.envelope.body === 'BINARYMIME') {
+      const { hasBareLineEnd, hasNul } = inspect([head.subarray(0, end)]);
+      if (hasBareLineEnd || hasNul) return this.refuse(REPLIES.bareLineEnds);
+    }
+    const proven = this.#proveCloud(head, end);
+    if (proven === null) return undefined;
+    const { envelope, session } = this.#transaction;
+    const made = makeFields(facts, settings.hostname, this.spoolId, envelope, session);
+    this.#messageIdMade = made.messageIdMade;
+    this.#head = null;
+    this.#mail.push(made.bytes);
+    return this.#mail.push(proven);
+  }
+
+  /** The beginning of the mail, as it is to be kept; null: refused. */
+  #proveCloud(head: Buffer, end: number): Buffer | null {
+    const { cloud, session, envelope } = this.#transaction;
+    if (!cloud) return head;
+    const { origin, header, isLoop } = proveCloudMail(
+      head.subarray(0, end),
+      cloud.connection,
+      this.#context.settings.hostname,
+    );
+    if (isLoop) this.refuse(REPLIES.loop);
+    else if (cloud.isProvisional && origin === null) this.refuse(REPLIES.relayDenied);
+    if (this.#refusal !== null) return null;
+    if (origin !== null) {
+      const { recipients } = this.#context;
+      const isOurs = ({ address }: { readonly address: string }): boolean =>
+        recipients.isOurs(address.slice(address.lastIndexOf('@') + 1)) === true;
+      // What strangers write is opened and cleaned for our people, even if it goes to others as well.
+      const isInside = origin.by === 'tenant' || !envelope.recipients.some(isOurs);
+      const zone = isInside ? ('inside' as const) : ('outside' as const);
+      this.#transaction = { ...this.#transaction, session: { ...session, zone, cloud: origin } };
+    }
+    return header.length === end ? head : Buffer.concat([header, head.subarray(end)]);
+  }
+
+  #header(sizeBytes: number, receivedAtMs: number): SpoolHeader {
+    const { envelope, session } = this.#transaction;
+    return {
+      v: 1,
+      spoolId: this.spoolId,
+      envelope,
+      session: { ...session, receivedAtMs },
+      sizeBytes,
+      messageIdMade: this.#messageIdMade,
+    };
+  }
+}

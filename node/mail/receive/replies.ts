@@ -1,0 +1,75 @@
+/**
+ * What `receive` answers: one row a reply, code and enhanced status code together (RFC 5321 §4.2, RFC 3463, RFC 2034).
+ *
+ * Texts go to strangers: they name no policy, key, path or setting.
+ */
+import { HEADER_BYTES_MAX, HEADER_FIELDS_MAX } from '#domain/formats/mime/header.ts';
+
+export interface Reply {
+  readonly code: number;
+  /** RFC 3463. */
+  readonly status: string;
+  readonly text: string;
+}
+
+const reply = (code: number, status: string, text: string): Reply => ({ code, status, text });
+
+export const REPLIES = {
+  senderOk: reply(250, '2.1.0', 'Sender ok'),
+  recipientOk: reply(250, '2.1.5', 'Recipient ok'),
+
+  stopping: reply(421, '4.3.2', 'Service closing, try again later'),
+  notAccepting: reply(421, '4.3.2', 'System not accepting messages'),
+  idle: reply(421, '4.4.2', 'Timeout, closing connection'),
+  tooManyConnections: reply(421, '4.7.0', 'Too many connections, try again later'),
+  tooManyErrors: reply(421, '4.7.0', 'Too many errors'),
+  oneMessageOnly: reply(421, '4.5.2', 'One message per connection unless lines end with CR LF'),
+  pipelined: reply(554, '5.5.0', 'SMTP protocol synchronization'),
+  peerRefused: reply(554, '5.7.1', 'Access denied'),
+  bareLineFeed: reply(521, '5.5.2', 'Lines end with CR LF'),
+
+  signedIn: reply(235, '2.7.0', 'Authentication successful'),
+  signInLater: reply(454, '4.7.0', 'Authentication not possible now, try again later'),
+  signInGivenUp: reply(501, '5.7.0', 'Authentication cancelled'),
+  signedInAlready: reply(503, '5.5.1', 'No authentication now'),
+  unknownMechanism: reply(504, '5.5.4', 'Unrecognized authentication type'),
+  signInFirst: reply(530, '5.7.0', 'Authentication required'),
+  wrongPassword: reply(535, '5.7.8', 'Authentication credentials invalid'),
+  tlsFirst: reply(538, '5.7.11', 'Encryption required for authentication'),
+  notYourSender: reply(550, '5.7.1', 'Sender address not allowed for this account'),
+  tooManyMails: reply(450, '4.7.1', 'Too many messages, try again later'),
+
+  queueStarted: reply(250, '2.0.0', 'OK, queuing started'),
+  queueEmpty: reply(251, '2.0.0', 'OK, no messages waiting'),
+  queueWaiting: reply(253, '2.0.0', 'OK, pending messages started'),
+  queueNotStarted: reply(458, '4.3.0', 'Unable to queue messages'),
+  queueNotAllowed: reply(459, '4.7.1', 'Node not allowed'),
+
+  localError: reply(451, '4.3.0', 'Local error, try again later'),
+  notKnownYet: reply(451, '4.3.2', 'This gateway is not up to date yet, try again later'),
+  notCopied: reply(451, '4.4.0', 'Message could not be stored safely, try again later'),
+  storageFull: reply(452, '4.3.1', 'Insufficient system storage, try again later'),
+  tooManyRecipients: reply(452, '4.5.3', 'Too many recipients'),
+
+  lineTooLong: reply(500, '5.5.2', 'Line too long'),
+  controlCharacter: reply(500, '5.5.2', 'Control character in command'),
+  syntax: reply(501, '5.5.4', 'Syntax error in parameters'),
+  heloFirst: reply(503, '5.5.1', 'Send HELO or EHLO first'),
+  mailFirst: reply(503, '5.5.1', 'Send MAIL first'),
+  nestedMail: reply(503, '5.5.1', 'Sender already given'),
+  recipientFirst: reply(503, '5.5.1', 'No valid recipients'),
+  messageBegun: reply(503, '5.5.1', 'Message has begun'),
+  otherTransaction: reply(554, '5.5.0', 'Another message was received in this transaction'),
+  binaryByData: reply(503, '5.5.1', 'Binary content needs BDAT'),
+  senderSyntax: reply(501, '5.1.7', 'Bad sender address syntax'),
+  recipientSyntax: reply(501, '5.1.3', 'Bad recipient address syntax'),
+  utf8NotDeclared: reply(553, '5.6.7', 'Address needs SMTPUTF8'),
+  unknownParameter: reply(555, '5.5.4', 'Parameter not recognized'),
+  noSuchRecipient: reply(550, '5.1.1', 'Recipient does not exist here'),
+  relayDenied: reply(550, '5.7.1', 'Recipient is not handled here'),
+  tooBig: reply(552, '5.3.4', 'Message too big'),
+  bareLineEnds: reply(550, '5.6.0', 'Lines of a message end with CR LF'),
+  headerTooLong: reply(550, '5.6.0', `Header longer than ${HEADER_BYTES_MAX} octets`),
+  tooManyFields: reply(550, '5.6.0', `More than ${HEADER_FIELDS_MAX} header fields`),
+  loop: reply(554, '5.4.6', 'Routing loop detected'),
+} as const satisfies Record<string, Reply>;

@@ -1,0 +1,213 @@
+/**
+ * One listener: who may connect, how many at once, and with which certificate.
+ */
+import { constants } from 'node:crypto';
+import type { Socket } from 'node:net';
+import { createSecureContext, type TLSSocket } from 'node:tls';
+import { SMTPServer } from 'smtp-server';
+import type { SMTPConnectionOptions } from 'smtp-server/lib/smtp-connection.js';
+import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
+import { type PeerMatcher, peersIn } from '#node/platform/auth/peer-list.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import type { ReceiveContext } from './context.ts';
+import { connectionRefusal, traceConnection } from './door-judge.ts';
+import { DoorSession, type Entrance } from './door-session.ts';
+import { trustedAuthorities } from './inside/client-certificate.ts';
+import { tellTlsProblem } from './inside/tls-problem.ts';
+import { REPLIES, type Reply } from './replies.ts';
+import type { ReceiveSession } from './session.ts';
+
+export type ListenerSettings = Settings['receive']['listeners'][number] & {
+  readonly forDevices?: boolean;
+  /** TLS from the start, without STARTTLS. */
+  readonly isTls?: boolean;
+};
+
+const REFUSED_LINGER_MS = 2000; // For a refused peer to read why.
+const AEAD_CIPHERS =
+  'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:ECDHE+AESGCM:ECDHE+CHACHA20:DHE+AESGCM';
+/** For listeners that take passwords. */
+const STRICT_TLS = { minVersion: 'TLSv1.2', ciphers: AEAD_CIPHERS } as const;
+/** RFC 7435 §3: a client whose handshake fails sends unencrypted, so older TLS is accepted. The best suites come first. */
+const OPPORTUNISTIC_TLS = {
+  minVersion: 'TLSv1',
+  ciphers: `${AEAD_CIPHERS}:ECDHE+AES:DHE+AES:RSA+AESGCM:RSA+AES:!aNULL:!PSK:!AESCCM:@SECLEVEL=0`,
+} as const;
+
+/** Connections of all listeners by peer address. */
+export class PeerCounts {
+  #total = 0;
+  readonly #byPeer = new Map<string, number>();
+
+  get total(): number {
+    return this.#total;
+  }
+
+  of(peer: string): number {
+    return this.#byPeer.get(peer) ?? 0;
+  }
+
+  add(peer: string, by: 1 | -1): void {
+    this.#total += by;
+    const count = this.of(peer) + by;
+    if (count === 0) this.#byPeer.delete(peer);
+    else this.#byPeer.set(peer, count);
+  }
+}
+
+export class ReceiveServer extends SMTPServer {
+  readonly #context: ReceiveContext;
+  readonly #listener: ListenerSettings;
+  readonly #peers: PeerCounts;
+  #trusted = trustedAuthorities();
+  readonly #isAllowed: PeerMatcher;
+
+  constructor(
+    listener: ListenerSettings,
+    certificate: ServerCertificate | null,
+    context: ReceiveContext,
+    peers: PeerCounts,
+  ) {
+    super({
+      name: context.settings.hostname,
+      logger: false,
+      disableReverseLookup: true,
+      hideENHANCEDSTATUSCODES: false,
+      hideDSN: false,
+      disabledCommands: [
+        ...(listener.forDevices ? [] : ['AUTH']),
+        'XCLIENT',
+        'XFORWARD',
+        'WIZ',
+        'SHELL',
+        'KILL',
+        ...(certificate ? [] : ['STARTTLS']),
+      ],
+      socketTimeout: context.settings.receive.idleTimeoutMs,
+      onConnect: (_session, ready) => ready(),
+      secure: listener.isTls ?? false,
+      authOptional: true, // The session itself says to whom it is not.
+      maxClients: context.settings.receive.connectionsMax, // Of handshakes under way.
+      rejectUnauthorized: false, // A certificate that proves nothing is no reason to refuse mail.
+      ...certificate,
+    });
+    this.#context = context;
+    this.#listener = listener;
+    this.#peers = peers;
+    this.#isAllowed = listener.peers.length === 0 ? () => true : peersIn(listener.peers);
+    this.on('error', (error) => {
+      context.log.debug({ error: error.message }, 'session error');
+      if (listener.forDevices) tellTlsProblem(error, context.inside.marks);
+    });
+  }
+
+  /** Called by smtp-server's constructor, where it would bring its own key, which all the world knows. */
+  override updateSecureContext(): void {
+    this.secureContext = new Map();
+    const { key, cert, requestCert } = this.options;
+    if (!key || !cert) return;
+    const context = createSecureContext({
+      // A session that is taken up again has no certificates but the client's own, so that nobody could judge it.
+      ...(requestCert && { secureOptions: constants.SSL_OP_NO_TICKET }),
+      key,
+      cert,
+      ...(this.options.disabledCommands?.includes('AUTH') ? OPPORTUNISTIC_TLS : STRICT_TLS),
+      dhparam: 'auto',
+      honorCipherOrder: true,
+    });
+    this.secureContext.set('*', context);
+  }
+
+  /** For sessions that begin from now on; the first one makes STARTTLS offered. */
+  useCertificate({ key, cert }: ServerCertificate): void {
+    Object.assign(this.options, { key, cert });
+    this.updateSecureContext();
+    const { disabledCommands = [] } = this.options;
+    this.options.disabledCommands = disabledCommands.filter((command) => command !== 'STARTTLS');
+  }
+
+  override connect(socket: Socket | TLSSocket, options?: SMTPConnectionOptions | null): void {
+    this.#askForCertificates();
+    const peer = peerOf(socket);
+    const visit = { peer, listener: this.#listener.name, ...localEnd(socket) };
+    const refusal = this.#refusalFor(peer) ?? connectionRefusal(this.#context, visit);
+    if (!this.#isAllowed(peer))
+      traceConnection(this.#context, visit, REPLIES.peerRefused, 'sealgate.yaml: peers of this listener');
+    if (refusal !== null) {
+      refuse(socket, refusal);
+      return;
+    }
+    let counted = peer;
+    this.#peers.add(peer, 1);
+    const entrance: Entrance = {
+      visit,
+      isNamedPeer: (address) => this.#listener.peers.length > 0 && this.#isAllowed(address),
+      countAs: (other) => {
+        this.#peers.add(counted, -1);
+        this.#peers.add(other, 1);
+        counted = other;
+        return this.#peers.of(other) <= this.#context.settings.receive.connectionsPerPeerMax;
+      },
+      // The session tells it: STARTTLS takes all listeners off the socket.
+      left: () => this.#peers.add(counted, -1),
+    };
+    this.options.socketTimeout = this.#context.settings.receive.idleTimeoutMs;
+    const listener = { ...this.#listener, offersTls: this.secureContext.has('*') };
+    const session = new DoorSession(this, socket, options, this.#context, listener, entrance);
+    this.connections.add(session);
+    session.on('error', (error) => this._onError(error));
+    session.init();
+  }
+
+  /** Before the handshake of a listener with TLS from the start; whoever may not connect gets none. */
+  override _acceptSocket(socket: Socket, handshake: boolean): (() => void) | false {
+    if (handshake) {
+      this.#askForCertificates();
+      if (this.#refusalFor(peerOf(socket)) !== null) {
+        socket.on('error', () => {}).destroy();
+        return false;
+      }
+    }
+    return super._acceptSocket(socket, handshake);
+  }
+
+  /** Of the handshakes that begin from now on. */
+  #askForCertificates(): void {
+    const asks = this.#listener.asksCertificate ?? this.#context.wantsCertificates();
+    const trusted = trustedAuthorities();
+    if (asks === (this.options.requestCert ?? false) && trusted === this.#trusted) return;
+    this.options.requestCert = asks;
+    this.#trusted = trusted;
+    this.updateSecureContext();
+  }
+
+  #refusalFor(peer: string): Reply | null {
+    const { connectionsMax, connectionsPerPeerMax } = this.#context.settings.receive;
+    if (!this.#isAllowed(peer)) return REPLIES.peerRefused;
+    if (this.#context.isStopping()) return REPLIES.stopping;
+    if (this.#context.spool.stateFor(0) === 'broken') return REPLIES.notAccepting;
+    if (!this.#context.takesMail() || !this.#context.secondCopy.accepting()) return REPLIES.notAccepting;
+    const isFull = this.#peers.total >= connectionsMax || this.#peers.of(peer) >= connectionsPerPeerMax;
+    return isFull ? REPLIES.tooManyConnections : null;
+  }
+
+  *sessions(): Iterable<ReceiveSession> {
+    for (const connection of this.connections) if (connection instanceof DoorSession) yield connection;
+  }
+}
+
+/** An IPv4 peer of an IPv6 listener is an IPv4 peer. */
+const unmapped = (address = ''): string => address.replace(/^::ffff:(?=\d+\.)/i, '');
+const peerOf = ({ remoteAddress }: Socket): string => unmapped(remoteAddress);
+const localEnd = ({ localAddress, localPort = 0 }: Socket) => ({
+  localAddress: unmapped(localAddress),
+  localPort,
+});
+
+function refuse(socket: Socket, { code, status, text }: Reply): void {
+  socket.on('error', () => {});
+  socket.resume();
+  socket.end(`${code} ${status} ${text}\r\n`);
+  const linger = setTimeout(() => socket.destroy(), REFUSED_LINGER_MS);
+  socket.once('close', () => clearTimeout(linger));
+}

@@ -1,0 +1,151 @@
+/**
+ * The receiving process: listens for mail servers, seals what they send, answers 250 when it is on stable storage.
+ *
+ * It holds no key and has no way to the other processes but the files it writes, and in a cluster one socket on which it
+ * can ask for a second copy of them. It speaks to nobody else but the own mail server, to ask whether a recipient exists.
+ */
+
+import { once } from 'node:events';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
+import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { followCertificate } from '#node/pki/tls/certificate-folder.ts';
+import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { followRunLevel } from '#node/platform/levels/run-level.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import { spoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
+import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
+import { openJournal } from '#node/storage/trace/journal.ts';
+import { mailServerQuestion } from './ask-mail-server.ts';
+import { Checkpoints } from './checkpoints.ts';
+import { cloudPeersFrom } from './cloud/cloud-servers.ts';
+import { doubtTeller } from './cloud/doubts.ts';
+import type { ReceiveContext } from './context.ts';
+import { listenersForDevices } from './device-listeners.ts';
+import { dnsQuestions } from './door/dns-questions.ts';
+import { PeerRates } from './door/peer-rates.ts';
+import { doorFrom } from './door/told-door.ts';
+import { insideOf } from './inside/inside.ts';
+import { makesOwnKey } from './permissions.ts';
+import { recipientPolicyFrom } from './recipient-policy.ts';
+import { PeerCounts, ReceiveServer } from './server.ts';
+import { queueStarter } from './start-queue.ts';
+
+const COPIES_WAIT_MS = 10_000; // Where nobody is there the listeners open, and say so to each mail.
+const STOP_WAIT_MS = 10_000; // For messages under way; half of what the supervisor gives.
+const STOP_LINGER_MS = 500; // For the last answers to leave.
+const CHECK_MS = 20;
+
+export const start: StartProcess = async ({ settings, layout, log }) => {
+  const publicKey = await spoolPublicKey(layout.spoolPublicKey);
+  for (const folder of [layout.spoolIncoming, layout.spoolReady, layout.spoolSpare]) {
+    mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+  }
+  const tellState = stateTeller(layout.trace, log);
+  const spool = await SpoolWriter.open({
+    incoming: layout.spoolIncoming,
+    ready: layout.spoolReady,
+    spare: layout.spoolSpare,
+    publicKey,
+    freeBytesMin: settings.receive.freeBytesMin,
+    onBroken: (error) => {
+      log.fatal({ error: error.message }, 'spool sync failed: no mail is accepted any more');
+      tellState('broken');
+    },
+  });
+  const journal = openJournal(layout.trace, 'receive', {
+    onError: (error) => log.error({ error: error.message }, 'trace not written'),
+  });
+  let stopping = false;
+  const runLevel = followRunLevel(layout, log);
+  const copies = secondCopy(layout, settings.node, log);
+  const inside = insideOf(layout, log);
+  const door = doorFrom(layout, settings, log);
+  const cloudPeers = cloudPeersFrom(layout.receiveCloud, log);
+  const mailServer = mailServerQuestion(settings, cloudPeers, log);
+  const context: ReceiveContext = {
+    get settings() {
+      return door.current().settings;
+    },
+    door,
+    rates: new PeerRates(),
+    dns: dnsQuestions(settings.fetch.resolver),
+    spool,
+    secondCopy: copies,
+    journal,
+    log,
+    recipients: recipientPolicyFrom(layout, log),
+    mailServer,
+    inside,
+    wantsCertificates: () =>
+      inside.devices.wantCertificates() || cloudPeers().some(({ kind }) => kind === 'exchange-online'),
+    cloudPeers,
+    tellDoubt: doubtTeller(layout, log),
+    checkpoints: new Checkpoints(),
+    startQueue: queueStarter(layout.queueQuestions, settings, log),
+    isStopping: () => stopping,
+    takesMail: () => runLevel() === 'running',
+  };
+  const listeners = [...settings.receive.listeners, ...listenersForDevices(settings)];
+  const certificate = await listenerCertificate({ settings, layout, log }, 'receive');
+  const peers = new PeerCounts();
+  const servers = listeners.map((listener) => new ReceiveServer(listener, certificate.first, context, peers));
+  certificate.onNew((renewed) => {
+    for (const server of servers) server.useCertificate(renewed);
+  });
+  // After a start the other gateways are found within seconds: better not there yet than refusing the first mails.
+  await until(COPIES_WAIT_MS, () => copies.isReady());
+  for (const [i, server] of servers.entries()) {
+    const { name, address, port } = listeners[i]!;
+    server.listen(port, address);
+    await once(server.server, 'listening');
+    log.info({ listener: name, address: server.server.address() }, 'listening');
+  }
+  const forget = makesOwnKey(settings)
+    ? followCertificate(layout.receiveTls, log, (own) => {
+        for (const server of servers) server.useCertificate(own);
+        log.info({}, 'STARTTLS with a certificate of the own authority');
+      })
+    : certificate.stop;
+  tellState('ready');
+
+  async function stop(): Promise<void> {
+    stopping = true;
+    forget();
+    if (spool.stateFor(0) !== 'broken') tellState('stopped');
+    for (const server of servers) server.server.close();
+    const sessions = servers.flatMap((server) => [...server.sessions()]);
+    for (const session of sessions) if (!session.receivesMessage) session.refuseFurther();
+    await until(STOP_WAIT_MS, () => !sessions.some((session) => session.receivesMessage));
+    await until(STOP_LINGER_MS, () => sessions.every((session) => session._socket.destroyed));
+    for (const session of sessions) session._socket.destroy();
+    context.checkpoints.close();
+    journal.close();
+    inside.marks.close();
+    await spool.close();
+    copies.close();
+    mailServer.close();
+  }
+  return { stop };
+};
+
+/** For the health page: `receive.state.json` beside the trace. Under the permission model the folder is there. */
+function stateTeller(folder: string, log: Log): (state: 'ready' | 'broken' | 'stopped') => void {
+  const path = join(folder, 'receive.state.json');
+  if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+  return (state) => {
+    try {
+      writeFileSync(path, JSON.stringify({ v: 1, state, atMs: Date.now() }));
+    } catch (error) {
+      log.error({ error: (error as Error).message }, 'state not written');
+    }
+  };
+}
+
+async function until(waitMs: number, holds: () => boolean | Promise<boolean>): Promise<void> {
+  const untilMs = performance.now() + waitMs;
+  while (performance.now() < untilMs && !(await holds())) await wait(CHECK_MS);
+}

@@ -1,0 +1,141 @@
+/**
+ * What `receive` reads of a mail's header, and the fields it puts in front. Pure.
+ *
+ * Received always; Message-ID, Date and From only into mails from inside that lack them, since large providers take none
+ * without: into a stranger's mail nothing is written that he did not say (RFC 5321 §6.4), and his DKIM signature may say that
+ * they are missing.
+ *
+ * Nothing of the mail itself is changed. A mail without a header gets an empty line, so that what it begins with stays
+ * its body; the first line of a mailbox file becomes a field, as Postfix has it.
+ */
+import { isIPv6 } from 'node:net';
+import { isKnownName } from '#domain/formats/mime/field-names.ts';
+import { isMailboxLine } from '#domain/formats/mime/header.ts';
+import { bufferOver } from '#domain/formats/mime/text.ts';
+import type { Envelope, SessionFacts } from '#domain/formats/smtp/envelope.ts';
+import { FROM_OUTSIDE } from '#domain/mail/passed-on.ts';
+
+export interface HeaderFacts {
+  /** Fields up to the first line that is none. */
+  readonly fields: number;
+  readonly receivedLines: number;
+  readonly hasMessageId: boolean;
+  readonly hasDate: boolean;
+  readonly hasFrom: boolean;
+  /** `text`: the first line is no field, or no field has a name that mail programs write. */
+  readonly startsWith: 'field' | 'mailbox-line' | 'text';
+}
+
+const CRLF = Buffer.from('\r\n');
+const NOTHING = Buffer.alloc(0);
+const FIELD = /^([!-9;-~]+)[ \t]*:/; // RFC 5322 §2.2, with white space before the colon (§4.5)
+
+/** Finds the empty line behind the header while the mail comes in pieces, each looked at once. */
+export class HeaderEnd {
+  #seen = 0;
+  #tail: Buffer = NOTHING;
+
+  /** Offset in the mail behind the header's last line (before the empty line), or -1 when it is not there yet. */
+  find(piece: Uint8Array): number {
+    const window = this.#seen === 0 ? bufferOver(piece) : Buffer.concat([this.#tail, piece]);
+    const base = this.#seen - this.#tail.length;
+    if (base === 0 && window.subarray(0, 2).equals(CRLF)) return 0;
+    this.#seen += piece.length;
+    this.#tail = window.subarray(Math.max(0, window.length - 3));
+    const at = window.indexOf('\r\n\r\n');
+    return at === -1 ? -1 : base + at + 2;
+  }
+}
+
+export function readHeader(header: Buffer): HeaderFacts {
+  let fields = 0;
+  let fieldsEnded = false;
+  let receivedLines = 0;
+  let hasMessageId = false;
+  let hasDate = false;
+  let hasFrom = false;
+  let hasKnownName = header.length === 0; // Then the mail has its own empty line.
+  let startsWith: HeaderFacts['startsWith'] = 'field';
+  for (let at = 0; at < header.length; ) {
+    const found = header.indexOf(CRLF, at);
+    const end = found === -1 ? header.length : found;
+    const first = header[at];
+    const isFolded = first === 0x20 || first === 0x09;
+    const text = header.toString('latin1', at, Math.min(end, at + NAME_CHARS_MAX));
+    const name = isFolded ? undefined : FIELD.exec(text)?.[1]?.toLowerCase();
+    if (name === undefined) fieldsEnded ||= !isFolded;
+    else if (!fieldsEnded) fields += 1;
+    if (name === 'received') receivedLines += 1;
+    else if (name === 'message-id') hasMessageId = true;
+    else if (name === 'date') hasDate = true;
+    else if (name === 'from') hasFrom = true;
+    if (name !== undefined && isKnownName(name)) hasKnownName = true;
+    if (at === 0 && name === undefined) {
+      startsWith = isMailboxLine(header.subarray(0, end)) ? 'mailbox-line' : 'text';
+      fieldsEnded = startsWith === 'text';
+    }
+    at = end + 2;
+  }
+  if (startsWith === 'text' || !hasKnownName)
+    return { fields, receivedLines, hasMessageId: false, hasDate: false, hasFrom: false, startsWith: 'text' };
+  return { fields, receivedLines, hasMessageId, hasDate, hasFrom, startsWith };
+}
+
+const NAME_CHARS_MAX = 100; // None of the wanted names, nor any real one, is longer.
+
+export interface MadeFields {
+  /** To be put in front of the mail. */
+  readonly bytes: Buffer;
+  readonly messageIdMade: string | null;
+}
+
+export function makeFields(
+  facts: HeaderFacts,
+  hostname: string,
+  spoolId: string,
+  envelope: Pick<Envelope, 'smtpUtf8' | 'sender'>,
+  session: SessionFacts,
+): MadeFields {
+  const date = rfc5322Date(session.receivedAtMs);
+  const isStrangers = session.zone === 'outside' || session.cloud?.by === 'stranger';
+  const completes = !isStrangers;
+  const messageIdMade = facts.hasMessageId || !completes ? null : `<${spoolId}@${hostname}>`;
+  const tls = session.tls ? `\r\n\t(version=${session.tls.protocol} cipher=${session.tls.cipher})` : '';
+  // Also of a stranger's mail that a mailbox in a cloud passes on.
+  const door = isStrangers ? `\r\n\t${FROM_OUTSIDE}` : '';
+  const peerName = session.peerName === undefined ? '' : `${session.peerName} `;
+  const lines = [
+    // RFC 5321 §4.4. No `for`: it would show a Bcc recipient.
+    `Received: from ${heloName(session.helo)} (${peerName}${addressLiteral(session.peerAddress)})`,
+    `\tby ${hostname} with ${protocolOf(session, envelope.smtpUtf8)} id ${spoolId}${tls}${door};`,
+    `\t${date}`,
+    ...(messageIdMade ? [`Message-ID: ${messageIdMade}`] : []),
+    ...(facts.hasDate || !completes ? [] : [`Date: ${date}`]),
+    ...(facts.hasFrom || !completes || envelope.sender === null ? [] : [`From: <${envelope.sender}>`]),
+    ...(facts.startsWith === 'text' ? [''] : []),
+  ];
+  const mailboxLine = facts.startsWith === 'mailbox-line' ? 'X-Mailbox-Line: ' : '';
+  return { bytes: Buffer.from(`${lines.join('\r\n')}\r\n${mailboxLine}`), messageIdMade };
+}
+
+/** RFC 3848; with SMTPUTF8 RFC 6531 §4.3. */
+function protocolOf(session: SessionFacts, smtpUtf8: boolean): string {
+  const signedIn = session.provenBy === 'password' ? 'A' : '';
+  if (smtpUtf8) return session.tls ? `UTF8SMTPS${signedIn}` : 'UTF8SMTP';
+  if (!session.esmtp) return 'SMTP';
+  return session.tls ? `ESMTPS${signedIn}` : 'ESMTP';
+}
+
+/** A name that is none (nothing but letters, digits, dots, hyphens, or a literal) is not repeated. */
+function heloName(helo: string): string {
+  return /^(?:[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,253})|\[[A-Za-z0-9.:]{2,60}\])$/.test(helo) ? helo : 'unknown';
+}
+
+function addressLiteral(address: string): string {
+  return isIPv6(address) ? `[IPv6:${address}]` : `[${address}]`;
+}
+
+/** RFC 5322 §3.3 in UTC. */
+function rfc5322Date(atMs: number): string {
+  return new Date(atMs).toUTCString().replace(/GMT$/, '+0000');
+}

@@ -1,0 +1,274 @@
+/**
+ * One mail transaction up to its message: MAIL FROM and RCPT TO, their limits, and what the trace says of its end.
+ */
+import { isUtf8 } from 'node:buffer';
+import type { EnvelopeRecipient, SessionFacts } from '#domain/formats/smtp/envelope.ts';
+import { type CloudConnection, recogniseCloud } from './cloud/cloud-connection.ts';
+import type { ReceiveContext } from './context.ts';
+import type { Offer } from './extensions.ts';
+import { parseMail, parseRecipient, type Sender } from './mail-command.ts';
+import type { ClosedTransaction, HeaderJudge, MailIntake } from './mail-intake.ts';
+import { REPLIES, type Reply } from './replies.ts';
+
+type Facts = Omit<SessionFacts, 'receivedAtMs'>;
+
+type Begun =
+  | { readonly ok: true; readonly reply: Reply; readonly transaction: Transaction }
+  | { readonly ok: false; readonly reply: Reply };
+
+const TRACED_CHARS_MAX = 300; // Of what was refused; an address has at most 254.
+const COMMAND_CHARS = 4;
+
+export class Transaction {
+  readonly #headerJudges: HeaderJudge[] = [];
+  readonly #sender: Sender;
+  readonly #session: Facts;
+  readonly #context: ReceiveContext;
+  readonly #recipients = new Map<string, EnvelopeRecipient>();
+  readonly #cloud: CloudConnection | null;
+  /** Recipients elsewhere were taken, which only a proven mail server of ours may have. */
+  #isProvisional = false;
+  /** Looked up while the recipients are checked. */
+  readonly #nameLookup: Promise<string | null> | null;
+  #peerName: string | null = null;
+
+  private constructor(sender: Sender, session: Facts, context: ReceiveContext) {
+    this.#sender = sender;
+    this.#session = session;
+    this.#context = context;
+    this.#cloud = session.zone === 'outside' ? cloudOf(session, context) : null;
+    const needsName = session.zone === 'outside' && session.peerName === undefined;
+    this.#nameLookup = needsName ? context.dns.nameOf(session.peerAddress) : null;
+  }
+
+  static begin(
+    command: Buffer,
+    offer: Pick<Offer, 'requireTls'>,
+    session: Facts,
+    context: ReceiveContext,
+  ): Begun {
+    const text = utf8(command);
+    const parsed =
+      text === null ? { ok: false as const, reply: REPLIES.senderSyntax } : parseMail(text, offer);
+    const refused = parsed.ok ? storageRefusal(parsed.value.declaredBytes, context) : parsed.reply;
+    if (parsed.ok && refused === null) {
+      return {
+        ok: true,
+        reply: REPLIES.senderOk,
+        transaction: new Transaction(parsed.value, session, context),
+      };
+    }
+    const reply = refused!;
+    traceRefusal(context, session, reply, command, null);
+    return { ok: false, reply };
+  }
+
+  /** Empty: the null reverse-path. */
+  get sender(): string {
+    return this.#sender.sender ?? '';
+  }
+
+  /** Beside those who look at it already. */
+  judgeHeaderBy(judge: HeaderJudge): void {
+    this.#headerJudges.push(judge);
+  }
+
+  get hasRecipients(): boolean {
+    return this.#recipients.size > 0;
+  }
+
+  get isBinary(): boolean {
+    return this.#sender.body === 'BINARYMIME';
+  }
+
+  /** A printer or an application, whose program nobody can mend; not a mail server. */
+  get isByDevice(): boolean {
+    return this.#session.provenBy === 'password' || this.#session.provenBy === 'address';
+  }
+
+  get isFromInside(): boolean {
+    return this.#session.zone === 'inside';
+  }
+
+  get isFromCloud(): boolean {
+    return this.#cloud !== null;
+  }
+
+  get peer(): string {
+    return this.#session.peerAddress;
+  }
+
+  /**
+   * RFC 1845 §2: what names the transaction when its client comes back for it, null without a TRANSID. All that the session
+   * proves and the sender said is part of it, so that nobody else goes on with the message, nor with other rights.
+   */
+  get checkpoint(): string | null {
+    if (this.#sender.transactionId === undefined) return null;
+    const { declaredBytes: _, ...sender } = this.#sender;
+    const { sessionId: _id, peerPort: _port, tls, ...proof } = this.#session;
+    return JSON.stringify({ ...proof, tls: tls !== null, ...sender });
+  }
+
+  /** Whether RCPT names somebody who gets the mail already. */
+  knows(command: Buffer): boolean {
+    const parsed = parseRecipient(
+      utf8(command) ?? '',
+      this.#sender.smtpUtf8,
+      this.#context.settings.hostname,
+    );
+    return parsed.ok && this.#recipients.has(this.#atOurDomains(parsed.value.address) ?? '');
+  }
+
+  async addRecipient(command: Buffer): Promise<Reply> {
+    const reply = await this.#judge(command);
+    if (reply.code >= 400) {
+      traceRefusal(this.#context, this.#session, reply, command, this.#sender.sender ?? '');
+    }
+    return reply;
+  }
+
+  async #judge(command: Buffer): Promise<Reply> {
+    const text = utf8(command);
+    if (text === null) return REPLIES.recipientSyntax;
+    const { settings } = this.#context;
+    const parsed = parseRecipient(text, this.#sender.smtpUtf8, settings.hostname);
+    if (!parsed.ok) return parsed.reply;
+    const address = this.#atOurDomains(parsed.value.address);
+    if (address === null) return REPLIES.noSuchRecipient;
+    if (this.#recipients.size >= settings.receive.recipientsMax && !this.#recipients.has(address)) {
+      return REPLIES.tooManyRecipients;
+    }
+    const refused = this.#session.zone === 'outside' ? await this.#refusalOf(address) : null;
+    if (refused !== null) return refused;
+    if (this.#nameLookup) this.#peerName = await this.#nameLookup;
+    this.#recipients.set(address, { ...parsed.value, address }); // The same one again replaces its DSN wishes.
+    return REPLIES.recipientOk;
+  }
+
+  /**
+   * At the gateway's own name nobody has a mailbox but postmaster (RFC 5321 §4.5.1), whose mail goes to the address that
+   * is set, or to the postmaster of our domain. Null: there is nobody of that name.
+   */
+  #atOurDomains(address: string): string | null {
+    const { settings, recipients } = this.#context;
+    const hostname = settings.hostname.toLowerCase();
+    const at = address.lastIndexOf('@');
+    if (address.slice(at + 1) !== hostname || recipients.isOurs(hostname) !== false) return address;
+    if (address.slice(0, at).toLowerCase() !== 'postmaster') {
+      return this.#session.zone === 'inside' ? address : null;
+    }
+    const home = recipients.homeDomain(hostname);
+    return settings.receive.postmaster ?? (home === null ? address : `postmaster@${home}`);
+  }
+
+  /** What must be refused now would otherwise come back as a report to a sender who may be forged. */
+  async #refusalOf(address: string, isAllKnown = false): Promise<Reply | null> {
+    const { recipients, mailServer } = this.#context;
+    const isOurs = recipients.isOurs(address.slice(address.lastIndexOf('@') + 1));
+    if (isOurs === null) return REPLIES.localError;
+    const known = isOurs ? recipients.judge(address) : 'unknown';
+    if (!isOurs && this.#cloud !== null) {
+      this.#isProvisional = true; // Whose mail it is stands in its header.
+      return null;
+    }
+    // Judged again after the answer: he may have become known while it was on its way.
+    if (known === 'unknown' && !isAllKnown)
+      return (await recipients.isAllKnown()) ? this.#refusalOf(address, true) : REPLIES.notKnownYet;
+    if (!isOurs) return REPLIES.relayDenied;
+    if (known === 'unknown') return REPLIES.noSuchRecipient;
+    if (known === 'ask' && (await mailServer.ask(address)) === 'refused') return REPLIES.noSuchRecipient;
+    return null;
+  }
+
+  /** As it stands when the message begins. */
+  closed(): ClosedTransaction {
+    const { declaredBytes: _, transactionId: _id, ...sender } = this.#sender;
+    return {
+      envelope: { ...sender, recipients: [...this.#recipients.values()] },
+      session: {
+        ...this.#session,
+        ...(this.#peerName && { peerName: this.#peerName }),
+        receivedAtMs: Date.now(),
+      },
+      headerJudge: judgedByAll(this.#headerJudges),
+      ...(this.#cloud && { cloud: { connection: this.#cloud, isProvisional: this.#isProvisional } }),
+    };
+  }
+
+  traceEnd(intake: MailIntake, reply: Reply): void {
+    this.#context.journal.write({
+      ...traced(intake.session, reply, reply.code < 300 ? 'received' : 'refused'),
+      spoolId: intake.spoolId,
+      sender: this.#sender.sender,
+      recipients: [...this.#recipients.keys()],
+      sizeBytes: intake.sizeBytes,
+    });
+  }
+}
+
+function cloudOf(session: Facts, { cloudPeers, tellDoubt }: ReceiveContext): CloudConnection | null {
+  const found = recogniseCloud(cloudPeers(), session);
+  if (found.kind === 'doubtful') tellDoubt(found.server, found.problem, session.peerAddress);
+  return found.kind === 'cloud' ? found.connection : null;
+}
+
+/** The first refusal stands. */
+const judgedByAll =
+  (judges: readonly HeaderJudge[]): HeaderJudge =>
+  (header) => {
+    for (const judge of judges) {
+      const refused = judge(header);
+      if (refused !== null) return refused;
+    }
+    return null;
+  };
+
+/** SIZE (RFC 1870 §6) against the limit and against the free space. */
+function storageRefusal(declaredBytes: number, context: ReceiveContext): Reply | null {
+  if (declaredBytes > context.settings.receive.sizeBytesMax) return REPLIES.tooBig;
+  const state = context.spool.stateFor(declaredBytes);
+  if (state === 'full') return REPLIES.storageFull;
+  return state === 'broken' ? REPLIES.localError : null;
+}
+
+/** What a refused command said, so that an operator can see whose mail it was; `more`: further facts for the trace. */
+export function traceRefusal(
+  context: ReceiveContext,
+  session: Facts,
+  reply: Reply,
+  command: Buffer,
+  sender: string | null,
+  more: object = {},
+): void {
+  const said = command.toString('utf8').slice(0, TRACED_CHARS_MAX);
+  context.journal.write({
+    ...traced(session, reply, 'refused'),
+    spoolId: null,
+    sender: sender ?? said,
+    recipients: sender === null ? [] : [said],
+    sizeBytes: 0,
+    ...more,
+  });
+}
+
+function traced(session: Facts, reply: Reply, event: 'received' | 'refused') {
+  return {
+    atMs: Date.now(),
+    event,
+    sessionId: session.sessionId,
+    listener: session.listener,
+    zone: session.zone,
+    peer: session.peerAddress,
+    helo: session.helo,
+    tls: session.tls ? `${session.tls.protocol} ${session.tls.cipher}` : null,
+    ...(session.provenBy && { device: session.authenticatedAs, provenBy: session.provenBy }),
+    ...(session.cloud && { cloud: session.cloud.server }),
+    reply: `${reply.code} ${reply.status} ${reply.text}`,
+  };
+}
+
+/** Null when the octets are no UTF-8 (RFC 6531 §3.1 allows nothing else beyond ASCII). */
+function utf8(command: Buffer): string | null {
+  const said = command.subarray(COMMAND_CHARS);
+  return isUtf8(said) ? said.toString('utf8') : null;
+}

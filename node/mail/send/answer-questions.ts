@@ -1,0 +1,40 @@
+/**
+ * Sends what waits for a domain when `receive` asks for it (ETRN, RFC 1985), and says how many mails that are.
+ *
+ * Questions come by files in a folder of their own, where they can ask for nothing else: `receive` talks to strangers, and must
+ * not be able to stop or delete mail (node/storage/queue/queue-question.ts).
+ */
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { QUESTION_SUFFIX, questionSchema, writeQueueAnswer } from '#node/storage/queue/queue-question.ts';
+import { domainPattern } from './domain-pattern.ts';
+import type { Scheduler } from './scheduler.ts';
+
+/** Takes the names of files in the folder. */
+export function questionsAnswered(
+  folder: string,
+  scheduler: Pick<Scheduler, 'tryNow'>,
+  log: Log,
+): (name: string) => void {
+  return (name) => {
+    if (!name.endsWith(QUESTION_SUFFIX)) return;
+    const path = join(folder, name);
+    try {
+      const { domain } = questionSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+      rmSync(path, { force: true });
+      const pattern = domainPattern(domain);
+      let waiting = 0;
+      scheduler.tryNow((mail) => {
+        const isMeant = pattern.isWaitedFor(mail);
+        if (isMeant) waiting += 1;
+        return isMeant;
+      });
+      writeQueueAnswer(folder, name, waiting);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return; // The notification of its removal.
+      rmSync(path, { force: true });
+      log.warn({ error: (error as Error).message }, 'question about the queue not answered');
+    }
+  };
+}

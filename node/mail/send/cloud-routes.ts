@@ -1,0 +1,146 @@
+/**
+ * The way back to the mail servers in clouds: which mail goes there, with which certificate, and with which secret words above
+ * it. Each of them has connections of its own, since the certificate decides to which customer the cloud counts a mail.
+ * Never without TLS: what cannot be shown who we are waits.
+ *
+ * `protect` tells it in a sealed file (node/storage/queue/cloud-file.ts). One that cannot be opened changes nothing; at the start
+ * nothing is sent without it, or mail would take another way.
+ */
+import { createHash } from 'node:crypto';
+import { statSync } from 'node:fs';
+import { setTimeout as wait } from 'node:timers/promises';
+import { type ConnectionOptions, createSecureContext, getCACertificates } from 'node:tls';
+import { MARKS } from '#domain/mail/cloud/mark-names.ts';
+import { readPemFile } from '#node/platform/config/read-text-file.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { type CloudFile, type CloudWay, wayDigest } from '#node/storage/queue/cloud-file.ts';
+import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import type { OpenBox } from './queue-key.ts';
+import { type DestinationSpec, domainOf, type RouteOf } from './routes.ts';
+import { MODERN } from './tls/tls-levels.ts';
+
+const LOOK_MS = 250; // As `receive` does: what came in is not sent by an older way.
+const START_TRIES = 40; // `protect` may still be sealing it to a new key.
+
+export interface CloudRoutes {
+  /** Routes that ask here first. */
+  before(others: RouteOf): RouteOf;
+  stop(): void;
+}
+
+interface Ports {
+  readonly path: string;
+  readonly openBox: OpenBox;
+  /** PEM trust anchors beside the built-in ones. */
+  readonly caFile: string | null;
+  readonly log: Log;
+}
+
+type Direction = 'in' | 'out';
+
+/** For a test of what is not known here yet: it fails. */
+const NOWHERE: Omit<CloudWay, 'name'> = {
+  domains: [],
+  returns: false,
+  host: 'not-known-yet.invalid',
+  relayHost: 'not-known-yet.invalid',
+  port: 25,
+  user: null,
+  identity: null,
+  words: { in: [], out: [] },
+};
+
+export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Promise<CloudRoutes> {
+  let ways: readonly CloudWay[] = [];
+  let version = '';
+  const contexts = new Map<string, ConnectionOptions>();
+
+  async function look(): Promise<void> {
+    const found = statSync(path, { throwIfNoEntry: false });
+    const stamp = found ? `${found.ino} ${found.mtimeMs} ${found.size}` : '';
+    if (stamp === version) return;
+    if (found) {
+      const file = await openSealedFile<CloudFile>(path, openBox);
+      file.close();
+      ways = file.header.servers;
+    } else ways = [];
+    contexts.clear();
+    version = stamp;
+  }
+
+  for (let tries = 1; ; tries += 1) {
+    try {
+      await look();
+      break;
+    } catch (error) {
+      if (tries === START_TRIES) throw error;
+      await wait(LOOK_MS);
+    }
+  }
+  const timer = setInterval(() => {
+    look().catch((error: Error) => log.error({ error: error.message }, 'ways to clouds not read'));
+  }, LOOK_MS);
+
+  function wayOf(address: string, { cloud }: QueueHeader): { way: CloudWay; direction: Direction } | null {
+    const domain = domainOf(address);
+    if (cloud?.test) {
+      const test = ways.find(({ name }) => name === cloud.test?.server);
+      const isMeant = test && wayDigest(test, test.identity?.certificate) === cloud.test.way;
+      const way = isMeant ? test : { ...NOWHERE, name: cloud.test.server };
+      return { way, direction: way.domains.includes(domain) ? 'in' : 'out' };
+    }
+    const home = ways.find(({ returns, domains }) => returns && domains.includes(domain));
+    if (home) return { way: home, direction: 'in' };
+    const relay = ways.find(({ returns, name }) => returns && name === cloud?.out);
+    return relay ? { way: relay, direction: 'out' } : null;
+  }
+
+  function tlsOf(certificate: CloudWay['identity'], key: string): ConnectionOptions {
+    const known = contexts.get(key);
+    if (known) return known;
+    const ca = [...getCACertificates('default'), ...(caFile === null ? [] : [readPemFile(caFile)])];
+    const own = certificate ? { cert: certificate.certificate, key: certificate.key } : {};
+    const made = { secureContext: createSecureContext({ ...MODERN, ca, ...own }), rejectUnauthorized: true };
+    contexts.set(key, made);
+    return made;
+  }
+
+  function specOf(way: CloudWay, direction: Direction): DestinationSpec {
+    const host = direction === 'in' ? way.host : way.relayHost;
+    const user = direction === 'out' ? way.user : null;
+    // A new certificate or password has connections of its own, too.
+    const identity = createHash('sha256')
+      .update(JSON.stringify([way.identity, user]))
+      .digest('hex');
+    const key = `cloud/${way.name}/${direction}/${host}:${way.port}/${identity.slice(0, 12)}`;
+    return {
+      key,
+      way: { kind: 'host', host },
+      port: way.port,
+      tls: 'verified',
+      user: user?.name ?? null,
+      passwordFile: null,
+      tenant: {
+        password: user?.password ?? '',
+        tlsOptions: tlsOf(way.identity, key),
+        front: (header) => frontOf(ways.find(({ name }) => name === way.name) ?? way, direction, header),
+      },
+    };
+  }
+
+  return {
+    before: (others) => (address, requireTls, comesBack, header) => {
+      const found = ways.length === 0 || comesBack || !header ? null : wayOf(address, header);
+      return found ? specOf(found.way, found.direction) : others(address, requireTls, comesBack, header);
+    },
+    stop: () => clearInterval(timer),
+  };
+}
+
+/** By it the customer's rules know that the gateway had the mail, and the gateway itself does, should it come again. */
+function frontOf({ name, words }: CloudWay, direction: Direction, { cloud }: QueueHeader): Buffer {
+  const field = direction === 'in' ? MARKS.incoming : MARKS.outgoing;
+  const mark = cloud?.marks[`${direction}/${name}`];
+  return Buffer.from(`${field}: ${[...words[direction], ...(mark ? [mark] : [])].join('\r\n ')}\r\n`);
+}

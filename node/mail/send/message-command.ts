@@ -1,0 +1,120 @@
+/**
+ * Applies a queue command to one message, whether it is deferred, waiting for a connection or being transmitted.
+ *
+ * The command is journaled first, so it survives a restart. Deliveries that have not begun are withdrawn. A running SMTP
+ * transaction is not interrupted, because the next hop may already have accepted the message.
+ */
+import { setTimeout as wait } from 'node:timers/promises';
+import type { CommandOutcome } from '#node/storage/queue/queue-command.ts';
+import type { Cancellation, QueuedState } from '#node/storage/queue/queue-state.ts';
+import { domainPattern } from './domain-pattern.ts';
+import { type Round, stateDuring } from './round.ts';
+import { spoolIdOf } from './round-jobs.ts';
+import type { Scheduler } from './scheduler.ts';
+import type { SendTrace, SendTraceRecord } from './send-trace.ts';
+import type { Settlement } from './settlement.ts';
+import { type StateJournal, stateOf } from './state-journal.ts';
+
+const TRANSACTION_WAIT_MS = 2000; // Most transactions end sooner, and then the outcome is final.
+
+export interface MessageCommandPorts {
+  readonly journal: StateJournal;
+  readonly scheduler: Pick<Scheduler, 'take' | 'tryNow' | 'register' | 'roundOf' | 'idle'>;
+  readonly settlement: Pick<Settlement, 'removed'>;
+  readonly trace: SendTrace;
+  readonly now: () => number;
+}
+
+export interface MessageCommand extends Omit<Cancellation, 'act'> {
+  readonly act: Cancellation['act'] | 'hold' | 'release' | 'retry';
+}
+
+export interface Applied {
+  readonly outcome: CommandOutcome | Promise<CommandOutcome>;
+}
+
+/** Resolves when the command is durable. */
+export async function applyCommand(
+  ports: MessageCommandPorts,
+  queueId: string,
+  command: MessageCommand,
+): Promise<Applied> {
+  const { journal, scheduler, now } = ports;
+  const { act, domain, by, reason = '' } = command;
+  await scheduler.register(queueId);
+  while (scheduler.roundOf(queueId)?.openJobs === 0) await scheduler.idle(queueId); // Its end is being written.
+  const entry = journal.waiting.get(queueId);
+  if (!entry) return { outcome: 'too-late' };
+
+  const round = scheduler.roundOf(queueId);
+  // A held report expires, but not one that an operator has decided on.
+  const { heldUntilMs: _, ...state } = round ? stateDuring(round, now()) : stateOf(entry);
+  const waiting = waitingIn(state);
+  const concerned = domain === undefined ? waiting : waiting.filter(domainPattern(domain).fits);
+  const trace = (event: SendTraceRecord['event']): void => {
+    const spoolId = state.spoolId || spoolIdOf(queueId);
+    const about = { spoolId, queueId, traceId: state.traceId || spoolId, attempts: state.attempts };
+    const recipients = event === 'removed' ? concerned : waiting;
+    ports.trace({ atMs: now(), event, ...about, recipients, nextHop: '', reply: '', tls: null, by, reason });
+  };
+
+  if (act === 'retry' || act === 'release') {
+    trace('released');
+    if (round) round.held = false;
+    if (state.held) await journal.put({ ...state, held: false, nextAtMs: now() });
+    scheduler.tryNow(queueId);
+    return { outcome: 'done' };
+  }
+  if (round && concerned.length === 0) return { outcome: 'too-late' };
+  if (act === 'return' && state.recipients.length === 0) return { outcome: 'unreadable' };
+  if (act === 'return' && (state.kind !== 'mail' || state.sender === null)) return { outcome: 'no-sender' };
+  if (act === 'delete' && !round && concerned.length === waiting.length) {
+    trace('removed'); // It need not be opened, so this also works for a damaged file.
+    await ports.settlement.removed(queueId);
+    return { outcome: 'done' };
+  }
+
+  if (act === 'hold') trace('held');
+  const change =
+    act === 'hold'
+      ? { held: true }
+      : { cancellations: [...(state.cancellations ?? []), { ...command, act }] };
+  const written = journal.put({ ...state, ...change });
+  if (round) {
+    Object.assign(round, change);
+    for (const withdraw of round.withdrawals) withdraw();
+  } else if (act !== 'hold') scheduler.take(queueId, false);
+  const ended = scheduler.idle(queueId);
+  await written;
+  if (act === 'hold' && !round) return { outcome: 'done' };
+  return { outcome: outcomeOf(journal, { queueId, act, concerned, round }, ended) };
+}
+
+const waitingIn = ({ recipients }: Pick<QueuedState, 'recipients'>): string[] =>
+  recipients.flatMap(({ state, address }) => (state === 'waiting' ? [address] : []));
+
+interface Pending {
+  readonly queueId: string;
+  readonly act: MessageCommand['act'];
+  readonly concerned: readonly string[];
+  /** The round that was in progress when the command arrived. */
+  readonly round: Round | null;
+}
+
+async function outcomeOf(
+  journal: StateJournal,
+  { queueId, act, concerned, round }: Pending,
+  ended: Promise<void>,
+): Promise<CommandOutcome> {
+  const hasEnded = await Promise.race([
+    ended.then(() => true),
+    wait(TRANSACTION_WAIT_MS, false, { ref: false }),
+  ]);
+  const addresses = new Set(concerned);
+  if (round?.recipients.some(({ state, address }) => state === 'delivered' && addresses.has(address)))
+    return 'too-late';
+  const entry = journal.waiting.get(queueId);
+  if (!hasEnded || entry?.isCancelled) return 'in-progress';
+  if (act === 'hold') return entry ? 'done' : 'too-late';
+  return entry && waitingIn(stateOf(entry)).some((address) => addresses.has(address)) ? 'unreadable' : 'done';
+}

@@ -1,0 +1,54 @@
+/**
+ * The queue's own key: made at the first start, the private half readable by the sending process only.
+ */
+
+import {
+  closeSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE, SHOWN_MODE } from '#node/platform/files/modes.ts';
+import {
+  boxPrivateKey,
+  newBoxKey,
+  openWithPrivateKey,
+  rawPublicKey,
+} from '#node/storage/spool/sealed-box.ts';
+
+/** Recovers a mail's key from its box. Rejects when the box is not for this queue. */
+export type OpenBox = (box: Uint8Array) => Promise<Uint8Array>;
+
+/** O_SYNC: the permission model refuses fsync on a descriptor (node/platform/config/permission-arguments.ts). */
+const DURABLY = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_SYNC;
+
+function writeOnce(path: string, bytes: Uint8Array, mode: number): void {
+  const draft = `${path}.tmp`;
+  const fd = openSync(draft, DURABLY, mode);
+  try {
+    writeFileSync(fd, bytes); // `writeSync` may write a part, and says so by its result alone.
+  } finally {
+    closeSync(fd);
+  }
+  renameSync(draft, path);
+}
+
+/** Makes what is missing. The public half always follows from the private one, never the other way. */
+export function openQueueKey(layout: Layout): OpenBox {
+  mkdirSync(layout.send, { recursive: true, mode: FOLDER_MODE });
+  mkdirSync(layout.queueReady, { recursive: true, mode: FOLDER_MODE });
+  const path = join(layout.send, 'queue.key');
+  if (!existsSync(path)) writeOnce(path, newBoxKey().privateKey, FILE_MODE);
+  const privateKey = boxPrivateKey(readFileSync(path));
+  const publicKey = rawPublicKey(privateKey);
+  if (!existsSync(layout.queuePublicKey) || !readFileSync(layout.queuePublicKey).equals(publicKey)) {
+    writeOnce(layout.queuePublicKey, publicKey, SHOWN_MODE);
+  }
+  return async (box) => openWithPrivateKey(privateKey, box);
+}

@@ -1,0 +1,148 @@
+/**
+ * Finds a server of one destination that gets as far as MAIL, and decides when opportunistic TLS falls back to plain text.
+ *
+ * As in Postfix, a failed handshake defers the message: the server may only be restarting. Plain text is used when the
+ * handshake fails again at a later attempt and no other server of the destination is available.
+ */
+import type { Log } from '#node/platform/runtime/log.ts';
+import { ownAnswer } from './answer.ts';
+import { demandedByDomain, notAsRequired } from './demanded-tls.ts';
+import type { Dial } from './dial.ts';
+import { DialError, type Dialled, serverOf } from './dial-host.ts';
+import { type Link, LinkError, type LinkSettings, openLink } from './link.ts';
+import type { DestinationSpec } from './routes.ts';
+import { ANCHOR_LEARNED, LOOPS_BACK } from './session-fault.ts';
+import { levelFor } from './tls/tls-demand.ts';
+import type { TlsLevel } from './tls/tls-levels.ts';
+import { openWebmailLink } from './webmail-link.ts';
+
+const FAILED_SERVERS_MAX = 10; // Servers that accept TCP but no SMTP, in one search.
+const HANDSHAKE_MEMORY_MS = 600_000;
+
+export type NoteSession = (spec: DestinationSpec, dialled: Dialled, outcome: Link | LinkError) => void;
+
+export interface ReachPorts {
+  readonly dial: Dial;
+  readonly linkSettings: LinkSettings;
+  /** How long to leave a destination alone after `failures` failed attempts in a row. */
+  readonly waitAfter: (failures: number) => number;
+  /** Records the result of a connection that was to use TLS. */
+  readonly noteSession?: NoteSession | undefined;
+  readonly now: () => number;
+  readonly log: Log;
+}
+
+export interface Reached {
+  readonly link: Link;
+  /** As `serverOf` writes it. */
+  readonly server: string;
+  /** The destination has more than one server. */
+  readonly hasOthers: boolean;
+}
+
+export interface Reach {
+  /** `failedBefore`: a waiting message was deferred by a failed handshake. Rejects with `DialError`. */
+  connect(avoid: readonly string[], failedBefore: () => boolean): Promise<Reached>;
+  /** There is no failed handshake to remember. */
+  readonly isAtRest: boolean;
+}
+
+export function reach(spec: DestinationSpec, ports: ReachPorts): Reach {
+  const { now, linkSettings } = ports;
+  /** By server: handshakes that failed with no successful one in between. */
+  const handshakes = new Map<string, { firstMs: number; lastMs: number }>();
+
+  function forgetOld(): void {
+    for (const [server, { lastMs }] of handshakes)
+      if (now() - lastMs > HANDSHAKE_MEMORY_MS) handshakes.delete(server);
+  }
+
+  /** True when its handshakes have been failing for at least one retry interval. */
+  function noteFailedHandshake(server: string): boolean {
+    forgetOld();
+    const { firstMs = now() } = handshakes.get(server) ?? {};
+    handshakes.set(server, { firstMs, lastMs: now() });
+    return now() - firstMs >= ports.waitAfter(1);
+  }
+
+  async function open(dialled: Dialled, level: TlsLevel): Promise<Link | LinkError> {
+    const opening = spec.webmail
+      ? openWebmailLink(dialled, spec.webmail, linkSettings)
+      : openLink(dialled, level, spec, linkSettings);
+    const outcome = await opening.catch((error: unknown) => {
+      if (error instanceof LinkError) return error;
+      throw error;
+    });
+    const code = outcome instanceof LinkError ? outcome.code : '';
+    if (code === LOOPS_BACK) throw outcome; // Its other servers would only bring the message here again.
+    if (code === ANCHOR_LEARNED || level === 'none') return outcome;
+    ports.noteSession?.(spec, dialled, outcome);
+    if (!(outcome instanceof LinkError)) handshakes.delete(serverOf(dialled));
+    return outcome;
+  }
+
+  /** Tries one server after the other; those in `plain` without TLS, unless their domain demands it. */
+  async function search(
+    avoid: readonly string[],
+    plain: readonly string[],
+  ): Promise<Reached | { error: DialError; failed: Failed[] }> {
+    const failed: Failed[] = [];
+    while (failed.length < FAILED_SERVERS_MAX) {
+      const options = {
+        connectTimeoutMs: linkSettings.connectTimeoutMs,
+        avoid: [...avoid, ...failed.map(({ server }) => server)],
+      };
+      const dialled = await ports.dial(spec, options).catch((error: unknown) => {
+        if (failed.length === 0) throw error;
+        return null; // What a server said is worth more than `no address is left`.
+      });
+      if (dialled === null) break;
+      const server = serverOf(dialled);
+      const level = levelFor(dialled.demand, spec.tls);
+      const isOptional = level === 'opportunistic';
+      const link = await open(dialled, isOptional && plain.includes(server) ? 'none' : level);
+      if (!(link instanceof LinkError)) return { link, server, hasOthers: dialled.hasOthers === true };
+      if (link.code === ANCHOR_LEARNED) continue;
+      const error = spec.requiresTls ? notAsRequired(link) : demandedByDomain(link, dialled.demand);
+      // A password is never sent in plain text.
+      failed.push({ server, error, mayFallBack: isOptional && link.isTlsFailure && spec.user === null });
+    }
+    // The next attempt has to know of a failed handshake; a server that may recover keeps the message here.
+    const decisive =
+      failed.find(({ mayFallBack }) => mayFallBack) ??
+      failed.findLast(({ error }) => error.answer.outcome === 'later') ??
+      (failed.at(-1) as Failed);
+    return { error: decisive.error, failed };
+  }
+
+  return {
+    async connect(avoid, failedBefore) {
+      if (spec.notKnown) throw new DialError(ownAnswer('later', '4.3.5', spec.notKnown));
+      const first = await search(avoid, []);
+      if ('link' in first) return first;
+      const plain = first.failed
+        .filter(({ server, mayFallBack }) => mayFallBack && (noteFailedHandshake(server) || failedBefore()))
+        .map(({ server }) => server);
+      if (plain.length === 0) throw first.error;
+      ports.log.warn(
+        { destination: spec.key, servers: plain, error: first.error.message },
+        'TLS handshake failed again, falling back to plain text',
+      );
+      const others = first.failed.map(({ server }) => server).filter((server) => !plain.includes(server));
+      const second = await search([...avoid, ...others], plain);
+      if ('link' in second) return second;
+      throw second.error;
+    },
+    get isAtRest() {
+      forgetOld();
+      return handshakes.size === 0;
+    },
+  };
+}
+
+interface Failed {
+  readonly server: string;
+  readonly error: DialError;
+  /** Its handshake failed, and nothing requires TLS. */
+  readonly mayFallBack: boolean;
+}

@@ -1,0 +1,101 @@
+/**
+ * Reports to a mail's sender: failure, delay, and `relayed` where the next hop knows no DSN; put into the queue like
+ * any mail, from the null reverse-path.
+ *
+ * Who is told: RFC 3461 §5.2 (NOTIFY), RFC 3464; never a report about a report (RFC 3461 §6).
+ */
+import { isAscii } from 'node:buffer';
+import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
+import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
+import type { QueueWriter } from '#node/storage/queue/queue-writer.ts';
+import type { Answer } from './answer.ts';
+
+export type ReportKind = 'failed' | 'delayed' | 'relayed';
+
+export interface ReportedRecipient {
+  readonly recipient: EnvelopeRecipient;
+  readonly answer: Answer;
+}
+
+export interface Report {
+  readonly kind: ReportKind;
+  /** Of the mail that is reported on. */
+  readonly about: QueueHeader;
+  readonly recipients: readonly ReportedRecipient[];
+  readonly nowMs: number;
+  /** Of a delayed mail: how long it will be tried. */
+  readonly retryUntilMs: number | null;
+}
+
+/** What a report can quote of the queued message. */
+export interface Original {
+  /** Without its empty line. */
+  readonly headerBytes: Uint8Array;
+  /** The full message, where it is to be returned. */
+  readonly content: Uint8Array | null;
+}
+
+/** The report as a mail, with CRLF line ends. `serial` makes its Message-ID; `original` is null when it cannot be read. */
+export type ComposeReport = (
+  report: Report,
+  serial: string,
+  original: Original | null,
+) => readonly Uint8Array[];
+
+/** Null when the queued message cannot be read. */
+export type OriginalOf = (queueId: string, withContent: boolean) => Promise<Original | null>;
+
+export interface Reports {
+  /**
+   * Queues the report for those recipients whose sender wants it; durable when it resolves. `serial` tells reports of
+   * one mail apart, and is the same when the same step is done again after a crash.
+   * Gives its queue id, null when nobody wants it. Rejects with `QueueWriteError`.
+   */
+  report(report: Report, serial: string): Promise<string | null>;
+}
+
+const WORDS = { failed: 'FAILURE', delayed: 'DELAY', relayed: 'SUCCESS' } as const;
+
+/** RFC 3461 §4.1: without NOTIFY a failure is told, and a delay may be. A forged sender gets a bounce only on an operator's command. */
+export function isWanted(kind: ReportKind, about: QueueHeader, recipient: EnvelopeRecipient): boolean {
+  if (about.envelope.sender === null || about.kind !== 'mail') return false;
+  if (about.forgedSender !== undefined && kind !== 'failed') return false;
+  if (recipient.notify === undefined || recipient.notify.length === 0) return kind !== 'relayed';
+  return recipient.notify.includes(WORDS[kind]);
+}
+
+export function reportsInto(writer: QueueWriter, compose: ComposeReport, originalOf: OriginalOf): Reports {
+  return {
+    async report(report, serial) {
+      const { about } = report;
+      const { sender } = about.envelope;
+      const recipients = report.recipients.filter((entry) => isWanted(report.kind, about, entry.recipient));
+      if (sender === null || recipients.length === 0) return null;
+      // RFC 3461 §4.3: RET applies to failures only.
+      const original = await originalOf(
+        about.queueId,
+        report.kind === 'failed' && about.returnsContent === true,
+      );
+      const pieces = compose({ ...report, recipients }, serial, original);
+      const header: QueueHeader = {
+        v: 1,
+        queueId: `${about.queueId}.${serial}`,
+        spoolId: about.spoolId,
+        envelope: {
+          sender: null,
+          recipients: [{ address: sender, notify: ['NEVER'] }], // RFC 3464 §2: no report about this one
+          body: pieces.every((piece) => isAscii(piece)) ? '7BIT' : '8BITMIME',
+          smtpUtf8: false,
+          requireTls: false,
+          dsn: {},
+        },
+        createdAtMs: report.nowMs,
+        zone: about.zone === 'outside' ? 'inside' : 'outside', // Back to where the mail came from.
+        kind: 'dsn',
+        traceId: about.traceId,
+      };
+      await writer.write([{ header, pieces }]);
+      return header.queueId;
+    },
+  };
+}

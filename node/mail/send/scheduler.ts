@@ -1,0 +1,322 @@
+/**
+ * Brings queued mails to their destinations: new ones at once, deferred ones when their time has come.
+ *
+ * A mail is a `Round` while it is under way, a line of the journal while it waits for another attempt, and a name in
+ * a list while it waits for its turn; its content is in memory only within a budget. Each destination has its own
+ * list and its own connections, so a slow one holds up nobody else.
+ */
+
+import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { destinationSet, type SharedPorts, SUSPEND_MS_MAX } from './destination-set.ts';
+import { dueMails } from './due-mails.ts';
+import { type IdLine, idLine } from './id-line.ts';
+import { type OpenMail, openMail } from './open-mail.ts';
+import type { OpenBox } from './queue-key.ts';
+import type { RetrySettings } from './retry-schedule.ts';
+import { isCalledOff, newRound, type Round, stateDuring, unknownState } from './round.ts';
+import { type Group, groupsOf } from './round-groups.ts';
+import { DAMAGED, roundJobs, spoolIdOf } from './round-jobs.ts';
+import type { RouteOf } from './routes.ts';
+import type { Settlement } from './settlement.ts';
+import { type StateJournal, stateOf, type WaitingMail } from './state-journal.ts';
+import { asTaken } from './webmail/taken-elsewhere.ts';
+
+const OPENED_AT_ONCE = 8; // Mails opened between two turns of the event loop: some milliseconds.
+const DUE_AT_ONCE = 250; // Of those that were tried before, between two ticks: a thousand a second.
+
+export interface SchedulerPorts {
+  readonly journal: StateJournal;
+  readonly settlement: Settlement;
+  readonly fence: DeliveryFence;
+  /** The run level is `stopped`: no delivery begins. Queue commands are still carried out. */
+  isHalted(): boolean;
+  readonly routeOf: RouteOf;
+  readonly openBox: OpenBox;
+  readonly pathOf: (queueId: string) => string;
+  /** What all destinations share; the scheduler adds what ties them together. */
+  readonly destination: SharedPorts;
+  readonly retry: RetrySettings;
+  readonly lifetimeMs: number;
+  /** How long the longest wait of any schedule is. */
+  readonly longestWaitMs: number;
+  readonly log: Log;
+}
+
+export interface Scheduler {
+  /**
+   * A file is, or was, in the queue. Mails that are under way or wait are ignored. `listed`: it is certainly there, so
+   * the file of a mail that has left is removed.
+   */
+  take(queueId: string, listed: boolean): void;
+  /** Takes what is due; now and then. */
+  tick(): void;
+  /** Tries these mails now, or the one with this id, whatever their time; held ones stay. */
+  tryNow(select: string | ((mail: WaitingMail) => boolean)): void;
+  /** Journals a message that has no entry yet, so that it is listed. Without an id: all such messages. */
+  register(queueId?: string): Promise<void>;
+  /** Null when the message is not open for delivery. */
+  roundOf(queueId: string): Round | null;
+  /** Resolves when the message is not under way, and what became of it is durable. */
+  idle(queueId: string): Promise<void>;
+  stop(withinMs: number): Promise<void>;
+}
+
+export function scheduler(ports: SchedulerPorts): Scheduler {
+  const { journal, settlement, log } = ports;
+  const { now } = ports.destination;
+  /** null while it is being opened. */
+  const underWay = new Map<string, Round | null>();
+  /** Operators want these tried now; with the destinations that were dialled again for it. */
+  const eager = new Map<string, Set<string>>();
+  const idleWaiters = new Map<string, PromiseWithResolvers<void>>();
+  /** Messages without a journal entry, with the tick at which they were first seen. */
+  const unregistered = new Map<string, number>();
+  let ticks = 0;
+  let isRegistering = false;
+  const fresh = idLine();
+  /** Tried before: they give way to new mails, and come in small numbers. */
+  const due = idLine();
+  const settling = new Set<Promise<void>>();
+  const unreachable = new Set<string>();
+  /** Seen, and not to be begun yet. */
+  const fenced = new Set<string>();
+  const longestWaitMs = Math.max(ports.longestWaitMs, SUSPEND_MS_MAX);
+  let opening = false;
+  let stopped = false;
+  const destinations = destinationSet(ports.destination, ports.retry, {
+    mayCarry: () => journal.writable && !ports.isHalted(), // What could not be marked afterwards is not sent.
+    onReachable,
+  });
+  const calendar = dueMails({ journal, destinations, longestWaitMs });
+  const jobs = roundJobs({ ...ports, now, finish, onUnreachable: (key) => unreachable.add(key) });
+  for (const mail of journal.waiting.values())
+    if (mail.unreachable !== null) unreachable.add(mail.unreachable);
+
+  function take(queueId: string, listed: boolean): void {
+    if (stopped || underWay.has(queueId)) return;
+    if (journal.hasLeft(queueId)) {
+      if (listed) settlement.dropFile(queueId); // Queued again after a crash of the mail line, or left over from ours.
+      return;
+    }
+    const known = journal.waiting.get(queueId);
+    if (known && !known.isCancelled) return; // Its time is looked at by `tick`.
+    if (!known && !unregistered.has(queueId)) unregistered.set(queueId, ticks);
+    if (!begun(queueId, fresh)) fenced.add(queueId);
+  }
+
+  /** False: it may not leave now. A cancelled message is opened in any case, because it is not sent. */
+  function begun(queueId: string, line: IdLine): boolean {
+    const isCancelled = journal.waiting.get(queueId)?.isCancelled;
+    if (!isCancelled && (ports.isHalted() || ports.fence.verdict(spoolIdOf(queueId)) === 'wait'))
+      return false;
+    underWay.set(queueId, null);
+    line.push(queueId);
+    if (!opening) {
+      opening = true;
+      void openAll();
+    }
+    return true;
+  }
+
+  async function openAll(): Promise<void> {
+    for (let n = 1; !stopped; n++) {
+      const queueId = fresh.next() ?? due.next();
+      if (queueId === undefined) break;
+      await begin(queueId);
+      if (n % OPENED_AT_ONCE === 0) await new Promise((resolve) => setImmediate(resolve));
+    }
+    opening = false;
+  }
+
+  async function begin(queueId: string): Promise<void> {
+    let mail: OpenMail;
+    try {
+      mail = await openMail(ports.pathOf(queueId), ports.openBox);
+    } catch (error) {
+      await notOpened(queueId, error as NodeJS.ErrnoException);
+      return rest(queueId);
+    }
+    const waiting = journal.waiting.get(queueId);
+    if (journal.hasLeft(queueId) || (waiting?.held && !waiting.isCancelled)) {
+      mail.close(); // Deleted or put on hold while it was being opened.
+      return rest(queueId);
+    }
+    const known = waiting ? stateOf(waiting) : null;
+    const round = newRound(asTaken(mail.header, known, journal.hasLeft), known, ports.lifetimeMs);
+    underWay.set(queueId, round);
+    const groups = isCalledOff(round) ? [] : withRoom(round, groupsOf(round, ports.routeOf));
+    round.openJobs = Math.max(1, groups.length);
+    if (groups.length === 0) finish(round, Promise.resolve());
+    // One content serves the only destination; with several each one reads it at its turn.
+    const kept = groups.length === 1 && jobs.mayKeep(mail.heldBytes) ? mail : null;
+    if (kept?.heldBytes === 0 || kept === null) mail.close();
+    for (const { spec, indices } of groups) {
+      const inMemory = kept && kept.heldBytes > 0 ? kept : null;
+      const [place, job] = [destinations.at(spec), jobs.jobOf(round, indices, inMemory, spec)];
+      round.withdrawals.push(() => place.withdraw(job));
+      place.add(job);
+    }
+  }
+
+  /** The message is not under way any more. */
+  function rest(queueId: string): void {
+    underWay.delete(queueId);
+    unregistered.delete(queueId);
+    idleWaiters.get(queueId)?.resolve();
+    idleWaiters.delete(queueId);
+  }
+
+  async function register(queueIds: readonly string[]): Promise<void> {
+    const written: Promise<void>[] = [];
+    const isUnknown = (queueId: string): boolean =>
+      !journal.waiting.has(queueId) && !journal.hasLeft(queueId);
+    for (const queueId of queueIds) {
+      const unopened = isUnknown(queueId) && !underWay.get(queueId) ? await peek(queueId) : null;
+      const round = underWay.get(queueId);
+      const current = round ?? unopened;
+      unregistered.delete(queueId);
+      // A round that is ending writes its own entry.
+      if (stopped || current === null || round?.openJobs === 0 || !isUnknown(queueId)) continue;
+      written.push(journal.put(stateDuring(current, now())));
+      calendar.note(queueId);
+    }
+    await Promise.all(written);
+  }
+
+  /** A round that is never begun, for the envelope. Null when the file cannot be read. */
+  async function peek(queueId: string): Promise<Round | null> {
+    try {
+      const mail = await openMail(ports.pathOf(queueId), ports.openBox);
+      mail.close();
+      return newRound(mail.header, null, ports.lifetimeMs);
+    } catch (error) {
+      await notOpened(queueId, error as NodeJS.ErrnoException);
+      return null;
+    }
+  }
+
+  /** Most messages are delivered within a tick and never need an entry. */
+  function registerSlowOnes(): void {
+    ticks += 1;
+    if (isRegistering) return;
+    const slow = [...unregistered].flatMap(([queueId, seenAt]) => (ticks - seenAt > 1 ? [queueId] : []));
+    isRegistering = true;
+    void register(slow).finally(() => {
+      isRegistering = false;
+    });
+  }
+
+  async function notOpened(queueId: string, error: NodeJS.ErrnoException): Promise<void> {
+    if (journal.hasLeft(queueId)) return;
+    if (error.code === 'ENOENT') {
+      if (journal.waiting.has(queueId)) await settlement.removed(queueId); // Someone removed the file by hand.
+      return;
+    }
+    log.error({ queueId, error: error.message }, 'queued mail cannot be opened');
+    if (error.syscall !== undefined) return; // Out of descriptors, a bad disk: found again by the next listing.
+    const known = journal.waiting.get(queueId);
+    const { cancellations: _, ...state } = known
+      ? stateOf(known)
+      : unknownState(queueId, now(), ports.lifetimeMs);
+    await journal.put({ ...state, held: true, lastAnswer: DAMAGED });
+  }
+
+  /** Those behind many others go on waiting on disk, for their turn. */
+  function withRoom(round: Round, groups: Group[]): Group[] {
+    const dialled = eager.get(round.queueId);
+    eager.delete(round.queueId);
+    return groups.filter(({ spec }) => {
+      const place = destinations.at(spec);
+      if (dialled && !dialled.has(spec.key)) place.tryAgain();
+      dialled?.add(spec.key);
+      if (!place.isFull) return true;
+      round.unreachable = { key: spec.key, untilMs: 0 };
+      round.lastAnswer ||= 'waits for its turn: many mails go to the same server';
+      return false;
+    });
+  }
+
+  function onReachable(key: string): void {
+    if (!unreachable.delete(key)) return;
+    for (const [queueId, mail] of journal.waiting) if (mail.unreachable === key) makeDue(queueId, mail);
+  }
+
+  function makeDue(queueId: string, mail: WaitingMail): void {
+    mail.nextAtMs = now();
+    calendar.note(queueId);
+  }
+
+  /** The link goes on with the next mail while this one is marked. */
+  function finish(round: Round, answered: Promise<void>): void {
+    const run = (async () => {
+      await answered;
+      round.openJobs -= 1;
+      if (round.openJobs > 0) return;
+      await settlement.ended(round);
+      rest(round.queueId);
+      calendar.note(round.queueId);
+    })();
+    settling.add(run);
+    void run.finally(() => settling.delete(run));
+  }
+
+  function removeExpired(queueId: string, mail: WaitingMail): void {
+    underWay.set(queueId, null);
+    const run = settlement.expired(stateOf(mail)).finally(() => rest(queueId));
+    settling.add(run);
+    void run.finally(() => settling.delete(run));
+  }
+
+  function takeDue(): void {
+    const nowMs = now();
+    for (const [queueId, mail] of calendar.expired(nowMs))
+      if (!underWay.has(queueId)) removeExpired(queueId, mail);
+    let room = DUE_AT_ONCE - due.length;
+    for (const queueId of calendar.due(nowMs)) {
+      if (room <= 0) break;
+      if (!underWay.has(queueId) && begun(queueId, due)) room -= 1;
+    }
+  }
+
+  return {
+    take,
+    tick() {
+      if (stopped || !journal.writable) return;
+      registerSlowOnes();
+      takeDue();
+      if (ports.fence.tick() && fenced.size > 0 && !ports.isHalted()) {
+        const again = [...fenced];
+        fenced.clear();
+        for (const queueId of again) take(queueId, false);
+      }
+      destinations.pump();
+    },
+    tryNow(select) {
+      /** One dial for each destination, not for each mail. */
+      const dialled = new Set<string>();
+      let room = DUE_AT_ONCE;
+      const isOne = typeof select === 'string';
+      for (const queueId of isOne ? [select] : journal.waiting.keys()) {
+        const mail = journal.waiting.get(queueId);
+        if (!mail || mail.held || !(isOne || select(mail))) continue;
+        makeDue(queueId, mail);
+        if (room <= 0 || underWay.has(queueId)) continue;
+        eager.set(queueId, dialled);
+        if (begun(queueId, fresh)) room -= 1;
+      }
+    },
+    register: (queueId) => register(queueId === undefined ? [...unregistered.keys()] : [queueId]),
+    roundOf: (queueId) => underWay.get(queueId) ?? null,
+    async idle(queueId) {
+      if (!underWay.has(queueId)) return;
+      if (!idleWaiters.has(queueId)) idleWaiters.set(queueId, Promise.withResolvers());
+      await idleWaiters.get(queueId)?.promise;
+    },
+    async stop(withinMs) {
+      stopped = true;
+      await destinations.stop(withinMs);
+      await Promise.all(settling);
+    },
+  };
+}

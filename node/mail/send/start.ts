@@ -1,0 +1,244 @@
+/**
+ * The sending process: takes sealed mails from the queue on disk and hands them over by SMTP.
+ *
+ * It holds the queue's key and nothing else; it takes no calls. It is told of new mails by the folder itself,
+ * and takes commands as files. In a cluster it tells `peer` what became of mails, and begins deliveries only as long as
+ * the fence is open (node/cluster/shadow/delivery-fence.ts).
+ */
+
+import { mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { deliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
+import { type NewsClient, newsClient } from '#node/cluster/shadow/news-client.ts';
+import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import type { OwnSocket } from '#node/platform/ipc/own-socket.ts';
+import { servePulse } from '#node/platform/ipc/pulse.ts';
+import { followRunLevel } from '#node/platform/levels/run-level.ts';
+import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
+import { queueFileOf, queueIdOfFile } from '#node/storage/queue/queue-header.ts';
+import { type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
+import { withReportsSigned } from '#node/storage/queue/reports-to-sign.ts';
+import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
+import { keepSpares, type SpareKeeper } from '#node/storage/spool/spare-files.ts';
+import { openJournal } from '#node/storage/trace/journal.ts';
+import { questionsAnswered } from './answer-questions.ts';
+import { type CloudRoutes, openCloudRoutes } from './cloud-routes.ts';
+import type { Dial } from './dial.ts';
+import { systemRecords } from './dial.ts';
+import { dialHost } from './dial-host.ts';
+import { internet } from './internet.ts';
+import { removeLeftDrafts } from './left-drafts.ts';
+import { notingSessions } from './note-session.ts';
+import { type CommandRunner, commandRunner } from './obey-commands.ts';
+import { openMail } from './open-mail.ts';
+import { patienceBy } from './patience.ts';
+import { providersBy } from './providers.ts';
+import { openQueueKey } from './queue-key.ts';
+import type { NoteSession } from './reach.ts';
+import { reportMailBy } from './report-mail.ts';
+import { type OriginalOf, reportsInto } from './reports.ts';
+import { ownDoor, routesBy } from './routes.ts';
+import { type Scheduler, scheduler } from './scheduler.ts';
+import type { SendTrace } from './send-trace.ts';
+import { settlement } from './settlement.ts';
+import { openStateJournal, type StateJournal } from './state-journal.ts';
+import { daneChecks } from './tls/dane-check.ts';
+import { tlsLevels } from './tls/tls-levels.ts';
+import { tlsTally } from './tls/tls-tally.ts';
+import { watchedFolder } from './watched-folder.ts';
+import { startCourier } from './webmail/courier.ts';
+import { openWebmailWays, type WebmailWays, waitsForWebmail } from './webmail-ways.ts';
+
+const TICK_MS = 250; // How late a retry may be.
+const STOP_WITHIN_MS = 10_000; // Half of what the supervisor waits; a mail cut off is sent again after the next start.
+
+export const start: StartProcess = (context) => startSending(context, Date.now);
+
+/** `now`: wall clock, milliseconds since 1970. `dialled`: how destinations are reached; by default over the Internet. */
+export async function startSending(
+  context: ProcessContext,
+  now: () => number,
+  dialled?: Dial,
+): Promise<RunningProcess> {
+  const { layout, log } = context;
+  const tally = tlsTally(layout, now, log);
+  const outside = dialled ? { dial: dialled, stop: () => {} } : internet(context, now, tally);
+  const noteSession = notingSessions(tally);
+  const openBox = openQueueKey(layout);
+  await syncNamesIn(layout.send); // No mail may be sealed to a key that a power cut takes away.
+  for (const folder of [layout.queueCommands, layout.queueQuestions])
+    mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+  removeLeftDrafts(layout.queueIncoming, now());
+  const onBroken = (error: Error): void => {
+    log.fatal({ error: error.message }, 'the queue journal cannot be written, nothing more is sent');
+    // Ends the process: only what is on disk counts now, and the next start reads it from there.
+    setImmediate(() => {
+      throw error;
+    });
+  };
+  const { delayNoticeAfterMs } = context.settings.send;
+  const journal = await openStateJournal(layout, log, onBroken, ({ expiresAtMs, delayTold, queuedAtMs }) =>
+    delayTold ? expiresAtMs : Math.min(expiresAtMs, queuedAtMs + delayNoticeAfterMs),
+  );
+  const traceJournal = openJournal(layout.trace, 'send', {
+    onError: (error) => log.error({ error: error.message }, 'trace cannot be written'),
+  });
+  const writer = withReportsSigned(queueWriter(layout), layout);
+  const trace: SendTrace = (record) => traceJournal.write(record);
+  const spares = keepSpares(layout.queueSpare);
+  const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
+    log.error({ error: error.message }, 'policy of the cluster not read'),
+  );
+  const news = newsClient(layout, () => policy.current() !== null);
+  const clouds = await openCloudRoutes({
+    path: layout.queueCloud,
+    openBox,
+    caFile: context.settings.send.tlsCaFile ?? null,
+    log,
+  });
+  const webmail = await openWebmailWays(layout.queueWebmail, openBox, log);
+  const parts = {
+    ...{ openBox, journal, writer, spares, news, trace, noteSession, clouds, webmail },
+    dial: outside.dial,
+  };
+  const { running, runner } = assemble(context, now, parts);
+  const tryWebmail = (server?: string): void =>
+    running.tryNow(({ unreachable }) => waitsForWebmail(unreachable, server));
+  const courier = await startCourier({
+    ...{ layout, now, log, dial: dialHost, watch: watchedFolder, onBack: tryWebmail },
+    gateway: context.settings.node,
+  });
+  webmail.follow((file) => {
+    courier.update(file);
+    tryWebmail();
+  });
+  const ready = await watchedFolder(
+    layout.queueReady,
+    (name, listed) => {
+      const queueId = queueIdOfFile(name);
+      if (queueId !== null) running.take(queueId, listed);
+    },
+    log,
+  );
+  const commands = await watchedFolder(layout.queueCommands, runner.notice, log);
+  const answer = questionsAnswered(layout.queueQuestions, running, log);
+  const questions = await watchedFolder(layout.queueQuestions, answer, log);
+  const tick = setInterval(() => running.tick(), TICK_MS);
+  const pulse = await pulseOf(context);
+  log.info({ deferred: journal.waiting.size }, 'sending');
+  return {
+    async stop() {
+      ready.stop();
+      commands.stop();
+      questions.stop();
+      clearInterval(tick);
+      clouds.stop();
+      webmail.stop();
+      runner.stop();
+      // Together: nothing more begins from here on, while the last one ends.
+      await Promise.all([running.stop(STOP_WITHIN_MS), courier.stop(), pulse?.close()]);
+      outside.stop();
+      await tally.stop();
+      spares.stop();
+      await news.close();
+      await journal.close();
+      await writer.close();
+      traceJournal.close();
+    },
+  };
+}
+
+/** Null in a unit whose permissions were written down for an earlier version: mail leaves all the same. */
+async function pulseOf({ layout, log }: ProcessContext): Promise<OwnSocket | null> {
+  const folder = dirname(layout.sendPulseSocket);
+  if (process.permission?.has('fs.write', layout.sendPulseSocket) === false) {
+    log.error({ folder }, 'the status shows send as down until it may read and write this folder');
+    return null;
+  }
+  return servePulse(layout.sendPulseSocket, (error) => log.error({ error: error.message }, 'fault'));
+}
+
+interface Parts {
+  readonly openBox: ReturnType<typeof openQueueKey>;
+  readonly journal: StateJournal;
+  readonly writer: QueueWriter;
+  readonly spares: SpareKeeper;
+  readonly news: NewsClient;
+  readonly trace: SendTrace;
+  readonly dial: Dial;
+  readonly noteSession: NoteSession;
+  readonly clouds: CloudRoutes;
+  readonly webmail: WebmailWays;
+}
+
+/** Composition of what sends, without the folders that feed it. */
+function assemble(
+  context: ProcessContext,
+  now: () => number,
+  { openBox, journal, writer, spares, news, trace, dial, noteSession, clouds, webmail }: Parts,
+): { running: Scheduler; runner: CommandRunner } {
+  const { settings, layout, log } = context;
+  const { send, hostname } = settings;
+  const pathOf = (queueId: string): string => `${layout.queueReady}/${queueFileOf(queueId)}`;
+  const originalOf: OriginalOf = async (queueId, withContent) => {
+    try {
+      const mail = await openMail(pathOf(queueId), openBox);
+      const headerBytes = mail.headerBytes();
+      // Only a message that is small enough to be held in memory is returned in full.
+      const content = withContent && mail.heldBytes > 0 ? (mail.content() as Buffer) : null;
+      mail.close();
+      return { headerBytes, content };
+    } catch (error) {
+      log.warn({ queueId, error: (error as Error).message }, 'header of a reported mail cannot be read');
+      return null; // The report is made without it.
+    }
+  };
+  const reports = reportsInto(writer, reportMailBy(hostname), originalOf);
+  const settle = settlement({
+    follow: (mails) =>
+      writer.write(mails.map(({ header, mail }) => ({ header, pieces: [Buffer.from(mail, 'base64')] }))),
+    ...{ journal, reports, trace, now, pathOf, spares, news, log },
+    patienceOf: patienceBy(send),
+    delayNoticeAfterMs: send.delayNoticeAfterMs,
+    lifetimeMs: send.lifetimeMs,
+  });
+  const linkSettings = {
+    hostname,
+    connectTimeoutMs: send.connectTimeoutMs,
+    idleTimeoutMs: send.idleTimeoutMs,
+    tlsOptionsOf: tlsLevels(send.tlsCaFile ?? null),
+    daneChecks: daneChecks(),
+  };
+  const connectionsMax = send.perDestinationMax;
+  const providerOf = providersBy(send.providers, connectionsMax, systemRecords, now);
+  const nowNs = (): bigint => process.hrtime.bigint();
+  const runLevel = followRunLevel(layout, log);
+  const fence = deliveryFence({ path: layout.sendFence, news, nowNs, log });
+  const running = scheduler({
+    isHalted: () => runLevel() === 'stopped' || runner.hasBacklog(),
+    journal,
+    settlement: settle,
+    fence,
+    routeOf: webmail.before(clouds.before(routesBy(send.routes, ownDoor(context.settings.receive)))),
+    openBox,
+    pathOf,
+    destination: { dial, linkSettings, connectionsMax, providerOf, noteSession, now, log },
+    retry: send,
+    lifetimeMs: send.lifetimeMs,
+    longestWaitMs: Math.max(...[send, ...send.routes].flatMap(({ retryAfterMs = [] }) => retryAfterMs)),
+    log,
+  });
+  const folder = layout.queueCommands;
+  const runner: CommandRunner = commandRunner({
+    fence,
+    folder,
+    journal,
+    scheduler: running,
+    settlement: settle,
+    trace,
+    now,
+    log,
+  });
+  return { running, runner };
+}

@@ -1,0 +1,50 @@
+/**
+ * Which TLSA records hold for a mail server, and for which names its certificate may be (RFC 7672 §2.2.2, §2.2.3, §3.2.2).
+ *
+ * Errors: rejects with `DnsFault` when a look-up fails. The server then counts as one that cannot be reached: whoever can
+ * suppress an answer could otherwise switch the protection off.
+ */
+import { isIP } from 'node:net';
+import type { SecureDns } from '#node/platform/fetch/secure-dns.ts';
+import type { DaneDemand } from './tls-demand.ts';
+import { isUsable, type Tlsa } from './tlsa.ts';
+
+const TLSA_MAX = 50; // Far more than any roll-over needs.
+
+/** `nextHop`: the domain of the mail and what it is an alias of. Null: the server promises nothing. */
+export async function findTlsa(
+  dns: SecureDns,
+  host: string,
+  port: number,
+  nextHop: readonly string[],
+): Promise<DaneDemand | null> {
+  if (isIP(host) !== 0) return null;
+  for (const base of await basesOf(dns, host)) {
+    const { records, isSecure } = await dns(`_${port}._tcp.${base}`, 'TLSA');
+    if (!isSecure || records.length === 0) continue;
+    const found = records.slice(0, TLSA_MAX).map(tlsaIn);
+    const names = [...new Set([base, ...nextHop])];
+    return { kind: 'dane', records: found, usable: found.filter(isUsable), host: base, names };
+  }
+  return null;
+}
+
+/** Where to look: behind the aliases first. An unsigned zone is not asked, since some of them answer wrongly. */
+async function basesOf(dns: SecureDns, host: string): Promise<string[]> {
+  const [v4, v6] = await Promise.all([dns(host, 'A'), dns(host, 'AAAA')]);
+  const { owner } = v4.records.length > 0 ? v4 : v6;
+  if (v4.isSecure && v6.isSecure) return [...new Set([owner, host])];
+  if (owner === host.toLowerCase()) return [];
+  const alias = await dns(host, 'CNAME');
+  return alias.isSecure ? [host] : [];
+}
+
+function tlsaIn(data: unknown): Tlsa {
+  const { usage, selector, matchingType, certificate } = data as {
+    usage: number;
+    selector: number;
+    matchingType: number;
+    certificate: Uint8Array;
+  };
+  return { usage, selector, matching: matchingType, data: certificate };
+}

@@ -1,0 +1,108 @@
+/**
+ * The MTA-STS policies of the domains that mail goes to: found, kept, renewed (RFC 8461 §3, §5.1).
+ *
+ * A policy that was once seen holds until it ends, whatever DNS and HTTPS say meanwhile: who can suppress them could
+ * otherwise switch the protection off. So policies are kept on disk, and read anew long before they end. Mail waits for a
+ * policy only where none is known yet, or another one is announced. Without a valid one it goes as to any domain.
+ */
+import type { FetchEnd } from '#node/platform/fetch/port.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { type KeptPolicy, keptPolicies } from './kept-policies.ts';
+import { parseStsPolicy, type StsPolicy, stsIdIn } from './sts-policy.ts';
+
+const LOOKED_UP_MS = 60_000; // For so long one look at DNS serves all connections to a domain.
+const FETCH_AGAIN_MS = 300_000; // RFC 8461 §3.3: after a failure, not before five minutes.
+const RENEW_MS = 86_400_000; // §3.3: a policy is read anew once a day, so that it never ends in the cache.
+const USED_MS = 30 * 86_400_000; // To whom nobody writes any more, the policy is found again at the next mail.
+const FAILURES_MAX = 20_000;
+const HOST_NAME = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)*$/i;
+
+export interface StsPorts {
+  /** TXT records of a name. Rejects as `dns.resolveTxt` does. */
+  readonly txt: (name: string) => Promise<string[][]>;
+  /** Over HTTPS with a verified certificate, no redirect followed. */
+  readonly get: (url: string) => Promise<FetchEnd>;
+  /** File in which policies outlive a restart. */
+  readonly path: string;
+  readonly now: () => number;
+  readonly log: Log;
+  /** A policy is announced and cannot be had; `type` as in RFC 8460 §4.3.2.2. */
+  readonly onFault?: (domain: string, type: string) => void;
+}
+
+export interface StsPolicies {
+  /** The policy for mail to this domain, enforced or tested; null: none. Never rejects. */
+  policyOf(domain: string): Promise<StsPolicy | null>;
+  /** Reads those anew that are a day old, one after the other; now and then. */
+  renew(): Promise<void>;
+}
+
+export function stsPolicies(ports: StsPorts): StsPolicies {
+  const { now, log } = ports;
+  const kept = keptPolicies(ports.path, now, log);
+  const looks = new Map<string, { atMs: number; policy: Promise<KeptPolicy | null> }>();
+  const notBeforeMs = new Map<string, number>();
+  const isOld = ({ fetchedAtMs, maxAgeS }: KeptPolicy): boolean =>
+    now() - fetchedAtMs >= Math.min(RENEW_MS, maxAgeS * 500); // Half of its time.
+
+  async function current(domain: string): Promise<KeptPolicy | null> {
+    const known = kept.valid(domain);
+    if (known) kept.use(domain);
+    const id = await announcedId(domain);
+    if (id === null) return known;
+    if (known?.id !== id) return (await fetched(domain, id)) ?? known;
+    if (isOld(known)) void fetched(domain, id);
+    return known;
+  }
+
+  const announcedId = (domain: string): Promise<string | null> =>
+    ports.txt(`_mta-sts.${domain}`).then(stsIdIn, () => null);
+
+  /** Null: not now. What is known stays. */
+  async function fetched(domain: string, id: string): Promise<KeptPolicy | null> {
+    if (now() < (notBeforeMs.get(domain) ?? 0)) return null;
+    if (notBeforeMs.size >= FAILURES_MAX) notBeforeMs.clear();
+    notBeforeMs.set(domain, now() + FETCH_AGAIN_MS);
+    const end = await ports.get(`https://mta-sts.${domain}/.well-known/mta-sts.txt`);
+    // §3.2: the media type tells a policy from something that strangers may put on the same server.
+    const isText = end.kind === 'ok' && /^text\/plain\b/i.test(end.mediaType);
+    const policy = isText ? parseStsPolicy(Buffer.from(end.bytes).toString()) : null;
+    if (policy === null) {
+      const why = end.kind === 'ok' ? 'not a valid policy' : end.detail;
+      if (kept.valid(domain)?.mode !== 'none') log.warn({ domain, why }, 'MTA-STS policy cannot be read');
+      ports.onFault?.(domain, faultTypeOf(end));
+      return null;
+    }
+    notBeforeMs.delete(domain);
+    const renewed = { id, ...policy, mx: [...policy.mx], fetchedAtMs: now(), usedAtMs: now() };
+    kept.put(domain, renewed);
+    return renewed;
+  }
+
+  return {
+    async policyOf(domain) {
+      if (!HOST_NAME.test(domain)) return null; // An address literal, or what would end the name in the URL.
+      let look = looks.get(domain);
+      if (look === undefined || now() - look.atMs >= LOOKED_UP_MS || now() < look.atMs) {
+        for (const [name, { atMs }] of looks) if (now() - atMs >= LOOKED_UP_MS) looks.delete(name);
+        look = { atMs: now(), policy: current(domain) };
+        looks.set(domain, look);
+      }
+      const policy = await look.policy;
+      return policy?.mode === 'none' ? null : policy;
+    },
+    async renew() {
+      for (const [domain, policy] of kept.all()) {
+        if (!isOld(policy) || now() - (policy.usedAtMs ?? policy.fetchedAtMs) >= USED_MS) continue;
+        const id = await announcedId(domain);
+        if (id !== null) await fetched(domain, id);
+      }
+    },
+  };
+}
+
+function faultTypeOf(end: FetchEnd): string {
+  if (end.kind === 'ok') return 'sts-policy-invalid';
+  const isCertificate = /certificate|self.signed|altname/i.test(end.detail);
+  return isCertificate ? 'sts-webpki-invalid' : 'sts-policy-fetch-error';
+}

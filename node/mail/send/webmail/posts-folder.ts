@@ -1,0 +1,81 @@
+/**
+ * What came from webmail servers, on this gateway: `protect` takes it into the mail line and marks it (node/mail/protect/webmail/take-posts.ts).
+ *
+ *   <name>.sgf            waits for the mail line
+ *   <name>.sgf.taken      is in it: its server may remove its own
+ *   <name>.sgf.refused    cannot be taken: its octets stay here for an operator
+ */
+
+import { mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
+import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { FolderSync } from '#node/storage/spool/folder-sync.ts';
+
+const SUFFIX = '.sgf';
+const ENDED = /^(.+)\.sgf\.(taken|refused)$/;
+const REFUSED_KEPT_MS = 30 * 86_400_000;
+const MARK_KEPT_MS = 60_000; // A server that is asked now may have answered before.
+
+export type PostState = 'absent' | 'waits' | 'taken' | 'refused';
+
+export interface PostsFolder {
+  stateOf(name: string): PostState;
+  /** Durable when it resolves. */
+  save(name: string, octets: Readable): Promise<void>;
+  /** Its server has removed its own. */
+  done(name: string): void;
+  /** Removes marks that no server asks for any more, and what was refused long ago. Gives how many are refused. */
+  tidy(isListed: (name: string) => boolean, nowMs: number): number;
+  close(): Promise<void>;
+}
+
+/** The post that a file name speaks of when the mail line is done with it; null: it is not. */
+export const endedPost = (file: string): string | null => ENDED.exec(file)?.[1] ?? null;
+
+export async function openPostsFolder(folder: string): Promise<PostsFolder> {
+  if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+  for (const file of readdirSync(folder))
+    if (file.endsWith('.tmp')) rmSync(join(folder, file), { force: true });
+  const sync = await FolderSync.open(folder);
+  const at = (name: string, end = ''): string => join(folder, `${name}${SUFFIX}${end}`);
+  const isThere = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined;
+  return {
+    stateOf(name) {
+      if (isThere(at(name, '.taken'))) return 'taken';
+      if (isThere(at(name, '.refused'))) return 'refused';
+      return isThere(at(name)) ? 'waits' : 'absent';
+    },
+    async save(name, octets) {
+      const draft = at(name, '.tmp');
+      const file = await open(draft, 'w', FILE_MODE);
+      try {
+        for await (const piece of octets as AsyncIterable<Buffer>) await file.writeFile(piece);
+        await file.datasync();
+      } catch (error) {
+        rmSync(draft, { force: true });
+        throw error;
+      } finally {
+        await file.close();
+      }
+      renameSync(draft, at(name));
+      await sync.sync();
+    },
+    done: (name) => rmSync(at(name, '.taken'), { force: true }),
+    tidy(isListed, nowMs) {
+      let refused = 0;
+      for (const file of readdirSync(folder)) {
+        const [, name = '', end] = ENDED.exec(file) ?? [];
+        if (end === undefined) continue;
+        const path = join(folder, file);
+        const ageMs = nowMs - (statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? nowMs);
+        const isOver = end === 'taken' ? !isListed(name) && ageMs > MARK_KEPT_MS : ageMs > REFUSED_KEPT_MS;
+        if (isOver) rmSync(path, { force: true });
+        else if (end === 'refused') refused += 1;
+      }
+      return refused;
+    },
+    close: () => sync.close(),
+  };
+}

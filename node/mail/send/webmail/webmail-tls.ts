@@ -1,0 +1,42 @@
+/** TLS with a webmail server: each side knows the other by its certificate alone, whoever has issued it. */
+import { createHash } from 'node:crypto';
+import type { Socket } from 'node:net';
+import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
+import type { WebmailWay } from '#node/storage/queue/webmail-file.ts';
+
+export type WebmailTls = Pick<WebmailWay, 'fingerprint' | 'identity'>;
+
+export class AnotherServer extends Error {}
+
+const optionsOf = ({ identity }: WebmailTls): ConnectionOptions => ({
+  cert: identity.certificate,
+  key: identity.key,
+  rejectUnauthorized: false, // Compared below, before anything is said.
+  minVersion: 'TLSv1.3',
+});
+
+/** Rejects when it takes longer, or when somebody else answers; the socket is closed then. */
+export function securedSocket(socket: Socket, tls: WebmailTls, limitMs: number): Promise<TLSSocket> {
+  return new Promise((resolve, reject) => {
+    const secured = connect({ socket, ...optionsOf(tls) });
+    const fail = (error: Error): void => {
+      clearTimeout(timer);
+      secured.destroy();
+      reject(error);
+    };
+    const timer = setTimeout(() => fail(new Error('no end of the TLS handshake in time')), limitMs);
+    secured.once('error', fail);
+    secured.once('close', () => fail(new Error('closed in the TLS handshake')));
+    secured.once('secureConnect', () => {
+      const { raw } = secured.getPeerCertificate();
+      const found = createHash('sha256')
+        .update(raw ?? Buffer.alloc(0))
+        .digest('hex');
+      if (found !== tls.fingerprint) return fail(new AnotherServer('another server answers there'));
+      clearTimeout(timer);
+      secured.removeAllListeners('close');
+      secured.off('error', fail);
+      resolve(secured);
+    });
+  });
+}

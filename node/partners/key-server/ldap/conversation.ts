@@ -1,0 +1,158 @@
+/**
+ * One connection of LDAP: a message is read, answered, then the next one is read. So nothing is ever left to be abandoned, and
+ * who sends without reading the answers is not read either.
+ *
+ * Anonymous and read-only: a password is refused, and so is everything that would change something.
+ */
+import { once } from 'node:events';
+import type { Socket } from 'node:net';
+import { type SecureContext, TLSSocket } from 'node:tls';
+import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import {
+  entryMessage,
+  goodbye,
+  type LdapMessage,
+  onePage,
+  PAGES,
+  RESULT,
+  type ResultCode,
+  readMessage,
+  resultMessage,
+  sizeOfMessage,
+} from './message.ts';
+import type { Search } from './search.ts';
+import { START_TLS } from './server-entries.ts';
+
+/** An address book of a mail program keeps a connection for its next look-up. */
+const IDLE_MS = 60_000;
+/** From the first octet of a message to its last one, and for a handshake. */
+const MESSAGE_MS = 10_000;
+/** Wants referrals as entries; there are none. */
+const MANAGE_REFERRALS = '2.16.840.1.113730.3.4.2';
+const CONTROLS = [PAGES, MANAGE_REFERRALS];
+
+export interface ConversationParts {
+  readonly search: Search;
+  /** Null: there is no certificate. */
+  readonly secureContext: () => SecureContext | null;
+}
+
+type Next = 'go-on' | 'start-tls' | 'end';
+
+/** Resolves when the connection has ended, however it did. `encrypted`: TLS from the first octet on. */
+export async function converse(plain: Socket, parts: ConversationParts, encrypted: boolean): Promise<void> {
+  const conversation = new Conversation(plain, parts);
+  try {
+    await (encrypted ? conversation.encrypted() : conversation.talk(plain));
+  } catch (error) {
+    if (!plain.destroyed) throw error; // Else it broke.
+  } finally {
+    conversation.close();
+  }
+}
+
+class Conversation {
+  readonly #plain: Socket;
+  readonly #parts: ConversationParts;
+  readonly #closed = new AbortController();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(plain: Socket, parts: ConversationParts) {
+    this.#plain = plain;
+    this.#parts = parts;
+    plain.setNoDelay(true);
+    plain.on('error', () => plain.destroy());
+    plain.on('close', () => this.#closed.abort());
+  }
+
+  close(): void {
+    clearTimeout(this.#timer);
+    this.#plain.end();
+  }
+
+  async encrypted(): Promise<void> {
+    this.#within(MESSAGE_MS);
+    const secureContext = this.#parts.secureContext();
+    if (secureContext === null) return;
+    const secured = new TLSSocket(this.#plain, { isServer: true, secureContext });
+    secured.on('error', () => this.#plain.destroy());
+    await once(secured, 'secure', { signal: this.#closed.signal });
+    await this.talk(secured);
+    secured.end();
+  }
+
+  async talk(socket: Socket): Promise<void> {
+    let octets = Buffer.alloc(0);
+    this.#within(IDLE_MS);
+    for await (const piece of socket as AsyncIterable<Buffer>) {
+      if (octets.length === 0) this.#within(MESSAGE_MS);
+      octets = Buffer.concat([octets, piece]);
+      try {
+        for (
+          let size = sizeOfMessage(octets);
+          size !== null && size <= octets.length;
+          size = sizeOfMessage(octets)
+        ) {
+          const message = readMessage(octets.subarray(0, size));
+          octets = octets.subarray(size);
+          this.#within(IDLE_MS);
+          const next = await this.#answer(socket, message);
+          if (next === 'end') return;
+          if (next === 'start-tls') {
+            // What was sent in clear behind the request must not be taken for encrypted.
+            if (octets.length === 0) await this.encrypted();
+            return; // Leaving the loop closes the connection.
+          }
+          this.#within(octets.length === 0 ? IDLE_MS : MESSAGE_MS);
+        }
+      } catch (error) {
+        if (!(error instanceof Asn1Error)) throw error;
+        socket.end(goodbye(RESULT.protocolError, 'not understood'));
+        return;
+      }
+    }
+  }
+
+  async #answer(socket: Socket, { id, request, answer, controls }: LdapMessage): Promise<Next> {
+    const end = async (code: ResultCode, detail = ''): Promise<Next> => {
+      await this.#send(socket, resultMessage(id, answer, code, detail));
+      return 'go-on';
+    };
+    if (request.kind === 'unbind') return 'end';
+    if (request.kind === 'abandon') return 'go-on';
+    if (controls.some(({ type, critical }) => critical && !CONTROLS.includes(type)))
+      return end(RESULT.unavailableCriticalExtension, 'a control is not known here');
+    switch (request.kind) {
+      case 'refused':
+        return end(RESULT.unwillingToPerform, 'this directory is read-only');
+      case 'bind':
+        if (request.version !== 3) return end(RESULT.protocolError, 'only version 3');
+        if (request.password === null) return end(RESULT.authMethodNotSupported, 'only anonymous');
+        if (request.password !== '') return end(RESULT.invalidCredentials, 'nobody has a password here');
+        if (request.name !== '') return end(RESULT.unwillingToPerform, 'a name needs a password'); // RFC 4513 §5.1.2
+        return end(RESULT.success);
+      case 'extended': {
+        const possible = !(socket instanceof TLSSocket) && this.#parts.secureContext() !== null;
+        if (request.name !== START_TLS || !possible) return end(RESULT.protocolError, 'not possible here');
+        await end(RESULT.success);
+        return 'start-tls';
+      }
+      case 'search': {
+        const { code, detail, entries } = await this.#parts.search(request, this.#plain.remoteAddress ?? '');
+        for (const entry of entries) await this.#send(socket, entryMessage(id, entry));
+        const paged = controls.some(({ type }) => type === PAGES) ? [onePage()] : [];
+        await this.#send(socket, resultMessage(id, answer, code, detail, paged));
+        return 'go-on';
+      }
+    }
+  }
+
+  async #send(socket: Socket, message: Buffer): Promise<void> {
+    if (!socket.write(message)) await once(socket, 'drain', { signal: this.#closed.signal });
+  }
+
+  #within(ms: number): void {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#plain.destroy(), ms);
+  }
+}

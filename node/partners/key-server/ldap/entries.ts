@@ -1,0 +1,72 @@
+/**
+ * People and keys as entries of a directory: certificates as mail programs look for them (RFC 2798, RFC 4523), OpenPGP keys as
+ * GnuPG does.
+ *
+ * There is no `userSMIMECertificate`: programs prefer it for what the person has signed in it (RFC 2798 §2.8), and nobody signs
+ * here.
+ */
+import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
+import { keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
+import type { PublishedKey, PublishedPerson } from '#node/partners/key-server/questions/port.ts';
+import type { Entry } from './message.ts';
+import { nameBelow } from './names.ts';
+
+type Attributes = Entry['attributes'];
+
+export function entryOfPerson(
+  { address, name, certificates, openPgp }: PublishedPerson,
+  parent: string,
+): Entry {
+  const classes = ['top', 'person', 'organizationalPerson', 'inetOrgPerson'];
+  const called = name === '' ? address : name;
+  return {
+    dn: nameBelow('mail', address, parent),
+    attributes: [
+      ['objectClass', openPgp === null ? classes : [...classes, 'pgpKeyInfo']],
+      ['cn', [called]],
+      ['sn', [called.split(' ').at(-1) as string]],
+      ['mail', [address]],
+      ...(certificates.length === 0
+        ? []
+        : ([['userCertificate;binary', certificates.map(({ der }) => der)]] as const)),
+      ...(openPgp === null ? [] : attributesOfKey(openPgp)),
+    ],
+  };
+}
+
+export function entryOfKey(key: PublishedKey, parent: string): Entry {
+  const [fingerprint = ''] = key.fingerprints;
+  return {
+    dn: nameBelow('gpgFingerprint', fingerprint.toUpperCase(), parent),
+    attributes: [['objectClass', ['top', 'pgpKeyInfo']], ...attributesOfKey(key)],
+  };
+}
+
+/** GnuPG's schema, version 2. It knows the names of these two algorithms only. */
+const KEY_TYPES: Readonly<Record<number, string>> = { 1: 'RSA', 17: 'DSS/DH' };
+
+function attributesOfKey(key: PublishedKey): Attributes {
+  const { fingerprints, userIds, algorithm, bits, createdAtMs, expiresAtMs, revoked, publicKey } = key;
+  const [own = '', ...subkeys] = fingerprints.map((fingerprint) => fingerprint.toUpperCase());
+  const type = KEY_TYPES[algorithm];
+  return [
+    ['pgpKey', [writeArmour('PUBLIC KEY BLOCK', publicKey, true)]],
+    ['pgpCertID', [keyIdOf(own)]],
+    ['pgpKeyID', [keyIdOf(own).slice(-8)]],
+    ['gpgFingerprint', [own]],
+    ...(subkeys.length === 0 ? [] : ([['gpgSubFingerprint', subkeys]] as const)),
+    ['pgpUserID', userIds],
+    ['gpgMailbox', userIds.flatMap((userId) => addressOfUserId(userId) ?? [])],
+    ['pgpKeyCreateTime', [timeText(createdAtMs)]],
+    ...(expiresAtMs === null ? [] : ([['pgpKeyExpireTime', [timeText(expiresAtMs)]]] as const)),
+    ...(type === undefined ? [] : ([['pgpKeyType', [type]]] as const)),
+    ...(bits === null ? [] : ([['pgpKeySize', [String(bits).padStart(5, '0')]]] as const)),
+    ['pgpRevoked', [revoked ? '1' : '0']],
+    ['pgpDisabled', ['0']],
+  ];
+}
+
+/** `YYYYMMDDhhmmssZ` */
+const timeText = (atMs: number): string =>
+  `${new Date(atMs).toISOString().slice(0, 19).replace(/[-T:]/g, '')}Z`;

@@ -1,0 +1,127 @@
+/**
+ * Search filters (RFC 4511 §4.5.1.7): reading one, and whether an entry matches. Depth is limited by the reader of BER, the
+ * number of parts by the size of a message.
+ *
+ * There are only two truths here: what RFC 4511 calls undefined is false, and so its negation is true. So filters work that
+ * leave out the disabled accounts of another kind of server.
+ */
+import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import type { BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
+
+export type Filter =
+  | { readonly kind: 'and' | 'or'; readonly parts: readonly Filter[] }
+  | { readonly kind: 'not'; readonly part: Filter }
+  | { readonly kind: 'present'; readonly attribute: string }
+  | { readonly kind: 'equal'; readonly attribute: string; readonly value: string }
+  /** `pieces`: what stands before, between and behind the stars; empty where the value begins or ends with one. */
+  | { readonly kind: 'like'; readonly attribute: string; readonly pieces: readonly string[] }
+  /** Comparisons, and rules that are not known here. */
+  | { readonly kind: 'never' };
+
+/** By the name of the attribute in lower case, without options. */
+export type Values = (attribute: string) => readonly (string | Uint8Array)[];
+
+export const textOf = (octets: Uint8Array): string =>
+  Buffer.from(octets.buffer, octets.byteOffset, octets.length).toString('utf8');
+
+/** `userCertificate;binary` and `USERCERTIFICATE` are the same attribute. */
+export const attributeName = (description: string): string =>
+  description.toLowerCase().split(';')[0] as string;
+
+/** Throws Asn1Error. */
+export function readFilter(element: BerElement): Filter {
+  const inside = element.constructed ? element.children() : null;
+  const assertion = (): { attribute: string; value: string } => {
+    if (inside === null) throw new Asn1Error('malformed', 'an assertion has two parts');
+    return { attribute: attributeName(textOf(inside.octets())), value: textOf(inside.octets()) };
+  };
+  switch (element.tag & 0x1f) {
+    case 0:
+    case 1: {
+      const parts: Filter[] = [];
+      while (inside && !inside.atEnd) parts.push(readFilter(inside.next()));
+      return { kind: (element.tag & 0x1f) === 0 ? 'and' : 'or', parts };
+    }
+    case 2:
+      if (inside === null) throw new Asn1Error('malformed', 'a negation of nothing');
+      return { kind: 'not', part: readFilter(inside.next()) };
+    case 3:
+    case 8: // approxMatch: at least what is equal.
+      return { kind: 'equal', ...assertion() };
+    case 4:
+      return readSubstrings(element);
+    case 5:
+    case 6:
+      return { kind: 'never' };
+    case 7:
+      return { kind: 'present', attribute: attributeName(textOf(element.octets())) };
+    case 9:
+      return readExtensible(element);
+    default:
+      throw new Asn1Error('malformed', 'no such filter');
+  }
+}
+
+function readSubstrings(element: BerElement): Filter {
+  const inside = element.children();
+  const attribute = attributeName(textOf(inside.octets()));
+  const pieces: string[] = [];
+  const list = inside.sequence();
+  while (!list.atEnd) {
+    const piece = list.next();
+    if (pieces.length === 0 && !piece.isContext(0)) pieces.push('');
+    pieces.push(textOf(piece.octets()));
+    if (list.atEnd && !piece.isContext(2)) pieces.push('');
+  }
+  return { kind: 'like', attribute, pieces };
+}
+
+/** `(mail:caseIgnoreMatch:=jo@example.org)`; rules are not told apart. */
+function readExtensible(element: BerElement): Filter {
+  const inside = element.children();
+  inside.optionalContext(1);
+  const type = inside.optionalContext(2);
+  const value = inside.optionalContext(3);
+  if (type === null || value === null) return { kind: 'never' };
+  return { kind: 'equal', attribute: attributeName(textOf(type.octets())), value: textOf(value.octets()) };
+}
+
+/** Text is compared without regard to case, as all attributes here want it (RFC 4519, RFC 4524). */
+export function matches(filter: Filter, values: Values): boolean {
+  switch (filter.kind) {
+    case 'and':
+      return filter.parts.every((part) => matches(part, values));
+    case 'or':
+      return filter.parts.some((part) => matches(part, values));
+    case 'not':
+      return !matches(filter.part, values);
+    case 'present':
+      return values(filter.attribute).length > 0;
+    case 'equal': {
+      const wanted = filter.value.toLowerCase();
+      return values(filter.attribute).some(
+        (value) => typeof value === 'string' && value.toLowerCase() === wanted,
+      );
+    }
+    case 'like':
+      return values(filter.attribute).some(
+        (value) => typeof value === 'string' && isLike(value, filter.pieces),
+      );
+    case 'never':
+      return false;
+  }
+}
+
+function isLike(value: string, pieces: readonly string[]): boolean {
+  const text = value.toLowerCase();
+  const [first = '', ...rest] = pieces.map((piece) => piece.toLowerCase());
+  const last = rest.pop() ?? '';
+  if (!text.startsWith(first)) return false;
+  let at = first.length;
+  for (const piece of rest) {
+    const found = text.indexOf(piece, at);
+    if (found === -1) return false;
+    at = found + piece.length;
+  }
+  return text.length - last.length >= at && text.endsWith(last);
+}

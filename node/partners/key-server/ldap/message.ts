@@ -1,0 +1,210 @@
+/** Messages of LDAP (RFC 4511): from octets to requests, and answers to octets. Whatever is malformed throws Asn1Error. */
+import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
+import { type BerCursor, type BerElement, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
+import {
+  boolean,
+  type Der,
+  encodeDer,
+  enumerated,
+  integer,
+  octetString,
+  sequence,
+  set,
+  tlv,
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { TAG } from '#node/formats/crypto/asn1/tags.ts';
+import { type Filter, readFilter, textOf } from './filter.ts';
+
+/** A search for all of a partner's 20 colleagues has 3 KB. */
+const MESSAGE_BYTES_MAX = 16 * 1024;
+
+/** RFC 4511 §4.1.9 */
+export const RESULT = {
+  success: 0,
+  operationsError: 1,
+  protocolError: 2,
+  sizeLimitExceeded: 4,
+  authMethodNotSupported: 7,
+  adminLimitExceeded: 11,
+  unavailableCriticalExtension: 12,
+  invalidCredentials: 49,
+  busy: 51,
+  unavailable: 52,
+  unwillingToPerform: 53,
+} as const;
+
+export type ResultCode = (typeof RESULT)[keyof typeof RESULT];
+
+export interface SearchRequest {
+  readonly kind: 'search';
+  readonly base: string;
+  readonly scope: 'base' | 'below';
+  /** 0 = as many as there are. */
+  readonly sizeLimit: number;
+  readonly typesOnly: boolean;
+  readonly filter: Filter;
+  /** As they were written; none = all. */
+  readonly attributes: readonly string[];
+}
+
+export type LdapRequest =
+  | SearchRequest
+  /** `password`: null for SASL. */
+  | {
+      readonly kind: 'bind';
+      readonly version: number;
+      readonly name: string;
+      readonly password: string | null;
+    }
+  | { readonly kind: 'extended'; readonly name: string }
+  | { readonly kind: 'unbind' | 'abandon' }
+  /** Everything that would change something, and comparisons. */
+  | { readonly kind: 'refused' };
+
+export interface LdapMessage {
+  readonly id: number;
+  readonly request: LdapRequest;
+  /** Tag of the answer. */
+  readonly answer: number;
+  readonly controls: readonly { readonly type: string; readonly critical: boolean }[];
+}
+
+const ID_MAX = 2 ** 31 - 1;
+
+/** Octets of the first message; null while its header is not there. */
+export function sizeOfMessage(bytes: Uint8Array): number | null {
+  const [tag, first] = bytes;
+  if (tag === undefined || first === undefined) return null;
+  if (tag !== TAG.sequence) throw new Asn1Error('malformed', 'not an LDAP message');
+  const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
+  if (first === 0x80 || lengthBytes > 4) throw new Asn1Error('unsupported', 'length of an LDAP message');
+  if (bytes.length < 2 + lengthBytes) return null;
+  let length = first < 0x80 ? first : 0;
+  for (let i = 0; i < lengthBytes; i++) length = length * 256 + (bytes[2 + i] as number);
+  if (length > MESSAGE_BYTES_MAX) throw new Asn1Error('too-large', 'LDAP message');
+  return 2 + lengthBytes + length;
+}
+
+export function readMessage(bytes: Uint8Array): LdapMessage {
+  const message = readBer(bytes, TAG.sequence).children();
+  const id = message.number();
+  if (id < 1 || id > ID_MAX) throw new Asn1Error('malformed', 'number of an LDAP message');
+  const operation = message.next();
+  const controls = message.optionalContext(0);
+  message.finish();
+  const request = requestOf(operation);
+  return {
+    id,
+    request,
+    answer: answerTag(operation.tag),
+    controls: controls ? readControls(controls.children()) : [],
+  };
+}
+
+/** [APPLICATION n] of each operation (§4.2 and following). */
+const OPERATION = {
+  bind: 0,
+  unbind: 2,
+  search: 3,
+  modify: 6,
+  add: 8,
+  delete: 10,
+  rename: 12,
+  compare: 14,
+  abandon: 16,
+  extended: 23,
+};
+
+/** A search ends with [APPLICATION 5]; every other answer has the next number. */
+const answerTag = (tag: number): number => 0x60 | ((tag & 0x1f) === OPERATION.search ? 5 : (tag & 0x1f) + 1);
+
+function requestOf(operation: BerElement): LdapRequest {
+  if ((operation.tag & 0xc0) !== 0x40) throw new Asn1Error('malformed', 'no operation of LDAP');
+  switch (operation.tag & 0x1f) {
+    case OPERATION.bind: {
+      const inside = operation.children();
+      const [version, name] = [inside.number(), textOf(inside.octets())];
+      const simple = inside.optionalContext(0);
+      return { kind: 'bind', version, name, password: simple && textOf(simple.octets()) };
+    }
+    case OPERATION.search:
+      return readSearch(operation.children());
+    case OPERATION.extended:
+      return { kind: 'extended', name: textOf(operation.children().next().octets()) };
+    case OPERATION.unbind:
+      return { kind: 'unbind' };
+    case OPERATION.abandon:
+      return { kind: 'abandon' };
+    case OPERATION.modify:
+    case OPERATION.add:
+    case OPERATION.delete:
+    case OPERATION.rename:
+    case OPERATION.compare:
+      return { kind: 'refused' };
+    default:
+      throw new Asn1Error('malformed', 'no operation of LDAP');
+  }
+}
+
+function readSearch(inside: BerCursor): SearchRequest {
+  const base = textOf(inside.octets());
+  const scope = inside.next(TAG.enumerated).number() === 0 ? 'base' : 'below';
+  inside.next(TAG.enumerated); // There are no aliases.
+  const sizeLimit = inside.number();
+  inside.number(); // Time limit: none takes a second.
+  const typesOnly = inside.next(TAG.boolean).boolean();
+  const filter = readFilter(inside.next());
+  const attributes: string[] = [];
+  const list = inside.sequence();
+  while (!list.atEnd) attributes.push(textOf(list.octets()));
+  return { kind: 'search', base, scope, sizeLimit, typesOnly, filter, attributes };
+}
+
+function readControls(list: BerCursor): LdapMessage['controls'] {
+  const controls: { type: string; critical: boolean }[] = [];
+  while (!list.atEnd) {
+    const control = list.sequence();
+    const type = textOf(control.octets());
+    controls.push({ type, critical: control.optional(TAG.boolean)?.boolean() ?? false });
+  }
+  return controls;
+}
+
+const text = (value: string): Der => octetString(Buffer.from(value, 'utf8'));
+
+/** `controls`: encoded ones. */
+export function resultMessage(
+  id: number,
+  tag: number,
+  code: ResultCode,
+  detail: string,
+  controls: readonly Der[] = [],
+): Buffer {
+  const result = tlv(tag, enumerated(code), text(''), text(detail));
+  const answers = controls.length === 0 ? [] : [tlv(0xa0, ...controls)];
+  return encodeDer(sequence(integer(id), result, ...answers));
+}
+
+export interface Entry {
+  readonly dn: string;
+  readonly attributes: readonly (readonly [name: string, values: readonly (string | Uint8Array)[]])[];
+}
+
+export function entryMessage(id: number, { dn, attributes }: Entry): Buffer {
+  const list = attributes.map(([name, values]) => {
+    const octets = values.map((value) => (typeof value === 'string' ? text(value) : octetString(value)));
+    return sequence(text(name), set(...octets));
+  });
+  return encodeDer(sequence(integer(id), tlv(0x64, text(dn), sequence(...list))));
+}
+
+/** Everything is on one page (RFC 2696 §2). */
+export const PAGES = '1.2.840.113556.1.4.319';
+export const onePage = (): Der =>
+  sequence(text(PAGES), boolean(false), octetString(sequence(integer(0), octetString())));
+
+/** Told before the server hangs up on who does not speak LDAP (§4.4.1). */
+export function goodbye(code: ResultCode, detail: string): Buffer {
+  const name = tlv(0x8a, Buffer.from('1.3.6.1.4.1.1466.20036', 'latin1'));
+  return encodeDer(sequence(integer(0), tlv(0x78, enumerated(code), text(''), text(detail), name)));
+}

@@ -1,0 +1,58 @@
+/** The directory on its ports: plain with StartTLS, and with TLS from the start. */
+import { createServer, type Server } from 'node:net';
+import { OpenConnections } from '#node/pki/tls/open-connections.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { type ConversationParts, converse } from './conversation.ts';
+
+const CONNECTIONS = { most: 500, perNetwork: 50 };
+
+export interface LdapPorts {
+  readonly address: string;
+  readonly port: number | undefined;
+  readonly tlsPort: number | undefined;
+}
+
+export interface RunningLdap {
+  /** Those that were really taken; null = none. */
+  readonly port: number | null;
+  readonly tlsPort: number | null;
+  stop(): Promise<void>;
+}
+
+export async function startLdap(ports: LdapPorts, parts: ConversationParts, log: Log): Promise<RunningLdap> {
+  const connections = new OpenConnections(CONNECTIONS);
+
+  async function listen(port: number | undefined, encrypted: boolean): Promise<Server | null> {
+    if (port === undefined) return null;
+    const server = createServer((socket) => {
+      if (!connections.admit(socket)) return;
+      converse(socket, parts, encrypted).catch((error: Error) => {
+        log.error({ fault: error.name, at: error.stack?.split('\n')[1]?.trim() }, 'fault in the directory');
+        socket.destroy();
+      });
+    });
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', reject);
+      server.listen(port, ports.address, resolve);
+    });
+    return server;
+  }
+
+  const plain = await listen(ports.port, false);
+  const encrypted = await listen(ports.tlsPort, true);
+  const portOf = (server: Server | null): number | null => {
+    const address = server?.address();
+    return typeof address === 'object' && address !== null ? address.port : null;
+  };
+  return {
+    port: portOf(plain),
+    tlsPort: portOf(encrypted),
+    async stop() {
+      const closed = [plain, encrypted].map(
+        (server) => new Promise((resolve) => server?.close(resolve) ?? resolve(null)),
+      );
+      connections.end();
+      await Promise.all(closed);
+    },
+  };
+}

@@ -1,0 +1,34 @@
+/**
+ * Revocation lists and certificates of our own authorities over HTTP (RFC 2585), at the addresses that stand in certificates.
+ * They are signed, so plain HTTP does: a program that checks TLS certificates must not need TLS for it (RFC 5280 §8).
+ */
+import { createHash } from 'node:crypto';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { Publication, PublishedAuthority } from '#node/partners/key-server/questions/port.ts';
+
+const AGE_MAX_S = 3600; // A revocation is seen by everybody within an hour.
+
+/** By the path of the URL; null: there is no such thing. */
+export type Publications = (path: string) => Promise<Publication | null> | Publication | null;
+
+export function publicationAt(authorities: readonly PublishedAuthority[], path: string): Publication | null {
+  const all = authorities.flatMap(({ certificate, list }) =>
+    list === null ? [certificate] : [list, certificate],
+  );
+  return all.find(({ paths }) => paths.includes(path)) ?? null;
+}
+
+/** Answers GET and HEAD below `under`, from caches where the asker has them (RFC 9110 §13). */
+export function servePublications(app: FastifyInstance, under: '/crl/*' | '/*', find: Publications): void {
+  app.get(under, async (request: FastifyRequest, reply) => {
+    const found = await find(request.url.split('?')[0] ?? '');
+    if (!found)
+      return reply.code(404).type('text/plain; charset=utf-8').send('There is no such thing here.\n');
+    const tag = `"${createHash('sha256').update(found.bytes).digest('base64url').slice(0, 22)}"`;
+    const ageS = Math.max(0, Math.min(AGE_MAX_S, Math.floor((found.untilMs - Date.now()) / 1000)));
+    reply.headers({ etag: tag, 'cache-control': `public, max-age=${ageS}` });
+    if (found.modifiedMs > 0) reply.header('last-modified', new Date(found.modifiedMs).toUTCString());
+    if (request.headers['if-none-match'] === tag) return reply.code(304).send();
+    return reply.type(found.mediaType).send(Buffer.from(found.bytes));
+  });
+}

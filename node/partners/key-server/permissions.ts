@@ -1,0 +1,22 @@
+/** What the key server may touch: its code, its certificate, the tokens of the two sockets that it may ask. No key, no log. */
+import { dirname, join } from 'node:path';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { tokenFileOf } from '#node/platform/ipc/server.ts';
+
+const makesOwnKey = ({ publish }: Settings): boolean => publish?.tls === 'own-ca' && !publish.tlsKey;
+
+export function publishPermissions(settings: Settings, layout: Layout): string[] {
+  return permissionArguments(settings, {
+    read: [
+      tokenFileOf(layout.publishSocket),
+      tokenFileOf(layout.ocspSocket),
+      settings.publish?.tlsCertificate,
+      settings.publish?.tlsKey,
+    ],
+    write: [join(layout.owners, 'publish.*')],
+    folders: makesOwnKey(settings) ? [layout.publishTls] : [],
+    present: [layout.owners, dirname(layout.publishSocket)],
+  });
+}

@@ -1,0 +1,22 @@
+/** PublicKeysPort over its socket. Rejects with IpcError while `web` is away. */
+import type { Layout } from '#node/platform/config/layout.ts';
+import { ipcClient } from '#node/platform/ipc/client.ts';
+import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import type { PublicKeysPort } from './port.ts';
+
+export interface PublicKeysClient extends PublicKeysPort {
+  close(): void;
+}
+
+export function publicKeysClient({ publishSocket }: Layout): PublicKeysClient {
+  const ipc = ipcClient(publishSocket, tokenFileOf(publishSocket));
+  return {
+    ofAddress: (request) => ipc.call('ofAddress', request),
+    ofWebKeyName: (request) => ipc.call('ofWebKeyName', request),
+    ofKey: (request) => ipc.call('ofKey', request),
+    isPublished: (request) => ipc.call('isPublished', request),
+    look: (request) => ipc.call('look', request),
+    authorities: (request) => ipc.call('authorities', request),
+    close: () => ipc.close(),
+  };
+}

@@ -1,0 +1,100 @@
+/**
+ * Each question for somebody's key goes through here: so many of them, and no clue in the answer whether there is nobody or
+ * somebody who is not published.
+ *
+ * Who guesses addresses finds nothing most of the time, who writes to people of ours finds them. So what finds nothing costs
+ * more, and it is counted before it is asked: many at once gain nothing, and a refusal does not depend on the address.
+ */
+import { setTimeout as wait } from 'node:timers/promises';
+import { networkOf } from '#node/platform/auth/lock-out.ts';
+import { Allowance } from './allowance.ts';
+import type { PublicKeysPort } from './port.ts';
+
+/**
+ * A partner's gateway that sends a letter to 200 of our people asks for all of them, each by several ways. Later one a second:
+ * more than anybody writes first mails.
+ */
+const QUESTIONS = { most: 1000, everyMs: 1000 };
+/** As many addresses of us may be wrong or without keys. Later 60 an hour: a list of 100,000 names takes two months. */
+const GUESSES = { most: 100, everyMs: 60_000 };
+/** Of all together: 100 a second, each some tenths of a millisecond of `web`, are a few per cent of one core. */
+const ALL = { most: 1000, everyMs: 10 };
+const CLIENTS_MAX = 20_000; // About 4 MB; the one that has been silent for longest goes first.
+/** An answer without a key comes at a multiple of this: what it took to find nothing cannot be seen. */
+const STEP_MS = 50;
+
+export type Found<T> =
+  | { readonly kind: 'found'; readonly value: T }
+  | { readonly kind: 'nothing' | 'unavailable' }
+  | { readonly kind: 'too-many'; readonly waitMs: number };
+
+/**
+ * `client`: address of who asks. `question` finds a person or key, `wanted` what is asked for of it; null = none. Who asks for
+ * the OpenPGP key of somebody who has only a certificate has guessed nothing.
+ */
+export interface LookUp {
+  <T>(client: string, question: () => Promise<T | null>): Promise<Found<T>>;
+  <P, T>(
+    client: string,
+    question: () => Promise<P | null>,
+    wanted: (found: P) => T | null,
+  ): Promise<Found<T>>;
+}
+
+/** What those need who answer strangers. */
+export interface KeySource {
+  readonly keys: PublicKeysPort;
+  readonly lookUp: LookUp;
+}
+
+interface Clock {
+  nowMs(): number;
+  wait(ms: number): Promise<unknown>;
+}
+
+const CLOCK: Clock = { nowMs: () => performance.now(), wait: (ms) => wait(ms) };
+
+/** `onFault`: the inside did not answer. */
+export function lookUps(onFault: (error: Error) => void, clock: Clock = CLOCK): LookUp {
+  const clients = new Map<string, { questions: Allowance; guesses: Allowance }>();
+  const all = new Allowance(ALL.most, ALL.everyMs);
+
+  function clientOf(address: string): { questions: Allowance; guesses: Allowance } {
+    const name = networkOf(address);
+    const known = clients.get(name) ?? {
+      questions: new Allowance(QUESTIONS.most, QUESTIONS.everyMs),
+      guesses: new Allowance(GUESSES.most, GUESSES.everyMs),
+    };
+    clients.delete(name);
+    clients.set(name, known); // Last in the order again.
+    if (clients.size > CLIENTS_MAX) clients.delete(clients.keys().next().value as string);
+    return known;
+  }
+
+  return async <P, T>(
+    address: string,
+    question: () => Promise<P | null>,
+    wanted: (found: P) => T | null = (found) => found as unknown as T,
+  ): Promise<Found<T>> => {
+    const startMs = clock.nowMs();
+    const { questions, guesses } = clientOf(address);
+    const allowances = [questions, guesses, all];
+    const waitMs = Math.max(...allowances.map((one) => one.waitMs(startMs)));
+    if (waitMs > 0) return { kind: 'too-many', waitMs };
+    for (const one of allowances) one.take(startMs);
+    let known: P | null;
+    try {
+      known = await question();
+    } catch (error) {
+      guesses.giveBack();
+      onFault(error as Error);
+      return { kind: 'unavailable' };
+    }
+    if (known !== null) guesses.giveBack();
+    const value = known && wanted(known);
+    if (value !== null) return { kind: 'found', value };
+    const tookMs = clock.nowMs() - startMs;
+    await clock.wait(Math.ceil((tookMs + 1) / STEP_MS) * STEP_MS - tookMs);
+    return { kind: 'nothing' };
+  };
+}

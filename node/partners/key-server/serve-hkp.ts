@@ -1,0 +1,61 @@
+/**
+ * OpenPGP HTTP Keyserver Protocol (draft-shaw-openpgp-hkp-00, as GnuPG speaks it): keys by exact address, fingerprint or
+ * 64-bit key id. Shorter ids name many keys, parts of names would list people: neither finds anything. Nobody can add a key.
+ */
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
+import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
+import { allowPages, KEY_AGE_MAX_S, sendMissing, sendNothing, sendText } from './plain-answers.ts';
+import type { Found, KeySource } from './questions/look-ups.ts';
+import type { PublishedKey, PublishedPerson } from './questions/port.ts';
+
+const ID = /^0x([0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/i;
+const SEARCH_CHARS_MAX = 1000; // An address with a name before it.
+
+interface Questions {
+  readonly Querystring: { readonly op?: unknown; readonly search?: unknown };
+}
+
+export function serveHkp(app: FastifyInstance, { keys, lookUp }: KeySource): void {
+  async function keyOf(client: string, search: string): Promise<Found<PublishedKey>> {
+    const [, id] = ID.exec(search) ?? [];
+    if (id !== undefined) return lookUp(client, () => keys.ofKey({ id: id.toLowerCase() }));
+    const address = addressOfUserId(search);
+    const person = async (): Promise<PublishedPerson | null> =>
+      address === null ? null : keys.ofAddress({ address });
+    return lookUp(client, person, ({ openPgp }) => openPgp);
+  }
+
+  app.get('/pks/lookup', async (request: FastifyRequest<Questions>, reply: FastifyReply) => {
+    const { op, search } = request.query;
+    allowPages(reply);
+    // §3.1.2: what a server does not know it answers with 501.
+    if (op !== 'get' && op !== 'index' && op !== 'vindex')
+      return sendText(reply, 501, 'This server knows get, index and vindex.\n');
+    if (typeof search !== 'string' || search.length > SEARCH_CHARS_MAX) return sendNothing(reply);
+    const found = await keyOf(request.ip, search.trim());
+    if (found.kind !== 'found') return sendMissing(reply, found);
+    reply.header('cache-control', `public, max-age=${KEY_AGE_MAX_S}`);
+    if (op !== 'get') return sendText(reply, 200, indexOf(found.value));
+    const armour = writeArmour('PUBLIC KEY BLOCK', found.value.publicKey, true);
+    return reply.type('application/pgp-keys').send(armour);
+  });
+
+  app.post('/pks/add', (_request, reply) =>
+    sendText(reply, 403, 'This server gives the keys of its own people only. Nobody can add one.\n'),
+  );
+}
+
+/** Machine-readable index (§5.2): colons and what is not ASCII are percent-encoded. */
+function indexOf(key: PublishedKey): string {
+  const { fingerprints, algorithm, bits, createdAtMs, expiresAtMs, revoked, userIds } = key;
+  const seconds = (ms: number | null): string => (ms === null ? '' : String(Math.floor(ms / 1000)));
+  const times = `${seconds(createdAtMs)}:${seconds(expiresAtMs)}`;
+  const [fingerprint = ''] = fingerprints;
+  const lines = [
+    'info:1:1',
+    `pub:${fingerprint.toUpperCase()}:${algorithm}:${bits ?? ''}:${times}:${revoked ? 'r' : ''}`,
+    ...userIds.map((userId) => `uid:${encodeURIComponent(userId)}:${times}:`),
+  ];
+  return `${lines.join('\r\n')}\r\n`;
+}

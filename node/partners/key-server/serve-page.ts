@@ -1,0 +1,92 @@
+/** The search page and its downloads. A search is a link that can be sent to somebody: `/?address=alice@example.org`. */
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { parseMailbox } from '#domain/formats/address/address.ts';
+import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
+import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
+import { type Frame, PLAIN_LOOK } from '#node/partners/portal/pages/frame.ts';
+import { browserLanguage } from '#node/partners/portal/portal.ts';
+import { serveAssets } from '#node/partners/portal/serve-assets.ts';
+import { isLanguage } from '#node/partners/portal/texts/languages.ts';
+import { searchPage } from './pages/search-page.ts';
+import { sendMissing, sendNothing } from './plain-answers.ts';
+import type { KeySource } from './questions/look-ups.ts';
+import type { PublishedAuthority, PublishedPerson } from './questions/port.ts';
+
+const TYPED_CHARS_MAX = 320;
+
+interface Search {
+  readonly Querystring: { readonly address?: unknown; readonly language?: unknown };
+}
+
+interface Download {
+  readonly type: string;
+  readonly ending: string;
+  /** Null: the person has none. */
+  of(person: PublishedPerson): Uint8Array | null;
+}
+
+const DOWNLOADS: Readonly<Record<string, Download>> = {
+  'certificate.cer': {
+    type: 'application/pkix-cert',
+    ending: 'cer',
+    of: ({ certificates }) => certificates[0]?.der ?? null,
+  },
+  'certificates.p7b': {
+    type: 'application/pkcs7-mime',
+    ending: 'p7b',
+    of: ({ certificates }) => {
+      const all = certificates.flatMap(({ der, chain }) => [der, ...chain]);
+      const once = new Map(all.map((der) => [Buffer.from(der).toString('base64'), der]));
+      return once.size === 0 ? null : certificatesOnly([...once.values()]);
+    },
+  },
+  'key.asc': {
+    type: 'application/pgp-keys',
+    ending: 'asc',
+    of: ({ openPgp }) => openPgp && writeArmour('PUBLIC KEY BLOCK', openPgp.publicKey, true),
+  },
+};
+
+export function servePage(
+  app: FastifyInstance,
+  { keys, lookUp }: KeySource,
+  authorities: () => Promise<readonly PublishedAuthority[]>,
+): void {
+  serveAssets(app);
+
+  async function frameOf(request: FastifyRequest<Search>): Promise<Frame> {
+    const { language: chosen } = request.query;
+    const language = isLanguage(chosen) ? chosen : browserLanguage(request);
+    const host = request.hostname.replace(/:\d+$/, '').slice(0, 253);
+    const look = await lookUp(request.ip, async () => (await keys.look({ host, language })) ?? PLAIN_LOOK);
+    return { language, look: look.kind === 'found' ? look.value : PLAIN_LOOK, root: './', here: null };
+  }
+
+  app.get('/', async (request: FastifyRequest<Search>, reply: FastifyReply) => {
+    const typed = typedIn(request);
+    const parsed = parseMailbox(typed);
+    const address = parsed.ok ? parsed.address.text : null;
+    const [frame, known] = await Promise.all([frameOf(request), authorities().catch(() => [])]);
+    const found = address === null ? null : await lookUp(request.ip, () => keys.ofAddress({ address }));
+    const status = found?.kind === 'too-many' ? 429 : found?.kind === 'unavailable' ? 503 : 200;
+    const text = searchPage(frame, { typed, found, authorities: known });
+    return reply.code(status).type('text/html; charset=utf-8').send(text);
+  });
+
+  for (const [name, { type, ending, of }] of Object.entries(DOWNLOADS))
+    app.get(`/${name}`, async (request: FastifyRequest<Search>, reply: FastifyReply) => {
+      const address = typedIn(request);
+      if (!parseMailbox(address).ok) return sendNothing(reply);
+      const found = await lookUp(request.ip, () => keys.ofAddress({ address }), of);
+      if (found.kind !== 'found') return sendMissing(reply, found);
+      const file = `${address.replace(/[^A-Za-z0-9@._-]/g, '_')}.${ending}`;
+      return reply
+        .header('content-disposition', `attachment; filename="${file}"`)
+        .type(type)
+        .send(Buffer.from(found.value));
+    });
+}
+
+function typedIn({ query: { address } }: FastifyRequest<Search>): string {
+  return typeof address === 'string' ? address.trim().slice(0, TYPED_CHARS_MAX) : '';
+}

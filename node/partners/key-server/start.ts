@@ -1,0 +1,59 @@
+/**
+ * The `publish` process: the key server for the outside. It holds nothing; what it tells it asks of `web`, one exact address
+ * or key at a time (questions/port.ts).
+ */
+import { createSecureContext, type SecureContext } from 'node:tls';
+import type { OcspAnswer } from '#node/pki/revocation/answer-ocsp.ts';
+import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
+import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { ipcClient } from '#node/platform/ipc/client.ts';
+import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import { directorySearch } from './ldap/search.ts';
+import { startLdap } from './ldap/start-ldap.ts';
+import { publicKeysClient } from './questions/client.ts';
+import { lookUps } from './questions/look-ups.ts';
+import { startServer } from './server.ts';
+
+const contextOf = (certificate: ServerCertificate): SecureContext =>
+  createSecureContext({ ...certificate, minVersion: 'TLSv1.2' });
+
+export const start: StartProcess = async (context) => {
+  const { settings, layout, log } = context;
+  if (!settings.publish) throw new Error('there is no `publish` in the settings');
+  const { address, ldapPort, ldapsPort } = settings.publish;
+  const certificate = await listenerCertificate(context, 'publish');
+  const keys = publicKeysClient(layout);
+  const lookUp = lookUps((error) => log.warn({ error: error.message }, 'a question was not answered'));
+  const ocsp = ipcClient(layout.ocspSocket, tokenFileOf(layout.ocspSocket));
+  const server = await startServer(
+    {
+      ...{ settings: settings.publish, keys, lookUp, log },
+      answerOcsp: (request) => ocsp.call<OcspAnswer>('answer', { request }),
+      lookUpStatus: lookUps((error) =>
+        log.warn({ error: error.message }, 'an OCSP question was not answered'),
+      ),
+    },
+    certificate.first,
+  );
+  let secureContext = certificate.first && contextOf(certificate.first);
+  const search = directorySearch({ keys, lookUp }, secureContext !== null);
+  const ports = { address, port: ldapPort, tlsPort: ldapsPort };
+  const directory = await startLdap(ports, { search, secureContext: () => secureContext }, log);
+  certificate.onNew((renewed) => {
+    secureContext = contextOf(renewed);
+    server.renew(renewed);
+  });
+  log.info(
+    { url: server.url, http: server.plainUrl, ldap: directory.port, ldaps: directory.tlsPort },
+    'key server',
+  );
+  return {
+    async stop() {
+      certificate.stop();
+      await Promise.all([server.stop(), directory.stop()]);
+      keys.close();
+      ocsp.close();
+    },
+  };
+};

@@ -1,0 +1,114 @@
+/**
+ * The answer as a mail, made while it is uploaded: a text part, then each file, in pieces that never hold a whole file.
+ *
+ * Every field goes through the one serialiser that refuses CR and LF; a file's name is only ever a parameter
+ * of the part, never a path.
+ */
+
+import { encodeBase64 } from '#domain/formats/mime/base64.ts';
+import { structuredField, textField, utf8Field } from '#domain/formats/mime/header.ts';
+import { formatParameter } from '#domain/formats/mime/parameters.ts';
+import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
+import { asciiBytes, utf8Bytes } from '#domain/formats/mime/text.ts';
+import { dateText } from '#domain/mail/date-text.ts';
+
+const LINE_OCTETS = 57; // Of base64: pieces of whole lines join to one encoding.
+const NAME_CHARS_MAX = 200; // Longer than any real file name; keeps the field short.
+const REFERENCES_MAX = 30; // More than any program follows.
+const TYPE = /^[a-z0-9][a-z0-9!#$&^_.+-]{0,63}\/[a-z0-9][a-z0-9!#$&^_.+-]{0,63}$/;
+
+export interface AnswerHead {
+  /** The partner. */
+  readonly from: string;
+  readonly to: readonly string[];
+  readonly cc: readonly string[];
+  readonly subject: string;
+  /** Of the mail that is answered, with angle brackets, or empty. */
+  readonly inReplyTo: string;
+  /** Of those that it answered; as its own field has them. */
+  readonly references: string;
+  /** Behind what was written: the text that is answered or passed on; empty: none. */
+  readonly quoted: string;
+  readonly atMs: number;
+}
+
+export class AnswerMail {
+  readonly #boundary: string;
+  #rest: Uint8Array = new Uint8Array(0);
+
+  constructor(boundary: string) {
+    this.#boundary = boundary;
+  }
+
+  /** Fields and the text. The Message-ID is the gateway's, which knows the answer again when it is sent twice. */
+  begin(head: AnswerHead, message: string): Uint8Array {
+    const { from, to, cc, subject, quoted, atMs } = head;
+    const [inReplyTo = ''] = idsIn(head.inReplyTo);
+    // RFC 5322 §3.6.4: those of the mail that is answered, then its own.
+    const references = [...idsIn(head.references).slice(-REFERENCES_MAX), inReplyTo].join(' ').trim();
+    const text = `${message}${quoted}`.toWellFormed().replace(/\r\n|\r|\n/g, '\r\n');
+    const people = (addresses: readonly string[]): string => addresses.map((one) => `<${one}>`).join(', ');
+    return Buffer.concat([
+      utf8Field('From', `<${from}>`),
+      utf8Field('To', people(to)),
+      ...(cc.length === 0 ? [] : [utf8Field('Cc', people(cc))]),
+      textField('Subject', oneLine(subject)),
+      structuredField('Date', dateText(atMs)),
+      ...(inReplyTo === ''
+        ? []
+        : [structuredField('In-Reply-To', inReplyTo), structuredField('References', references)]),
+      structuredField('MIME-Version', '1.0'),
+      structuredField('Content-Type', `multipart/mixed; ${formatParameter('boundary', this.#boundary)}`),
+      asciiBytes(`\r\n--${this.#boundary}\r\n`),
+      structuredField('Content-Type', 'text/plain; charset=utf-8'),
+      structuredField('Content-Transfer-Encoding', 'quoted-printable'),
+      asciiBytes('\r\n'),
+      ...encodeQuotedPrintable([utf8Bytes(text)]),
+    ]);
+  }
+
+  beginFile(givenName: string, givenType: string): Uint8Array {
+    const name = fileName(givenName);
+    const lower = givenType.toLowerCase();
+    const type =
+      TYPE.test(lower) && !/^(multipart|message)\//.test(lower) ? lower : 'application/octet-stream';
+    return Buffer.concat([
+      asciiBytes(`\r\n--${this.#boundary}\r\n`),
+      structuredField('Content-Type', type),
+      structuredField('Content-Disposition', `attachment; ${formatParameter('filename', name)}`),
+      structuredField('Content-Transfer-Encoding', 'base64'),
+      asciiBytes('\r\n'),
+    ]);
+  }
+
+  piece(bytes: Uint8Array): Uint8Array {
+    const all = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
+    const whole = all.length - (all.length % LINE_OCTETS);
+    this.#rest = Buffer.from(all.subarray(whole));
+    return Buffer.concat([...encodeBase64([all.subarray(0, whole)])]);
+  }
+
+  endFile(): Uint8Array {
+    const last = Buffer.concat([...encodeBase64([this.#rest])]);
+    this.#rest = new Uint8Array(0);
+    return last;
+  }
+
+  end(): Uint8Array {
+    return asciiBytes(`\r\n--${this.#boundary}--\r\n`);
+  }
+}
+
+const idsIn = (text: string): string[] => text.match(/<[\x21-\x3b\x3d\x3f-\x7e]{1,300}>/g) ?? [];
+
+function oneLine(text: string): string {
+  return text.replace(/[\p{Cc}\u2028\u2029]+/gu, ' ').trim();
+}
+
+/** The last part of whatever path a browser gave, without what could mislead: controls, marks that turn the direction. */
+function fileName(given: string): string {
+  const last = given.toWellFormed().split(/[/\\]/).at(-1) ?? '';
+  const plain = last.replace(/[\p{Cc}\p{Cf}\u2028\u2029]/gu, '').trim();
+  const cut = [...plain].slice(0, NAME_CHARS_MAX).join('');
+  return cut === '' || /^\.+$/.test(cut) ? 'file' : cut;
+}

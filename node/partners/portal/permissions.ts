@@ -1,0 +1,23 @@
+/**
+ * What the portal may touch: its code, the public spool key, its certificate, the token of the desk's socket, its own
+ * folders. No key, no mail, no other socket; what it writes it cannot read back.
+ */
+import { dirname, join } from 'node:path';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { tokenFileOf } from '#node/platform/ipc/server.ts';
+
+export function portalPermissions(settings: Settings, layout: Layout): string[] {
+  return permissionArguments(settings, {
+    read: [
+      layout.spoolPublicKey,
+      tokenFileOf(layout.portalSocket),
+      settings.portal?.tlsCertificate,
+      settings.portal?.tlsKey,
+    ],
+    write: [join(layout.owners, 'portal.*')],
+    folders: [layout.portalIncoming, layout.portalReady, layout.portalSpare],
+    present: [layout.owners, dirname(layout.spoolPublicKey), dirname(layout.portalSocket)],
+  });
+}

@@ -1,0 +1,128 @@
+/**
+ * An account with its first password, and another one for it: made in `keys`, sealed for the version that their event will have. The key
+ * stays the same, so that no mail is lost with a password.
+ */
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
+import {
+  ACCOUNT_OPENED,
+  PASSWORD_RESET,
+  type WebmailAccount,
+  type WebmailAccountCommand,
+  webmailAccountDecider,
+  webmailAccountStream,
+} from '#domain/partners/webmail/webmail-account.ts';
+import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import {
+  appendSurely,
+  type CommandMeta,
+  draftOf,
+  errorCode,
+  RETRIES_MAX,
+  wasRecorded,
+} from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+
+export interface AccountPorts {
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+  readonly keys: Pick<KeysPort, 'openWebmailAccount' | 'resetWebmailPassword'>;
+}
+
+export type PasswordForm = Pick<PdfPolicy, 'form' | 'bits'>;
+
+/** The one that is open, or a new one. Rejects with the log's errors. */
+export function openAccount(
+  { ledger, keys }: AccountPorts,
+  address: string,
+  { form, bits }: PasswordForm,
+  mail: { readonly spoolId: string; readonly sender: string; readonly invitedUntil: number | null },
+  meta: CommandMeta,
+): Promise<WebmailAccount> {
+  const stream = webmailAccountStream(address);
+  return record(ledger, stream, meta, 'again', async (account, version) => {
+    if (account.status === 'open') return null;
+    const place = { stream, version, kind: ACCOUNT_OPENED };
+    const made = await keys.openWebmailAccount({ address, form, bits, place });
+    const { name, lock } = made;
+    return {
+      type: 'OpenWebmailAccount',
+      ...{ address, name, lock, ...mail, at: meta.atMs },
+      publicKey: toBase64Url(made.publicKey),
+      key: recordSecret(made.key),
+      password: recordSecret(made.password),
+    };
+  });
+}
+
+export type ResetPassword =
+  | { readonly kind: 'done'; readonly account: WebmailAccount }
+  | { readonly kind: 'refused'; readonly refusal: 'unknown' | 'already-open' };
+
+/**
+ * `reopen`: of a closed account, else of an open one. The same request again finds the password that it has made. `spoolId` and
+ * `sender`: of the mail that asks for it; empty where an operator does.
+ */
+export async function resetPassword(
+  { ledger, keys }: AccountPorts,
+  address: string,
+  { form, bits }: PasswordForm,
+  asked: {
+    readonly by: 'operator' | 'sender';
+    readonly spoolId: string;
+    readonly sender: string;
+    readonly reopen: boolean;
+  },
+  meta: CommandMeta,
+): Promise<ResetPassword> {
+  const stream = webmailAccountStream(address);
+  const { reopen, ...rest } = asked;
+  let refusal: 'unknown' | 'already-open' | null = null;
+  const account = await record(ledger, stream, meta, 'once', async ({ status, opened }, next) => {
+    if (opened === 0 || (status === 'closed' && !reopen)) refusal = 'unknown';
+    else if (status === 'open' && reopen) refusal = 'already-open';
+    if (refusal !== null) return null;
+    // In front of it stands that it is opened again.
+    const place = { stream, version: reopen ? next + 1 : next, kind: PASSWORD_RESET };
+    const made = await keys.resetWebmailPassword({ stream, opened, form, bits, place });
+    return {
+      type: reopen ? 'ReopenWebmailAccount' : 'ResetWebmailPassword',
+      ...rest,
+      lock: made.lock,
+      password: recordSecret(made.password),
+      at: meta.atMs,
+    };
+  });
+  return refusal === null ? { kind: 'done', account } : { kind: 'refused', refusal };
+}
+
+/**
+ * Until `commandFor` has none for the newest state of the stream, or a request that is obeyed once stands there: then that state. One
+ * that counts again opens another account when the first was closed meanwhile.
+ */
+async function record(
+  ledger: AccountPorts['ledger'],
+  stream: string,
+  meta: CommandMeta,
+  counts: 'once' | 'again',
+  commandFor: (account: WebmailAccount, version: number) => Promise<WebmailAccountCommand | null>,
+): Promise<WebmailAccount> {
+  for (let attempt = 0; ; attempt++) {
+    if (attempt > RETRIES_MAX) throw new Error(`${stream} does not take what was recorded`);
+    const stored = await ledger.readStream(stream);
+    const state = foldStream(webmailAccountDecider, stored);
+    const own = counts === 'once' ? meta : { ...meta, requestId: `${meta.requestId}|${stored.length}` };
+    if (wasRecorded(stored, own)) return state;
+    const command = await commandFor(state, stored.length + 1);
+    if (command === null) return state;
+    const decision = webmailAccountDecider.decide(command, state);
+    if (decision.kind === 'refused') throw new Error(`${stream}: ${decision.refusal}`);
+    const drafts = decision.events.map((event, i) => draftOf(webmailAccountDecider, stream, event, own, i));
+    try {
+      await appendSurely(ledger, drafts, { stream, version: stored.length });
+    } catch (error) {
+      if (errorCode(error) !== 'version-conflict') throw error;
+    }
+  }
+}

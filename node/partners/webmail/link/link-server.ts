@@ -1,0 +1,127 @@
+/**
+ * What the gateways ask of a webmail server, over TLS with certificates on both sides. It is the one port that they need, and the
+ * server connects to nobody.
+ *
+ *   POST /pair          the secret of a token, once
+ *   PUT  /settings      SharedSettings
+ *   POST /deliveries    a mail (delivery.ts); 204 when it is on stable storage
+ *   /news, /posts       what partners have written (serve-posts.ts)
+ *   /copying, /changes, /rows, /items, /seen, /lost: copies between two webmail servers (copies.ts)
+ */
+import { createHash } from 'node:crypto';
+import type { Readable } from 'node:stream';
+import type { TLSSocket } from 'node:tls';
+import fastify, { type FastifyInstance, type FastifyRequest } from 'fastify';
+import { z } from 'zod';
+import { DELIVERY_BYTES_MAX, type Delivery } from '#node/partners/webmail/protocol/delivery.ts';
+import { type GatewayTime, TIME_FIELD } from '#node/partners/webmail/protocol/gateway-time.ts';
+import {
+  type SharedSettings,
+  sharedSettingsSchema,
+} from '#node/partners/webmail/protocol/shared-settings.ts';
+import type { FailedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
+import { StoreFull } from '#node/partners/webmail/store/item-files.ts';
+import type { TlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { OpenConnections } from '#node/pki/tls/open-connections.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { serveCopies } from './copies.ts';
+import { keepLetter } from './keep-letter.ts';
+import type { Paired, Pairing } from './pairing.ts';
+import { readDelivery } from './read-delivery.ts';
+import { type PostsParts, servePosts } from './serve-posts.ts';
+
+const JSON_BYTES_MAX = 16 * 1024 * 1024; // Four logos.
+const PAIR_BYTES_MAX = 4096; // From whoever reaches the port.
+const SEALED = 'application/octet-stream';
+
+const PAIRED: Readonly<Record<Paired, readonly [number, string]>> = {
+  known: [204, ''],
+  paired: [204, ''],
+  'no-token': [403, 'this token was used, is older than a day, or is none'],
+  'other-owner': [409, 'this webmail server belongs to another gateway or cluster'],
+};
+
+/** A letter that its sender takes back. */
+export type TakeBack = (mailbox: string, recall: NonNullable<Delivery['recall']>) => Promise<void>;
+
+export interface LinkParts extends PostsParts {
+  readonly address: string;
+  readonly port: number;
+  readonly identity: TlsIdentity;
+  readonly pairing: Pairing;
+  readonly failed: FailedSignIns;
+  readonly takeBack: TakeBack;
+  readonly time: GatewayTime;
+  readonly onSettings: (settings: SharedSettings) => void;
+  readonly log: Log;
+}
+
+export async function startLinkServer(parts: LinkParts): Promise<{ stop(): Promise<void> }> {
+  const { identity, pairing, store, log } = parts;
+  const app = fastify({
+    https: {
+      key: identity.key,
+      cert: identity.certificate,
+      requestCert: true,
+      rejectUnauthorized: false, // Compared with those that are known, below.
+      minVersion: 'TLSv1.3' as const,
+    },
+    bodyLimit: JSON_BYTES_MAX,
+    requestTimeout: 0, // A large mail over a slow line.
+    keepAliveTimeout: 75_000, // The gateways end connections earlier: a question never meets a closed one.
+    forceCloseConnections: true,
+  }) as unknown as FastifyInstance;
+  const connections = new OpenConnections({ most: 1000, perNetwork: Number.POSITIVE_INFINITY });
+  connections.admitThoseOf(app.server);
+  app.addHook('preClose', async () => connections.end());
+  app.addContentTypeParser(SEALED, { bodyLimit: DELIVERY_BYTES_MAX }, (_request, payload, done) =>
+    done(null, payload),
+  );
+
+  app.addHook('onRequest', async (request, reply) => {
+    if (pairing.isKnown(certificateOf(request))) parts.time.heard(request.headers[TIME_FIELD]);
+    else if (request.url !== '/pair') return reply.code(403).send('this gateway is not known here\n');
+  });
+  app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
+    const wrong = error instanceof z.ZodError || error instanceof SyntaxError ? 400 : 500;
+    const status = error instanceof StoreFull ? 507 : (error.statusCode ?? wrong);
+    if (status >= 500) log.error({ error: error.message, route: request.routeOptions.url }, 'link');
+    return reply.code(status).type('text/plain').send(`${error.message}\n`);
+  });
+
+  app.post('/pair', { bodyLimit: PAIR_BYTES_MAX }, async (request, reply) => {
+    const { secret, owner } = z
+      .strictObject({ secret: z.string().max(100), owner: z.string().min(1).max(100) })
+      .parse(request.body);
+    const certificate = certificateOf(request);
+    const end = certificate === '' ? 'no-token' : pairing.pair(certificate, secret, owner);
+    if (end === 'paired') log.info({ certificate: certificate.slice(0, 12) }, 'paired with the gateways');
+    const [status, text] = PAIRED[end];
+    return reply.code(status).send(text);
+  });
+
+  app.put('/settings', async (request, reply) => {
+    parts.onSettings(sharedSettingsSchema.parse(request.body));
+    return reply.code(204).send();
+  });
+
+  app.post('/deliveries', { bodyLimit: DELIVERY_BYTES_MAX }, async (request, reply) => {
+    const { delivery, rest } = await readDelivery(request.body as Readable);
+    const { item, record, recall } = delivery;
+    await store.keepMailbox(record);
+    if (item) await keepLetter(store, record, item, rest);
+    if (recall) await parts.takeBack(record.mailbox, recall);
+    return reply.code(204).send();
+  });
+
+  servePosts(app, parts);
+  serveCopies(app, store, parts.sweep, parts.failed);
+  await app.listen({ host: parts.address, port: parts.port });
+  return { stop: () => app.close() };
+}
+
+/** SHA-256 of the certificate that it has shown, hex; empty: none. */
+function certificateOf({ raw }: FastifyRequest): string {
+  const certificate = (raw.socket as TLSSocket).getPeerCertificate();
+  return certificate?.raw ? createHash('sha256').update(certificate.raw).digest('hex') : '';
+}

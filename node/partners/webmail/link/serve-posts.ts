@@ -1,0 +1,100 @@
+/**
+ * What partners have written, for the gateways, and whether there is anything at all.
+ *
+ *   GET    /news             answers when there is something, or after a while
+ *   GET    /posts/<name>     once a gateway has begun with one, no other gets it
+ *   PUT    /posts/<name>     that gateway has it on stable storage
+ *   DELETE /posts/<name>     it is in the mail line
+ */
+import { createReadStream, statSync } from 'node:fs';
+import type { FastifyInstance, FastifyReply } from 'fastify';
+import { z } from 'zod';
+import { NEWS_WAIT_MS, type News } from '#node/partners/webmail/protocol/news.ts';
+import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
+import type { PostBox } from '#node/partners/webmail/store/post-box.ts';
+import type { Sweep } from '#node/partners/webmail/store/sweep.ts';
+
+const LOOK_MS = 1000; // Changes of mailboxes are told together.
+const POSTS_MAX = 500;
+
+const questionSchema = z.object({
+  gateway: z.string().min(1).max(100),
+  mark: z.string().max(100).default(''),
+});
+
+export interface PostsParts {
+  readonly store: MailboxStore;
+  readonly posts: PostBox;
+  readonly sweep: Pick<Sweep, 'lost'>;
+  readonly freeBytesMin: number;
+  /** When the certificate of the page for partners ends; null: there is none here. */
+  readonly pageEndsAtMs: () => number | null;
+}
+
+type Named = { Params: { name: string }; Querystring: { gateway?: string } };
+
+export function servePosts(
+  app: FastifyInstance,
+  { store, posts, sweep, freeBytesMin, pageEndsAtMs }: PostsParts,
+): void {
+  let puts = 0;
+  posts.onPut(() => {
+    puts += 1;
+  });
+  const began = Date.now();
+  const markNow = (): string => `${store.id} ${began} ${store.last} ${puts}`;
+
+  function news(): News {
+    const all = posts.list();
+    const { freeBytes } = store.files;
+    const endsAtMs = pageEndsAtMs();
+    return {
+      ...{ mark: markNow(), store: store.id, last: store.last, posts: all.slice(0, POSTS_MAX) },
+      counts: {
+        ...{ ...store.counts, posts: all.length, freeBytes, freeBytesMin },
+        ...(endsAtMs !== null && { pageEndsAtMs: endsAtMs }),
+      },
+      lost: sweep.lost().length,
+    };
+  }
+
+  /** Resolves when there is something, when nobody waits any more, or when the time is over. */
+  function something(mark: string, reply: FastifyReply): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        clearTimeout(over);
+        clearInterval(look);
+        stopListening();
+        resolve();
+      };
+      const over = setTimeout(end, NEWS_WAIT_MS);
+      const look = setInterval(() => {
+        if (markNow() !== mark) end();
+      }, LOOK_MS);
+      const stopListening = posts.onPut(end);
+      reply.raw.once('close', end);
+    });
+  }
+
+  app.get('/news', async ({ query }, reply) => {
+    const { gateway, mark } = questionSchema.parse(query);
+    posts.heard(gateway);
+    if (mark === markNow()) await something(mark, reply);
+    return news();
+  });
+
+  app.get<Named>('/posts/:name', async ({ params, query }, reply) => {
+    const path = posts.fetch(params.name, query.gateway ?? '');
+    if (path === null) return reply.code(404).send();
+    reply.header('content-length', statSync(path).size);
+    return reply.type('application/octet-stream').send(createReadStream(path));
+  });
+  app.put<Named>('/posts/:name', async ({ params }, reply) => {
+    posts.kept(params.name);
+    return reply.code(204).send();
+  });
+  app.delete<Named>('/posts/:name', async ({ params }, reply) => {
+    posts.taken(params.name);
+    return reply.code(204).send();
+  });
+}

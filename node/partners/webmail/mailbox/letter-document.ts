@@ -1,0 +1,72 @@
+/**
+ * A page made of a letter's own HTML. It runs nothing and fetches nothing: its answer goes out with a policy that no HTML can loosen,
+ * and its pictures are written into it.
+ */
+import { encodeBase64 } from '#domain/formats/mime/base64.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+
+type Pieces = readonly (string | MimeEntity)[];
+
+/** What a mail without any style looks like. One that says colours was written for white paper. */
+const STYLE = `
+html{font:1.0625rem/1.5 system-ui,"Segoe UI",Roboto,"Noto Sans",sans-serif;color-scheme:light;background:#fff;color:#1f2933}
+body{margin:0;overflow-wrap:anywhere}
+img{max-width:100%!important;height:auto!important}
+pre{white-space:pre-wrap}
+table{max-width:100%}
+blockquote{margin:.6em 0 .6em .2em;padding-inline-start:.7em;border-inline-start:2px solid #9aa5b1}
+blockquote blockquote blockquote blockquote blockquote{margin-inline-start:0;padding-inline-start:0;border:0}
+:where(a[href]){color:#0a54ad}
+dl{display:grid;grid-template-columns:max-content 1fr;gap:.2em 1em}
+dd{margin:0}
+.plain{white-space:pre-wrap}
+@media(max-width:30rem){table,td,th{width:auto!important;min-width:0!important}td,th{overflow-wrap:break-word;font-size:min(1em,.9rem)}body{overflow-x:auto}}
+`;
+/** White paper on a dark page has a margin. */
+const PAPER = '@media(prefers-color-scheme:dark){body{padding:.75rem}}';
+const DARK = `
+@media(prefers-color-scheme:dark){html{color-scheme:dark;background:#1d232a;color:#e6eaee}:where(a[href]){color:#8ec5ff}}
+`;
+
+export interface LetterDocument {
+  readonly title: string;
+  readonly language: string;
+  readonly pieces: Pieces;
+  readonly canBeDark: boolean;
+}
+
+export function* documentOctets(octets: Octets, document: LetterDocument): Generator<Uint8Array> {
+  const { title, language, pieces, canBeDark } = document;
+  const head =
+    `<!doctype html><html dir="auto" lang="${language}"><head><meta charset="utf-8">` +
+    `<meta name="viewport" content="width=device-width, initial-scale=1"><title>${title}</title><style>${STYLE}${canBeDark ? DARK : PAPER}</style></head>`;
+  yield Buffer.from(head);
+  for (const piece of pieces) {
+    if (typeof piece === 'string') yield Buffer.from(piece);
+    else {
+      yield Buffer.from(`data:${piece.contentType.value};base64,`);
+      yield* encodeBase64(decodedBody(octets, piece));
+    }
+  }
+}
+
+/**
+ * `allow-same-origin` lets our own page ask how high the text is; nothing of the mail can use it, as no script runs. `showsInternet`:
+ * the reader has asked for pictures.
+ */
+export const documentHeaders = (showsInternet: boolean): Readonly<Record<string, string>> => ({
+  'content-type': 'text/html; charset=utf-8',
+  'content-security-policy': [
+    "default-src 'none'",
+    `img-src data:${showsInternet ? ' https:' : ''}`,
+    "style-src 'unsafe-inline'",
+    "form-action 'none'",
+    "base-uri 'none'",
+    "frame-ancestors 'self'",
+    'sandbox allow-same-origin allow-popups allow-popups-to-escape-sandbox',
+  ].join('; '),
+  'x-frame-options': 'SAMEORIGIN',
+  'x-dns-prefetch-control': 'off',
+});

@@ -1,0 +1,123 @@
+/** A mailbox whose key is open: what lies in it, newest first, and each letter. */
+import type { KeyObject } from 'node:crypto';
+import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
+import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
+import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
+import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
+import { CATALOGUED_MIN, HeaderCatalogue, headerKey, type NewCatalogue } from './header-catalogue.ts';
+import { openOwnFile } from './open-own-file.ts';
+
+export interface ListedLetter {
+  readonly row: ItemRow;
+  readonly header: LetterHeader;
+}
+
+export interface OpenLetter extends OpenedFile<LetterHeader> {
+  readonly row: ItemRow;
+  /** Names of the letters before and after it in its list. */
+  readonly newer: string | null;
+  readonly older: string | null;
+}
+
+/** What was written to the partner, and by her. */
+export type Box = 'inbox' | 'sent';
+
+export interface OpenMailbox {
+  /** Newest first, without a look into them. */
+  rows(box: Box): Promise<readonly ItemRow[]>;
+  /** One that was deleted meanwhile is left out. */
+  listed(rows: readonly ItemRow[]): Promise<readonly ListedLetter[]>;
+  /** To be kept for the next session; null: there is no need. */
+  newCatalogue(): Promise<NewCatalogue | null>;
+  /** To be closed by the caller; null: there is none of this name. Rejects with SealedFileError when it is damaged. */
+  letter(name: string): Promise<OpenLetter | null>;
+}
+
+const KINDS: Readonly<Record<Box, string>> = { inbox: 'm.', sent: 's.' };
+/** Read without a pause: other requests of the same browser wait meanwhile. */
+const AT_ONCE = 50;
+/** Later it may be out of date. */
+const EARLY_MS = 2_000;
+
+export function openMailbox(folder: string, privateKey: KeyObject, parent: ParentCalls): OpenMailbox {
+  /** By name and version: a header never changes. */
+  const headers = new Map<string, LetterHeader>();
+  const open = (row: ItemRow): Promise<OpenedFile<LetterHeader>> => openOwnFile(folder, privateKey, row);
+
+  async function headerOf(row: ItemRow): Promise<LetterHeader | null> {
+    const key = headerKey(row);
+    const known = headers.get(key);
+    if (known) return known;
+    const header = await readHeader(row, open);
+    if (header) headers.set(key, header);
+    return header;
+  }
+
+  const catalogue = new HeaderCatalogue(headers, open);
+  const ask = (): Promise<readonly ItemRow[]> => parent.call<readonly ItemRow[]>('items', {});
+  /** Asked for while the browser is still on its way from the page to sign in; taken once. */
+  let early: Promise<readonly ItemRow[]> | null = ask();
+  early.catch(() => {});
+  setTimeout(() => {
+    early = null;
+  }, EARLY_MS).unref();
+  const all = (): Promise<readonly ItemRow[]> => {
+    const asked = early ?? ask();
+    early = null;
+    return asked;
+  };
+
+  return {
+    rows: async (box) => listOf(await all(), KINDS[box]),
+    async listed(rows) {
+      if (rows.length >= CATALOGUED_MIN) await catalogue.recall(all);
+      const listed: ListedLetter[] = [];
+      for (const [i, row] of rows.entries()) {
+        const header = await headerOf(row);
+        if (header) listed.push({ row, header });
+        if (i % AT_ONCE === AT_ONCE - 1) await new Promise((resolve) => setImmediate(resolve));
+      }
+      return listed;
+    },
+    newCatalogue: async () => (headers.size < CATALOGUED_MIN ? null : catalogue.renewed(await all())),
+    async letter(name) {
+      if (!/^[ms]\./.test(name)) return null;
+      const rows = listOf(await all(), name.slice(0, 2));
+      const place = rows.findIndex((one) => one.name === name);
+      const row = rows[place];
+      if (!row) return null;
+      const neighbours = { newer: rows[place - 1]?.name ?? null, older: rows[place + 1]?.name ?? null };
+      const file = await open(row).catch((error: NodeJS.ErrnoException) => {
+        if (error.code === 'ENOENT') return null; // Deleted meanwhile.
+        throw error;
+      });
+      return file && { ...file, row, ...neighbours };
+    },
+  };
+}
+
+/** Newest first. */
+const listOf = (items: readonly ItemRow[], kind: string): readonly ItemRow[] =>
+  items
+    .filter(({ name }) => name.startsWith(kind))
+    .sort((a, b) => b.atMs - a.atMs || (a.name < b.name ? 1 : -1));
+
+/** Of a letter whose file is damaged there is nothing to say but that it is there. */
+async function readHeader(
+  row: ItemRow,
+  open: (row: ItemRow) => Promise<OpenedFile<LetterHeader>>,
+): Promise<LetterHeader | null> {
+  try {
+    const file = await open(row);
+    file.close();
+    return file.header;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    if (!(error instanceof SealedFileError)) throw error;
+    const { atMs, sizeBytes } = row;
+    return {
+      ...{ v: 1, from: '', to: '', cc: '', subject: '', atMs, sizeBytes },
+      ...{ files: 0, writer: '', messageId: '' },
+    };
+  }
+}

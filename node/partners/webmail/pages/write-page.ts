@@ -1,0 +1,119 @@
+/** Writing a message: to whom, about what, and the form that it shares with the portal. */
+import { addressKey } from '#domain/formats/address/address.ts';
+import {
+  type AnswerFormFacts,
+  answerForm,
+  type ReplyLimits,
+} from '#node/partners/portal/pages/answer-form.ts';
+import { alertBox, type Frame, page } from '#node/partners/portal/pages/frame.ts';
+import { type Html, html } from '#node/partners/portal/pages/html.ts';
+import { TEXTS } from '#node/partners/portal/texts/languages.ts';
+import { WRITING_TEXTS } from '#node/partners/webmail/texts/writing-texts.ts';
+import type { AboutLetter } from '#node/partners/webmail/writing/about-letter.ts';
+import type { DraftPlace } from '#node/partners/webmail/writing/drafts.ts';
+import type { Person } from '#node/partners/webmail/writing/known-people.ts';
+import type { WrittenForm } from '#node/partners/webmail/writing/written-form.ts';
+import { ways } from './ways.ts';
+
+export interface WritePage {
+  readonly form: WrittenForm;
+  /** Who can be written to. */
+  readonly people: readonly Person[];
+  /** What is answered or passed on. */
+  readonly about: Pick<AboutLetter, 'quoted' | 'enclosed'> | null;
+  readonly draft: DraftPlace;
+  readonly limits: ReplyLimits;
+  readonly formToken: string;
+  /** Names whose text the browser keeps; the same for each session of a mailbox. */
+  readonly owner: string;
+  readonly submission: string;
+  /** What is wrong. */
+  readonly told: string | null;
+  /** What went well. */
+  readonly done: string | null;
+  /** Of the session, to sign out. */
+  readonly sessionToken: string;
+}
+
+const SHOWN_PEOPLE = 5;
+
+const TITLES = { new: 'write', answer: 'answer', all: 'answerAll', forward: 'forward' } as const;
+
+export function writePage(
+  frame: Frame,
+  { form, people, about, draft, told, done, ...rest }: WritePage,
+): string {
+  const texts = WRITING_TEXTS[frame.language];
+  const title = texts[TITLES[form.kind]];
+  const isNobody = people.length === 0 && form.to.length === 0;
+  if (isNobody) return page(frame, title, html`<p>${texts.nobody}</p>${ways(frame, rest.sessionToken)}`);
+  const [only] = people;
+  const to = form.to.length === 0 && people.length === 1 && only ? [only.address] : form.to;
+  const others = people.filter(({ address }) => !to.some(isSame(address)));
+  const above = html`<input type="hidden" name="kind" value="${form.kind}">
+<input type="hidden" name="about" value="${form.about}">
+<input type="hidden" name="draft" value="${draft.name}">
+<input type="hidden" name="version" value="${draft.version}">
+${choiceOf({ name: 'to', legend: texts.to, people, chosen: to, more: texts.morePeople })}
+${choiceOf({ name: 'cc', legend: texts.copyTo, people: others, chosen: form.cc, more: texts.morePeople })}
+<label for="subject">${TEXTS[frame.language].subject}</label>
+<input id="subject" name="subject" value="${form.subject}" maxlength="500" autocomplete="off">`;
+  const below = html`<button type="submit" class="quiet" formaction="./draft">${texts.keepDraft}</button>
+<p class="hint" id="draft-state" role="status">${texts.draftNote}</p>`;
+  const facts: AnswerFormFacts = {
+    action: `./write?kind=${form.kind}&about=${form.about}`,
+    ...{ formToken: rest.formToken, submission: rest.submission, message: form.message, ended: texts.ended },
+    ...{ letter: `${form.kind} ${form.about} ${draft.name}`, session: rest.owner, above, below },
+    draft: { place: './draft', kept: texts.draftKept, apart: texts.draftApart },
+  };
+  return page(
+    frame,
+    title,
+    html`${told === null ? null : alertBox(told)}${done === null ? null : html`<p role="status">${done}</p>`}
+${answerForm(frame, rest.limits, facts)}
+${about === null ? null : along(texts, about)}
+${ways(frame, rest.sessionToken)}`,
+  );
+}
+
+/** Mail programs write `Alice@Example.org` in one mail and `alice@example.org` in the next. */
+const isSame =
+  (one: string) =>
+  (other: string): boolean =>
+    addressKey(one) === addressKey(other);
+
+interface Choice {
+  readonly name: 'to' | 'cc';
+  readonly legend: string;
+  readonly people: readonly Person[];
+  readonly chosen: readonly string[];
+  /** What the others are behind, when there are many. */
+  readonly more: string;
+}
+
+/** Chosen ones first. Where nobody is chosen yet a few stand open, but those for a copy. */
+function choiceOf({ name, legend, people, chosen, more }: Choice): Html {
+  const isChosen = ({ address }: Person): boolean => chosen.some(isSame(address));
+  const strangers = chosen.filter((address) => !people.some((person) => isSame(address)(person.address)));
+  const first = [...people.filter(isChosen), ...strangers.map((address) => ({ address, name: '' }))];
+  const others = people.filter((person) => !isChosen(person));
+  const row = (isOn: boolean) => (person: Person) =>
+    html`<label class="person"><input type="checkbox" name="${name}" value="${person.address}"${isOn ? html` checked` : null}> <span><bdi>${person.name || person.address}</bdi>${person.name === '' ? null : html` <span class="hint">${person.address}</span>`}</span></label>`;
+  const rows = others.map(row(false));
+  if (first.length === 0 && others.length === 0) return html``;
+  if (first.length === 0 && name === 'cc')
+    return html`<details class="people"><summary>${legend}</summary><div role="group" aria-label="${legend}">${rows}</div></details>`;
+  const isShort = first.length === 0 && others.length <= SHOWN_PEOPLE;
+  const rest =
+    rows.length === 0 || isShort ? rows : html`<details><summary>${more}</summary>${rows}</details>`;
+  return html`<fieldset class="people"><legend>${legend}</legend>${first.map(row(true))}${rest}</fieldset>`;
+}
+
+function along(
+  texts: (typeof WRITING_TEXTS)['en'],
+  { quoted, enclosed }: Pick<AboutLetter, 'quoted' | 'enclosed'>,
+): Html {
+  const files = enclosed.map(({ name }) => html`<li><bdi>${name}</bdi></li>`);
+  return html`${files.length === 0 ? null : html`<h2>${texts.enclosed}</h2><ul>${files}</ul>`}
+<details><summary>${texts.quoted}</summary><pre class="quoted">${quoted.trim()}</pre></details>`;
+}

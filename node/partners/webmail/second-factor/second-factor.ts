@@ -1,0 +1,47 @@
+/** What a partner has set up behind the password: an authenticator app, passkeys, and codes for the day on which both are lost. */
+import { type KeyObject, timingSafeEqual } from 'node:crypto';
+import { z } from 'zod';
+import { passkeySchema } from '#node/platform/auth/passkey.ts';
+import { recoveryDigest } from '#node/platform/auth/recovery-codes.ts';
+import { totpStepOf } from '#node/platform/auth/totp.ts';
+import { openWithPrivateKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
+
+const schema = z.object({
+  v: z.literal(1),
+  app: z.object({ secret: z.string(), atMs: z.number(), usedStep: z.number() }).nullable(),
+  passkeys: z.array(passkeySchema).max(10),
+  /** SHA-256 of those that are not used yet. */
+  recovery: z.array(z.string()),
+});
+
+/** A storage format, sealed to the mailbox's key: a field is only ever added. */
+export type SecondFactor = Readonly<z.infer<typeof schema>>;
+
+export const NO_SECOND_FACTOR: SecondFactor = { v: 1, app: null, passkeys: [], recovery: [] };
+
+export const hasSecondFactor = ({ app, passkeys }: SecondFactor): boolean =>
+  app !== null || passkeys.length > 0;
+
+/** Null for one that is none. */
+export function sealSecondFactor(factor: SecondFactor, publicKey: string): string | null {
+  if (!hasSecondFactor(factor)) return null;
+  const text = Buffer.from(JSON.stringify(factor));
+  return sealToPublicKey(Buffer.from(publicKey, 'base64url'), text).toString('base64url');
+}
+
+/** Throws when it is damaged: whoever damages it does not get past it. */
+export function openSecondFactor(sealed: string | null, privateKey: KeyObject): SecondFactor {
+  if (sealed === null) return NO_SECOND_FACTOR;
+  const text = openWithPrivateKey(privateKey, Buffer.from(sealed, 'base64url')).toString('utf8');
+  return schema.parse(JSON.parse(text));
+}
+
+/** The factor without what is used up by this code of the app or for recovery; null: it is neither. */
+export function afterCode(factor: SecondFactor, typed: string, nowMs: number): SecondFactor | null {
+  const { app, recovery } = factor;
+  const step = app && totpStepOf(app.secret, typed, app.usedStep, nowMs);
+  if (app && step !== null) return { ...factor, app: { ...app, usedStep: step } };
+  const digest = Buffer.from(recoveryDigest(typed));
+  const left = recovery.filter((one) => !timingSafeEqual(Buffer.from(one), digest));
+  return left.length < recovery.length ? { ...factor, recovery: left } : null;
+}

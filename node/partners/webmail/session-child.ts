@@ -1,0 +1,102 @@
+/**
+ * A process for a session, started ahead of it: it has loaded its code and waits, since that takes longer than everything else about a
+ * sign-in. It may read and write below one folder, where links lead to the files of its mailbox once it has one.
+ */
+
+import { type ChildProcess, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { serveChild } from '#node/platform/runtime/parent-calls.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
+import type { SessionCalls, SessionStart } from './session/session-calls.ts';
+
+const PROGRAM = fileURLToPath(new URL('./session/session-process.ts', import.meta.url));
+const READY_MS = 15_000;
+/** A mailbox of 10,000 letters fits; V8 keeps less garbage then. */
+const HEAP = ['--max-semi-space-size=2', '--max-old-space-size=512'];
+
+export interface SessionChild {
+  readonly id: string;
+  readonly child: ChildProcess;
+  readonly socket: string;
+  /** Folder for what its partner writes. */
+  readonly written: string;
+  /** Resolves when it serves. `folder`: of the mailbox's sealed files; `calls`: what it may ask from now on. */
+  begin(
+    start: Omit<SessionStart, 'id' | 'socket' | 'folder' | 'written'>,
+    folder: string,
+    calls: Omit<SessionCalls, 'start'>,
+  ): Promise<void>;
+}
+
+export function startSessionChild({ settings, layout, log }: ProcessContext): SessionChild {
+  const id = randomBytes(8).toString('hex');
+  const own = join(layout.webmailSessions, id);
+  const socket = join(own, 's');
+  const letters = join(own, 'letters');
+  const written = join(layout.webmailWritten, id);
+  const rights = permissionArguments(settings, { read: [], write: [], folders: [own, written], present: [] });
+  const child = spawn(process.execPath, [...HEAP, ...rights, PROGRAM], {
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+    env: {
+      NODE_NO_WARNINGS: '1',
+      SEALGATE_LOG_LEVEL: process.env.SEALGATE_LOG_LEVEL,
+      MALLOC_ARENA_MAX: '2',
+      [UNIT_VARIABLE]: process.env[UNIT_VARIABLE],
+    },
+  });
+  const begun = Promise.withResolvers<SessionStart>();
+  const served: Record<string, unknown> = { start: () => begun.promise };
+  serveChild(child, served as never, (error, method) =>
+    log.error({ method, error: error.message }, 'call of a session'),
+  );
+  child.once('error', (error) => log.error({ error: error.message }, 'no session can be started'));
+  child.once('exit', () => {
+    for (const folder of [own, written]) rmSync(folder, { recursive: true, force: true });
+  });
+  return {
+    id,
+    child,
+    socket,
+    written,
+    begin(start, folder, calls) {
+      mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+      symlinkSync(folder, letters);
+      Object.assign(served, calls);
+      begun.resolve({ ...start, id, socket, written, folder: letters });
+      return isReady(child);
+    },
+  };
+}
+
+function isReady(child: ChildProcess): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => {
+      child.kill();
+      reject(new Error('a session did not start in time'));
+    }, READY_MS);
+    const end = (): void => {
+      clearTimeout(timer);
+      child.off('message', look);
+    };
+    const look = (message: unknown): void => {
+      if (message !== 'ready') return;
+      end();
+      resolve();
+    };
+    child.on('message', look);
+    child.once('exit', () => {
+      end();
+      reject(new Error('a session ended before it began'));
+    });
+    if (child.exitCode !== null || child.signalCode !== null) {
+      end();
+      reject(new Error('a session ended before it began'));
+    }
+  });
+}

@@ -1,0 +1,70 @@
+/** A letter to take along as a PDF that only a password of the partner's own choice opens. */
+import type { FastifyInstance } from 'fastify';
+import { safeName } from '#domain/partners/pdf/attachment-name.ts';
+import { problemOfChosen } from '#domain/partners/pdf/password-form.ts';
+import { standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
+import type { PdfTemplate } from '#domain/partners/pdf/template.ts';
+import type { Frame } from '#node/partners/portal/pages/frame.ts';
+import { chooseForm, type PasswordForm } from '#node/partners/portal/pages/password-page.ts';
+import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
+import { readLetter } from '#node/partners/webmail/mailbox/read-letter.ts';
+import { MAILBOX_TEXTS } from '#node/partners/webmail/texts/mailbox-texts.ts';
+import { type Asked, noLetter, withLetter } from './letter-request.ts';
+import type { Session } from './session.ts';
+
+export function servePdf(app: FastifyInstance, session: Session): void {
+  const { formToken, start } = session;
+  const { charactersMin } = start.shared;
+
+  function form(frame: Frame, problem: PasswordForm['problem']): string {
+    const { savePdf: title, pdfLead: lead, save: button } = MAILBOX_TEXTS[frame.language];
+    return chooseForm(frame, { title, lead, button }, { charactersMin, problem, formToken });
+  }
+
+  function problemOf(password: string, again: string): PasswordForm['problem'] {
+    if (password !== again) return 'differ';
+    return problemOfChosen(password, { charactersMin, encryption: 'aes-256' }, []);
+  }
+
+  app.get<Asked>('/letters/:name/pdf', (request, reply) =>
+    withLetter(session, request, reply, async () =>
+      reply.type('text/html; charset=utf-8').send(form(session.frame(request, null), null)),
+    ),
+  );
+
+  app.post<Asked>('/letters/:name/pdf', (request, reply) =>
+    withLetter(session, request, reply, async ({ octets, header }, stream) => {
+      const fields = request.body as URLSearchParams;
+      const frame = session.frame(request, null);
+      const { language, look } = frame;
+      const password = fields.get('password') ?? '';
+      const problem =
+        fields.get('token') === formToken ? problemOf(password, fields.get('again') ?? '') : 'differ';
+      if (problem !== null)
+        return reply.code(422).type('text/html; charset=utf-8').send(form(frame, problem));
+      const read = readLetter(octets);
+      if (!read) return noLetter(session, request, reply);
+      // Nine of ten sessions never need it, and it is larger than all else.
+      const { makePdf } = await import('#node/formats/pdf/make-pdf.ts');
+      const made = makePdf({
+        ...{ octets: read.octets, entity: read.entity, language, password },
+        template: templateOf(look, language),
+        algorithm: 'aes-256',
+        recipient: session.start.address,
+        reply: null,
+        attachOriginal: false,
+        nowMs: Date.now(),
+      });
+      if ('refused' in made)
+        return reply.code(422).type('text/html; charset=utf-8').send(form(frame, 'odd-character'));
+      const name = safeName(`${header.subject || MAILBOX_TEXTS[language].noSubject}.pdf`, 'message.pdf');
+      return reply.headers(fileHeaders({ name, type: 'application/pdf' }, false)).send(stream(made.pieces));
+    }),
+  );
+}
+
+function templateOf({ organisation, logo }: Frame['look'], language: Frame['language']): PdfTemplate {
+  const template = standardTemplate(organisation, language);
+  const isPicture = logo !== null && /^image\/(?:png|jpeg)$/.test(logo.type);
+  return isPicture ? { ...template, logo: Buffer.from(logo.base64, 'base64') } : template;
+}

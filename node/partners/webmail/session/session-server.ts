@@ -1,0 +1,193 @@
+/**
+ * The pages of one mailbox, behind the process for browsers. Nothing is served before the password was right and the second factor, if
+ * there is one; and nothing but another password while the one from inside is in force.
+ */
+import { type KeyObject, randomBytes } from 'node:crypto';
+import fastify, { type FastifyInstance } from 'fastify';
+import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
+import type { Language } from '#domain/users/mail-domain.ts';
+import { lockWithPassword, openWithPassword } from '#node/formats/crypto/password-lock.ts';
+import type { Frame } from '#node/partners/portal/pages/frame.ts';
+import { html } from '#node/partners/portal/pages/html.ts';
+import { type OpenMailbox, openMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
+import { damagedPage } from '#node/partners/webmail/pages/letter-pages.ts';
+import { mailboxNav } from '#node/partners/webmail/pages/mailbox-nav.ts';
+import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
+import {
+  hasSecondFactor,
+  NO_SECOND_FACTOR,
+  openSecondFactor,
+  type SecondFactor,
+  sealSecondFactor,
+} from '#node/partners/webmail/second-factor/second-factor.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
+import { boxPrivateKey } from '#node/storage/spool/sealed-box.ts';
+import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
+import { serveAccount } from './serve-account.ts';
+import { serveLetters } from './serve-letters.ts';
+import { serveOwnKey } from './serve-own-key.ts';
+import { servePassword } from './serve-password.ts';
+import { serveSecondFactor } from './serve-second-factor.ts';
+import { serveSecondStep } from './serve-second-step.ts';
+import { serveWriting } from './serve-writing.ts';
+import { formOf, KEY_FIELD, LANGUAGE_FIELD, type Session, type SignInForm } from './session.ts';
+import { SESSION_MS_MAX, type SessionStart } from './session-calls.ts';
+import { sealSignIn } from './sign-in-facts.ts';
+
+const IDLE_MS = 30 * 60_000;
+/** Until the second factor is there. */
+const HALF_OPEN_MS = 15 * 60_000;
+/** Whoever found an open mailbox and guesses its password has to sign in then, where wrong ones are counted. */
+const GUESSES_MAX = 6;
+const ANSWERED_MS = 500;
+const FORM_BYTES_MAX = 1024 * 1024;
+/** Of somebody who does not exist: it takes as long as a wrong password. */
+const NOBODY = lockWithPassword(randomBytes(16).toString('hex'), randomBytes(48), false);
+
+const moreOf = (frame: Frame): Frame['more'] => ({
+  nav: mailboxNav(frame),
+  sheets: ['mailbox.css'],
+  scripts: ['mailbox.js'],
+});
+
+export async function serveSession(given: SessionStart, parent: ParentCalls, log: Log): Promise<void> {
+  const app: FastifyInstance = fastify({ bodyLimit: FORM_BYTES_MAX });
+  const start = { ...given, address: '', peer: '' };
+  let signIn: SignInForm | null = null;
+  let privateKey: Buffer | null = null;
+  let boxKey: KeyObject | null = null;
+  let mailbox: OpenMailbox | null = null;
+  let lock: PasswordLock | null = start.lock;
+  let second: SecondFactor = NO_SECOND_FACTOR;
+  let guesses = 0;
+  const opened = <T>(value: T | null): T => {
+    if (value === null) throw new Error('the mailbox is closed');
+    return value;
+  };
+  const session: Session = {
+    start,
+    parent,
+    mailbox: () => opened(mailbox),
+    formToken: randomBytes(16).toString('base64url'),
+    mustChange: start.mustChange,
+    wanted: '/inbox',
+    privateKey: () => opened(privateKey),
+    boxKey: () => opened(boxKey),
+    async isPassword(password) {
+      guesses += 1; // Counted before it is looked at, so that many at once gain nothing.
+      if (guesses > GUESSES_MAX || lock === null) return false;
+      const isRight = (await openWithPassword(password, lock)) !== null;
+      if (isRight) guesses = 0;
+      else if (guesses >= GUESSES_MAX) setTimeout(() => process.exit(0), ANSWERED_MS);
+      return isRight;
+    },
+    async setPassword(password) {
+      const next = await lockWithPassword(password, opened(privateKey), false);
+      await parent.call('choose', { lock: next });
+      lock = next;
+      guesses = 0;
+      session.mustChange = false;
+    },
+    second: () => second,
+    async setSecond(factor) {
+      await parent.call('keepSecond', { sealed: sealSecondFactor(factor, start.publicKey) });
+      second = factor;
+    },
+    frame(request, here) {
+      const language = request.headers[LANGUAGE_FIELD] as Language;
+      const folders = (request.url.split('?')[0] ?? '').split('/').length - 2;
+      const root = (['./', '../'] as const)[folders] ?? '../../';
+      const frame = { language, look: start.shared.looks[language], root, here };
+      if (session.mustChange || mailbox === null) return frame;
+      const more = moreOf(frame);
+      return { ...frame, more: start.ofPdf && more ? { ...more, nav: html`` } : more };
+    },
+    endAfter: (reply) => void reply.raw.once('close', () => process.exit(0)),
+  };
+
+  /** Both are right. */
+  async function enter(): Promise<void> {
+    const { browser, peer } = opened(signIn);
+    mailbox = openMailbox(start.folder, session.boxKey(), parent);
+    await parent.call('opened', { about: sealSignIn({ browser, peer }, start.publicKey) });
+  }
+
+  let idle = setTimeout(() => process.exit(0), HALF_OPEN_MS);
+  setTimeout(() => process.exit(0), SESSION_MS_MAX).unref();
+  app.addContentTypeParser(
+    'application/x-www-form-urlencoded',
+    { parseAs: 'string' },
+    (_request, body, done) => done(null, new URLSearchParams(body.toString())),
+  );
+  app.addHook('onRequest', async (request, reply) => {
+    if (request.headers[KEY_FIELD] !== start.key) return reply.code(403).send();
+    const { url: route } = request.routeOptions; // However the place is written.
+    if (route === '/open') return signIn === null ? undefined : reply.code(403).send();
+    if (boxKey === null) return reply.code(403).send();
+    if (route === '/sign-out') return;
+    const { root } = session.frame(request, null);
+    if (mailbox === null) return route === '/second' ? undefined : reply.redirect(`${root}second`, 303);
+    clearTimeout(idle);
+    idle = setTimeout(() => process.exit(0), IDLE_MS);
+    if (!session.mustChange || route === '/password') return;
+    const place = request.url.split('?')[0] ?? '';
+    if (/^\/letters\/[\w.-]+$/.test(place)) session.wanted = place;
+    return reply.redirect(`${root}password`, 303);
+  });
+  app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
+    const status = error.statusCode ?? 500;
+    // Its text may quote a mail.
+    const isDamaged = error instanceof SealedFileError;
+    const fault = isDamaged ? 'a damaged file' : error.name;
+    if (status >= 500) log.error({ fault, route: request.routeOptions.url }, 'request failed');
+    if (isDamaged)
+      return reply
+        .code(status)
+        .type('text/html; charset=utf-8')
+        .send(damagedPage(session.frame(request, null)));
+    return reply
+      .code(status)
+      .type('text/plain')
+      .send(status >= 500 ? 'internal error\n' : 'bad request\n');
+  });
+
+  /** Once: a wrong password ends the process. 202: a second factor is asked for. */
+  app.post('/open', async (request, reply) => {
+    const form = request.body as SignInForm;
+    signIn = { ...form, password: '' };
+    Object.assign(start, { address: form.address, peer: form.peer });
+    const found = await openWithPassword(form.password, lock ?? (await NOBODY));
+    // The mailbox of a PDF is named in its link; an account belongs to an address.
+    const isNamed = MAILBOX_NAME.test(form.address) === start.ofPdf;
+    if (found === null || lock === null || !isNamed) {
+      session.endAfter(reply);
+      return reply.code(403).send();
+    }
+    privateKey = found;
+    boxKey = boxPrivateKey(found);
+    second = openSecondFactor(start.second, boxKey);
+    const isWhole = start.ofPdf || (!hasSecondFactor(second) && start.shared.secondFactor === 'none');
+    if (isWhole) await enter();
+    return reply.code(isWhole ? 204 : 202).send();
+  });
+  serveSecondStep(app, session, {
+    enter,
+    next: () => opened(signIn).next,
+    language: () => opened(signIn).language,
+  });
+  app.post('/sign-out', async (request, reply) => {
+    if (!formOf(request, session)) return reply.code(403).send();
+    session.endAfter(reply);
+    return reply.redirect('./signed-out', 303);
+  });
+  serveLetters(app, session);
+  if (!start.ofPdf) {
+    serveWriting(app, session);
+    serveOwnKey(app, session);
+    servePassword(app, session);
+    serveSecondFactor(app, session);
+    serveAccount(app, session);
+  }
+  await app.listen({ path: start.socket });
+}

@@ -1,0 +1,160 @@
+/**
+ * The sessions of a webmail server: for each partner who signs in a process of its own, which has the key of one mailbox for as long as
+ * it lives, and may read that mailbox's files and nothing else.
+ */
+
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import type { BegunSession, DoorCalls } from './front-end/door-calls.ts';
+import type { Session, SessionParts } from './known-session.ts';
+import { mailboxCalls } from './mailbox-calls.ts';
+import { type SessionChild, startSessionChild } from './session-child.ts';
+import { isClosedByOwner, type MailboxRow } from './store/mailbox-rows.ts';
+import { secondFactorOf } from './store/owner-row.ts';
+
+/** Passwords that are looked at, each with a third of a second of a core and 64 MB (node/formats/crypto/password-lock.ts). */
+const CHECKS_MAX = 6;
+const CHECK_WAIT_MS = 8_000;
+const CHECK_LOOK_MS = 50;
+/** Of one partner: the oldest gives way. */
+const OF_ONE_MAX = 8;
+const LOOK_MS = 2_000;
+
+export interface Sessions extends Pick<DoorCalls, 'begin' | 'session' | 'entered' | 'language'> {
+  /** Nobody is signed in, or about to be. */
+  isQuiet(): boolean;
+  /** Ends them all. */
+  stop(): void;
+}
+
+const chosenAtOf = (row: MailboxRow | null): number => row?.chosen?.atMs ?? 0;
+
+export function sessionsOf(parts: SessionParts): Sessions {
+  const { context, store, failed, shared, writeNote } = parts;
+  const { settings, layout, log } = context;
+  const sessions = new Map<string, Session>();
+  const sessionsMax = settings.webmail?.sessionsMax ?? 0;
+  let stopping = false;
+  rmSync(layout.webmailWritten, { recursive: true, force: true });
+  mkdirSync(layout.webmailSessions, { recursive: true, mode: FOLDER_MODE });
+  // Not the folder itself: it may be one that root has made for this process.
+  for (const name of readdirSync(layout.webmailSessions))
+    rmSync(join(layout.webmailSessions, name), { recursive: true, force: true });
+  const startSpare = (): SessionChild => startSessionChild(context);
+  let spare = startSpare();
+
+  /** One that died while it waited is replaced. */
+  function takeSpare(): SessionChild {
+    const taken = spare.child.exitCode === null && spare.child.signalCode === null ? spare : startSpare();
+    spare = startSpare();
+    return taken;
+  }
+
+  async function isTurn(): Promise<boolean> {
+    const checks = (): number => [...sessions.values()].filter(({ state }) => state === 'checking').length;
+    for (let waitedMs = 0; waitedMs < CHECK_WAIT_MS; waitedMs += CHECK_LOOK_MS) {
+      if (checks() < CHECKS_MAX) return true;
+      await pause(CHECK_LOOK_MS);
+    }
+    return false;
+  }
+
+  /** What was done on another server, or inside: another password, no second step, an end of the session or of the account. */
+  async function look(): Promise<void> {
+    for (const session of sessions.values()) {
+      const row = await store.mailbox(session.mailbox);
+      if (session.state === 'checking' || !row) continue;
+      const isEnded = row.owner?.signIns.some(({ id, endedAtMs }) => id === session.id && endedAtMs !== null);
+      const isOther =
+        row.record.series !== session.series ||
+        (row.record.secondRemoved ?? 0) > session.afterRemoval ||
+        chosenAtOf(row) > session.chosenAtMs;
+      if (isEnded || isOther) session.process.kill();
+    }
+  }
+  const timer = setInterval(() => {
+    look().catch((error: Error) => log.error({ error: error.message }, 'sessions not looked at'));
+  }, LOOK_MS);
+
+  return {
+    async begin({ mailbox, network }) {
+      const now = shared();
+      if (!now) return { kind: 'notReady' };
+      // Nobody is locked out for having come at a busy hour.
+      if (sessions.size >= sessionsMax || !(await isTurn())) return { kind: 'busy' };
+      const waitMs = failed.attempt(mailbox, network, Date.now());
+      if (waitMs > 0) return { kind: 'wait', waitMs };
+      const row = await store.mailbox(mailbox);
+      const isClosed = row !== null && (row.record.isClosed || isClosedByOwner(row));
+      const { id, child, socket, written, begin } = takeSpare();
+      const key = randomBytes(32).toString('base64url');
+      const begun: BegunSession = { kind: 'begun', id, socket, key };
+      const session: Session = {
+        ...{ id, mailbox, network, begun, process: child, state: 'checking', browser: '' },
+        ...{ series: row?.record.series ?? 0, chosenAtMs: chosenAtOf(row) },
+        afterRemoval: row?.record.secondRemoved ?? 0,
+      };
+      sessions.set(id, session);
+      const calls = mailboxCalls(parts, session, sessions, {
+        mailbox,
+        folder: written,
+        keepDays: now.keepDays,
+      });
+      child.once('exit', () => {
+        sessions.delete(id);
+        if (stopping || session.state !== 'open') return;
+        calls
+          .endSession({ id })
+          .catch((error: Error) => log.error({ error: error.message }, 'end of a session'));
+      });
+      const started = begin(
+        {
+          key,
+          lock: isClosed ? null : (row?.chosen?.lock ?? row?.record.lock ?? null),
+          mustChange: row?.chosen === null && !row.record.ofPdf,
+          ofPdf: row?.record.ofPdf === true,
+          publicKey: row?.record.publicKey ?? '',
+          second: row ? secondFactorOf(row.owner, row.record.publicKey) : null,
+          shared: now,
+          clockLateMs: parts.clockLateMs(),
+        },
+        store.folderOf(mailbox),
+        calls,
+      );
+      try {
+        await started;
+      } catch (error) {
+        // A machine with more to do than it can: the partner reads that, and tries again.
+        log.error({ error: (error as Error).message }, 'no session for a sign-in');
+        return { kind: 'busy' };
+      }
+      return begun;
+    },
+    entered({ id, browser, before }) {
+      const session = sessions.get(id);
+      if (!session) return;
+      const left = [...sessions.values()].find((one) => before !== '' && one.browser === before);
+      left?.process.kill();
+      session.browser = browser;
+      if (session.state === 'checking') session.state = 'entered';
+      const own = [...sessions.values()].filter(({ mailbox }) => mailbox === session.mailbox);
+      for (const { process } of own.slice(0, -OF_ONE_MAX)) process.kill();
+    },
+    language({ id, language }) {
+      const { mailbox } = sessions.get(id) ?? {};
+      if (mailbox) writeNote({ note: 'language', mailbox, language, atMs: Date.now() });
+    },
+    session: ({ browser }) =>
+      [...sessions.values()].find((one) => one.browser !== '' && one.browser === browser)?.begun ?? null,
+    isQuiet: () => sessions.size === 0,
+    stop() {
+      stopping = true;
+      clearInterval(timer);
+      spare.child.kill();
+      for (const { process } of sessions.values()) process.kill();
+    },
+  };
+}

@@ -1,0 +1,142 @@
+/**
+ * The `webmail` process: mailboxes of partners, on a machine in the DMZ or on a gateway. It has no key of the company and none of a
+ * mailbox; it keeps sealed files, takes the gateways' connections, and starts the processes that talk to browsers.
+ */
+import { X509Certificate } from 'node:crypto';
+import { join } from 'node:path';
+import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { SettingsError } from '#node/platform/config/settings-error.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import { besideTryOut } from './beside-try-out.ts';
+import { keepDoor } from './keep-door.ts';
+import { keepLetterClock } from './letter-clock.ts';
+import { startLinkServer } from './link/link-server.ts';
+import { ownIdentity } from './link/own-identity.ts';
+import { newToken, openPairing } from './link/pairing.ts';
+import { gatewayTime } from './protocol/gateway-time.ts';
+import { type SharedSettings, sharedSettingsSchema } from './protocol/shared-settings.ts';
+import { sessionsOf } from './sessions.ts';
+import { failedSignIns } from './store/failed-sign-ins.ts';
+import { MailboxStore } from './store/mailbox-store.ts';
+import { openPostBox } from './store/post-box.ts';
+import { RowsDamaged } from './store/row-book.ts';
+import { startSweep } from './store/sweep.ts';
+import { letterTaker } from './take-back.ts';
+import { neverRead, noteWriter } from './write-note.ts';
+import { writtenTaker } from './writing/take-written.ts';
+
+const GATEWAY_NEAR_MS = 15_000;
+const DAY_MS = 86_400_000;
+const KEEP_DAYS = 90; // Before the gateways have said another number.
+
+export const start: StartProcess = async (given) => {
+  const context = { ...given, settings: besideTryOut(given.settings) };
+  const { settings, layout, log } = context;
+  const own = settings.webmail;
+  if (!own)
+    throw new SettingsError(
+      `${settings.file}: there is no 'webmail' in it. docs/webmail.md shows what to write`,
+    );
+  if (!given.settings.webmail)
+    console.log(`A try-out: for this machine only, http://${own.address}:${own.port}/`);
+  const folder = layout.webmail;
+  const store = await openedStore(folder, own.freeBytesMin);
+  const posts = openPostBox(join(folder, 'posts'));
+  const pairing = openPairing(folder, Date.now);
+  const identity = await ownIdentity(folder, settings.hostname, Date.now());
+  const sharedPath = join(folder, 'settings.json');
+  const known = readTextIfThere(sharedPath);
+  let shared: SharedSettings | null = known ? sharedSettingsSchema.parse(JSON.parse(known)) : null;
+  const writeNote = noteWriter(join(folder, 'incoming'), posts, () => shared);
+  store.onUnreadable = (mailbox, letter) => writeNote(neverRead(mailbox, letter, Date.now()));
+  const time = gatewayTime();
+  const keepMs = (): number => (shared?.keepDays ?? KEEP_DAYS) * DAY_MS;
+  const sweep = startSweep({ store, nowMs: time.now, keepMs, log });
+  const certificate = await listenerCertificate(context, 'webmail');
+  let current = certificate.first;
+  const failed = failedSignIns(join(folder, 'failed-sign-ins.json'));
+  let gatewayAtMs = Number.NEGATIVE_INFINITY;
+  const list: typeof posts.list = () => {
+    gatewayAtMs = performance.now(); // It looks while a gateway asks for news.
+    return posts.list();
+  };
+  const link = await startLinkServer({
+    pageEndsAtMs: () => current && new X509Certificate(current.cert).validToDate.getTime(),
+    ...{ identity, pairing, store, failed, posts: { ...posts, list }, sweep, log, time },
+    ...{ freeBytesMin: own.freeBytesMin, takeBack: letterTaker(store, writeNote) },
+    address: own.linkAddress,
+    port: own.linkPort,
+    onSettings(told) {
+      writeDurable(sharedPath, JSON.stringify(told));
+      shared = told;
+    },
+  });
+  const stopClock = keepLetterClock(store, writeNote, time.now, log);
+  const taker = writtenTaker({
+    ...{ store, posts, scratch: join(folder, 'incoming'), freeBytesMin: own.freeBytesMin, log },
+  });
+  const isGatewayNear = (): boolean => performance.now() - gatewayAtMs < GATEWAY_NEAR_MS;
+  const sessions = sessionsOf({
+    ...{ context, store, failed, writeNote, taker, isGatewayNear },
+    shared: () => shared,
+    clockLateMs: () => (time.now() ?? Date.now()) - Date.now(),
+  });
+  const door = await keepDoor(
+    context,
+    {
+      start: () => ({
+        address: own.address,
+        port: own.port,
+        certificate: current && { cert: current.cert.toString(), key: current.key.toString() },
+        behindTls: own.behindTls,
+        trustedProxies: own.trustedProxies,
+      }),
+      shared: () => shared && { looks: shared.looks, nameKey: shared.nameKey },
+      begin: sessions.begin,
+      session: sessions.session,
+      entered: sessions.entered,
+      language: sessions.language,
+    },
+    sessions.isQuiet,
+  );
+  certificate.onNew((renewed) => {
+    current = renewed;
+    door.renew();
+  });
+
+  if (!pairing.hasOwner) {
+    const place = { host: own.linkHost ?? settings.hostname, port: own.linkPort };
+    const token = newToken(folder, { ...place, fingerprint: identity.fingerprint }, { nowMs: Date.now() });
+    console.log(`No gateway knows this webmail server yet. Its token, good for a day:\n\n${token}\n`);
+    console.log(
+      'Paste it on the admin page: Webmail, Servers, Add a server. Or type: sealgate webmail add NAME TOKEN',
+    );
+    console.log('For another token, on this machine: sealgate webmail token');
+  }
+  return {
+    async stop() {
+      certificate.stop();
+      door.stop();
+      sessions.stop();
+      failed.close();
+      await link.stop();
+      await stopClock();
+      await sweep.stop();
+      await store.close();
+    },
+  };
+};
+
+async function openedStore(folder: string, freeBytesMin: number): Promise<MailboxStore> {
+  try {
+    return await MailboxStore.open(folder, freeBytesMin);
+  } catch (error) {
+    if (!(error instanceof RowsDamaged)) throw error;
+    throw new SettingsError(
+      `${join(folder, 'rows')} is damaged: ${error.message}. Move this folder away and start again: the mails are found by ` +
+        'their files, and passwords come back from the other webmail server. Without another one, give the partners new passwords.',
+    );
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * Failed sign-ins, and how long the next one has to wait: per account and per network. They survive a restart, and two servers that
+ * hear of each other's count them together.
+ *
+ * An attempt is counted before its password is looked at, so that many at once gain nothing; a right one takes away those of its own
+ * account only, so that nobody earns tries at the accounts of others by signing in to his own. An account that does not exist is counted
+ * as one that does. Accounts and networks are known by digests.
+ */
+import { randomBytes } from 'node:crypto';
+import { z } from 'zod';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+
+const DELAY_FIRST_MS = 2_000;
+const FORGET_AFTER_MS = 24 * 3_600_000;
+const FAILURES_MAX = 20_000; // Some 3 MB; the oldest go first.
+const WRITE_AFTER_MS = 500;
+
+/** A person mistypes, looks at the paper, finds Caps Lock. Longer than five minutes would lock the owner out for whoever likes to. */
+const OF_ACCOUNT = { free: 5, delayMsMax: 5 * 60_000 };
+/** An office, or all customers of a mobile network, may be one. */
+const OF_NETWORK = { free: 20, delayMsMax: 30 * 60_000 };
+
+const atMs = z.number().nonnegative();
+const digest = z.string().regex(/^[\w-]{1,64}$/);
+
+export const failuresSchema = z.object({
+  failures: z.array(z.tuple([atMs, digest, digest])).max(FAILURES_MAX),
+  /** By account: the last right sign-in. */
+  right: z.record(digest, atMs),
+});
+
+/** When, at which account, from which network. */
+export type Failures = z.infer<typeof failuresSchema>;
+
+/** What has happened at this server since an earlier answer. */
+export interface NewFailures extends Failures {
+  /** Asks for what comes after it. */
+  readonly mark: string;
+}
+
+export interface FailedSignIns {
+  /** Milliseconds to wait, 0 = now; counts the attempt as failed when it is 0. */
+  attempt(account: string, network: string, nowMs: number): number;
+  /** One more at an account whose owner may be there already: a wrong code. */
+  count(account: string, network: string, nowMs: number): void;
+  succeeded(account: string, nowMs: number): void;
+  /** For another server. Everything, if `mark` is none or of long ago. */
+  since(mark: string): NewFailures;
+  merge(other: Failures, nowMs: number): void;
+  /** Writes what is not written yet. */
+  close(): void;
+}
+
+export function failedSignIns(path: string): FailedSignIns {
+  let { failures, right } = readFailures(path);
+  let timer: NodeJS.Timeout | undefined;
+  const began = randomBytes(8).toString('hex');
+  /** What happened here, not what others have told; `dropped` older ones are not among them any more. */
+  const own: Partial<Failures>[] = [];
+  let dropped = 0;
+  const remember = (one: Partial<Failures>): void => {
+    if (own.push(one) <= FAILURES_MAX) return;
+    own.shift();
+    dropped += 1;
+  };
+  const write = (): void => {
+    clearTimeout(timer);
+    timer = undefined;
+    writeDurable(path, JSON.stringify({ failures, right }));
+  };
+  const changed = (): void => {
+    timer ??= setTimeout(write, WRITE_AFTER_MS);
+  };
+  /** A clock that was set back makes nobody wait until it is there again. */
+  const forget = (nowMs: number): void => {
+    const isRecent = (at: number): boolean => nowMs - at < FORGET_AFTER_MS && at <= nowMs + WRITE_AFTER_MS;
+    right = Object.fromEntries(
+      Object.entries(right)
+        .filter(([, at]) => isRecent(at))
+        .slice(-FAILURES_MAX),
+    );
+    failures = failures
+      .filter(([at, account]) => isRecent(at) && at > (right[account] ?? 0))
+      .slice(-FAILURES_MAX);
+  };
+  const waitOf = (
+    place: 1 | 2,
+    name: string,
+    { free, delayMsMax }: typeof OF_ACCOUNT,
+    nowMs: number,
+  ): number => {
+    const own = failures.filter((one) => one[place] === name);
+    const last = own.at(-1)?.[0] ?? 0;
+    const beyond = own.length - free;
+    return beyond < 0 ? 0 : last + Math.min(DELAY_FIRST_MS * 2 ** beyond, delayMsMax) - nowMs;
+  };
+  const count = (account: string, network: string, nowMs: number): void => {
+    const failure: Failures['failures'][number] = [nowMs, account, network];
+    failures = [...failures, failure].slice(-FAILURES_MAX);
+    remember({ failures: [failure] });
+    changed();
+  };
+  return {
+    attempt(account, network, nowMs) {
+      forget(nowMs);
+      const waitMs = Math.max(waitOf(1, account, OF_ACCOUNT, nowMs), waitOf(2, network, OF_NETWORK, nowMs));
+      if (waitMs > 0) return waitMs;
+      count(account, network, nowMs);
+      return 0;
+    },
+    count,
+    succeeded(account, nowMs) {
+      right[account] = nowMs;
+      remember({ right: { [account]: nowMs } });
+      forget(nowMs);
+      changed();
+    },
+    since(last) {
+      const mark = `${began} ${dropped + own.length}`;
+      const [of, number] = last.split(' ');
+      const from = Number(number) - dropped;
+      if (of !== began || !(from >= 0)) return { failures, right, mark };
+      const added = own.slice(from);
+      return {
+        failures: added.flatMap((one) => one.failures ?? []),
+        right: Object.assign({}, ...added.map((one) => one.right)),
+        mark,
+      };
+    },
+    merge(other, nowMs) {
+      const known = new Set(failures.map(String));
+      const added = other.failures.filter((one) => !known.has(String(one)));
+      const newer = Object.entries(other.right).filter(([account, at]) => at > (right[account] ?? 0));
+      if (added.length === 0 && newer.length === 0) return;
+      failures = [...failures, ...added].sort(([a], [b]) => a - b);
+      right = { ...right, ...Object.fromEntries(newer) };
+      forget(nowMs);
+      changed();
+    },
+    close: () => {
+      if (timer) write();
+    },
+  };
+}
+
+/** A file that was damaged locks nobody out. */
+function readFailures(path: string): Failures {
+  try {
+    const text = readTextIfThere(path);
+    if (text) return failuresSchema.parse(JSON.parse(text));
+  } catch {}
+  return { failures: [], right: {} };
+}

@@ -1,0 +1,125 @@
+/** The sealed files of a webmail server: one folder a mailbox, since a session may read its own one and no other. */
+
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs';
+import { open, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ITEM_NAME } from '#node/partners/webmail/protocol/delivery.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { FolderSync } from '#node/storage/spool/folder-sync.ts';
+import type { ItemRow } from './mailbox-rows.ts';
+
+const WRITE_BYTES = 1024 * 1024;
+const FILE = /^(.+)\.(\d{1,15})\.sgf$/;
+
+/** The disk has no room; it may have some later. */
+export class StoreFull extends Error {}
+
+/** A complete file that has no name yet. */
+export interface Draft {
+  readonly path: string;
+  readonly sizeBytes: number;
+}
+
+type Named = Pick<ItemRow, 'name' | 'version'>;
+
+export interface ItemFiles {
+  folderOf(mailbox: string): string;
+  pathOf(mailbox: string, item: Named): string;
+  isThere(mailbox: string, item: Named): boolean;
+  /** Synced. Rejects with `StoreFull`; nothing is left of one that breaks off. */
+  write(content: AsyncIterable<Uint8Array>): Promise<Draft>;
+  /** Durable when it resolves. */
+  name(draft: Draft, mailbox: string, item: Named): Promise<void>;
+  drop(draft: Draft): void;
+  remove(mailbox: string, item: Named): void;
+  /** What lies in the folder of a mailbox. */
+  list(mailbox: string): Promise<Named[]>;
+  readonly freeBytes: number;
+  close(): Promise<void>;
+}
+
+export async function openItemFiles(folder: string, freeBytesMin: number): Promise<ItemFiles> {
+  const [incoming, items] = [join(folder, 'incoming'), join(folder, 'items')];
+  rmSync(incoming, { recursive: true, force: true }); // Nobody was told that it is kept.
+  for (const path of [incoming, items]) mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
+  const itemsSync = await FolderSync.open(items);
+  /** Mailboxes whose folder is on stable storage. */
+  const known = new Set<string>();
+  const folderOf = (mailbox: string): string => join(items, mailbox);
+  const pathOf = (mailbox: string, { name, version }: Named): string =>
+    join(folderOf(mailbox), `${name}.${version}.sgf`);
+  const freeBytes = (): number => {
+    const { bavail, bsize } = statfsSync(folder);
+    return bavail * bsize;
+  };
+
+  return {
+    folderOf,
+    pathOf,
+    isThere: (mailbox, item) => statSync(pathOf(mailbox, item), { throwIfNoEntry: false }) !== undefined,
+    async write(content) {
+      if (freeBytes() < freeBytesMin) throw new StoreFull('the disk is full');
+      const path = join(incoming, randomBytes(16).toString('hex'));
+      try {
+        return { path, sizeBytes: await written(path, content) };
+      } catch (error) {
+        rmSync(path, { force: true });
+        const isFull = ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '');
+        throw isFull ? new StoreFull((error as Error).message) : error;
+      }
+    },
+    async name(draft, mailbox, item) {
+      const target = folderOf(mailbox);
+      if (!known.has(mailbox)) {
+        mkdirSync(target, { recursive: true, mode: FOLDER_MODE });
+        await itemsSync.sync();
+        known.add(mailbox);
+      }
+      renameSync(draft.path, pathOf(mailbox, item));
+      const names = await open(target, 'r');
+      await names.sync().finally(() => names.close());
+    },
+    drop: ({ path }) => rmSync(path, { force: true }),
+    remove: (mailbox, item) => rmSync(pathOf(mailbox, item), { force: true }),
+    async list(mailbox) {
+      const names = await readdir(folderOf(mailbox)).catch((error: NodeJS.ErrnoException) => {
+        if (error.code === 'ENOENT') return []; // No mail yet.
+        throw error;
+      });
+      return names.flatMap((file) => {
+        const [, name = '', version] = FILE.exec(file) ?? [];
+        return ITEM_NAME.test(name) ? [{ name, version: Number(version) }] : [];
+      });
+    },
+    get freeBytes() {
+      return freeBytes();
+    },
+    close: () => itemsSync.close(),
+  };
+}
+
+async function written(path: string, content: AsyncIterable<Uint8Array>): Promise<number> {
+  const file = await open(path, 'wx', FILE_MODE);
+  let held: Uint8Array[] = [];
+  let heldBytes = 0;
+  let sizeBytes = 0;
+  const flush = async (): Promise<void> => {
+    if (heldBytes > 0) await file.writeFile(Buffer.concat(held));
+    held = [];
+    heldBytes = 0;
+  };
+  try {
+    for await (const piece of content) {
+      held.push(piece);
+      heldBytes += piece.length;
+      sizeBytes += piece.length;
+      if (heldBytes >= WRITE_BYTES) await flush();
+    }
+    await flush();
+    await file.datasync();
+    return sizeBytes;
+  } finally {
+    await file.close();
+  }
+}

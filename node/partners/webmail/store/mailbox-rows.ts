@@ -1,0 +1,168 @@
+/**
+ * What a webmail server knows of mailboxes and of what lies in them, and how two of its kind come to the same: each row is merged
+ * with the other server's, in any order and as often as you like. Pure. A storage format: a field is only ever added.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
+import { type PasswordLock, passwordLockSchema } from '#domain/partners/webmail/password-lock.ts';
+import {
+  ABOUT_LETTER,
+  ITEM_NAME,
+  type MailboxRecord,
+  mailboxRecordSchema,
+} from '#node/partners/webmail/protocol/delivery.ts';
+import { mergedOwner, type OwnerRow, ownerRowSchema } from './owner-row.ts';
+
+export interface MailboxRow {
+  readonly record: MailboxRecord;
+  /** The partner's own password, chosen since the one of `record`; null: that one counts. */
+  readonly chosen: { readonly lock: PasswordLock; readonly atMs: number } | null;
+  /** Absent: nobody has ever signed in. */
+  readonly owner?: OwnerRow;
+}
+
+export interface ItemRow {
+  /** `m.…` from inside, `s.…` sent by the partner, `d.…` a draft, `c.…` the headers of all letters. */
+  readonly name: string;
+  /** A draft is written again and again; the highest counts. */
+  readonly version: number;
+  readonly atMs: number;
+  readonly expiresAtMs: number | null;
+  readonly sizeBytes: number;
+  /** For the gateways; sealed (node/partners/webmail/protocol/about-letter.ts). */
+  readonly about?: string;
+  /** Its reader is told then that it is there. */
+  readonly announceAtMs?: number;
+  /** Of what partners write: tells two texts of one version apart, written at two servers that were cut off from each other. */
+  readonly edition?: string;
+  /** Beginning of the public key that it is sealed to (`keyMark`). */
+  readonly sealedTo?: string;
+  /** When it happened first. */
+  readonly readAtMs?: number;
+  /** What the partner has said last: the letter counts as new once more, or not. */
+  readonly newAgain?: { readonly is: boolean; readonly atMs: number };
+  readonly answeredAtMs?: number;
+  /** By its sender. It counts only when the letter was read nowhere, which another server may know (`isTakenBack`). */
+  readonly recalledAtMs?: number;
+  /** The gateways were told that it waits for its reader, and that it will go. */
+  readonly waitingToldAtMs?: number;
+  readonly endingToldAtMs?: number;
+  /** Its file is removed; the row stays until the other server has removed its own. */
+  readonly goneAtMs?: number;
+}
+
+/** Each keeps its earliest time. */
+const MARKS = [
+  'readAtMs',
+  'answeredAtMs',
+  'recalledAtMs',
+  'waitingToldAtMs',
+  'endingToldAtMs',
+  'goneAtMs',
+] as const;
+const mark = z.number().optional();
+
+/** From inside; a partner's own letters and drafts are not read. */
+export const isUnread = ({ name, readAtMs }: ItemRow): boolean =>
+  name.startsWith('m.') && readAtMs === undefined;
+
+/** Nobody sees it any more. */
+export const isTakenBack = ({ recalledAtMs, readAtMs }: ItemRow): boolean =>
+  recalledAtMs !== undefined && readAtMs === undefined;
+
+/** As another server tells it. */
+export const itemRowSchema: z.ZodType<ItemRow> = z.object({
+  name: z.string().regex(ITEM_NAME),
+  version: z.number().int().positive(),
+  atMs: z.number(),
+  expiresAtMs: z.number().nullable(),
+  sizeBytes: z.number().int().nonnegative(),
+  edition: z.string().max(40).optional(),
+  sealedTo: z.string().max(43).optional(),
+  about: z.string().regex(ABOUT_LETTER).optional(),
+  announceAtMs: z.number().optional(),
+  newAgain: z.object({ is: z.boolean(), atMs: z.number() }).optional(),
+  ...(Object.fromEntries(MARKS.map((name) => [name, mark])) as Record<(typeof MARKS)[number], typeof mark>),
+}) as unknown as z.ZodType<ItemRow>; // A mark that is absent has no value at all.
+
+export const mailboxRowSchema: z.ZodType<MailboxRow> = z.object({
+  record: mailboxRecordSchema,
+  chosen: z.object({ lock: passwordLockSchema, atMs: z.number() }).nullable(),
+  owner: ownerRowSchema.optional(),
+}) as unknown as z.ZodType<MailboxRow>; // As above.
+
+const KEY_MARK_CHARS = 16;
+export const keyMark = (publicKey: string): string => publicKey.slice(0, KEY_MARK_CHARS);
+
+/** Its owner can read it: it is not of an account that was given another key since. */
+export const isOf = ({ record }: MailboxRow, { sealedTo }: ItemRow): boolean =>
+  sealedTo === undefined || sealedTo === keyMark(record.publicKey);
+
+/** A later password from inside opens it again. */
+export const isClosedByOwner = ({ record, owner }: MailboxRow): boolean =>
+  (owner?.closedSeries ?? 0) >= record.series;
+
+/** Of two that say the same of themselves any will do, as long as each server takes the same one. */
+const greater = <T>(one: T, other: T): T => (JSON.stringify(other) > JSON.stringify(one) ? other : one);
+
+export function mergedMailbox(known: MailboxRow, other: MailboxRow): MailboxRow {
+  const isOwned = known.owner !== undefined || other.owner !== undefined;
+  const parts = openParts(known, other);
+  const owner = isOwned && { owner: mergedOwner(known.owner, other.owner, parts.record.secondRemoved) };
+  const merged = { ...parts, ...owner };
+  return isDeepStrictEqual(merged, known) ? known : merged;
+}
+
+function openParts(known: MailboxRow, other: MailboxRow): MailboxRow {
+  const [series, otherSeries] = [known.record.series, other.record.series];
+  if (series !== otherSeries) return otherSeries > series ? other : known;
+  const chosen = laterOf(known.chosen, other.chosen);
+  // The password from inside was told or mailed: from then on it must not open a stolen disk either.
+  const isOver = chosen !== null || known.record.lock === null || other.record.lock === null;
+  const [one, two] = [known, other].map(({ record }) => (isOver ? { ...record, lock: null } : record));
+  return { record: laterRecord(one as MailboxRecord, two as MailboxRecord), chosen };
+}
+
+function laterRecord(one: MailboxRecord, other: MailboxRecord): MailboxRecord {
+  if (one.changes !== other.changes) return other.changes > one.changes ? other : one;
+  return greater(one, other);
+}
+
+function laterOf<T extends { readonly atMs: number }>(one: T | null, other: T | null): T | null {
+  if (one === null || other === null) return one ?? other;
+  if (one.atMs !== other.atMs) return other.atMs > one.atMs ? other : one;
+  return greater(one, other);
+}
+
+const earliest = (one?: number, other?: number): number | undefined =>
+  one === undefined || other === undefined ? (one ?? other) : Math.min(one, other);
+
+/** To its reader; when it was opened first stays known. */
+export const isNew = ({ readAtMs, newAgain }: ItemRow): boolean =>
+  readAtMs === undefined || (newAgain?.is ?? false);
+
+/** The octets of `other` count, not those of `known`. */
+export function isNewer(known: ItemRow, other: ItemRow): boolean {
+  if (other.version !== known.version) return other.version > known.version;
+  return (other.edition ?? '') > (known.edition ?? '');
+}
+
+export function mergedItem(known: ItemRow, other: ItemRow): ItemRow {
+  const isSame = !isNewer(known, other) && !isNewer(other, known);
+  const base = isSame
+    ? greater(contentOf(known), contentOf(other))
+    : contentOf(isNewer(known, other) ? other : known);
+  const marks = MARKS.map((name) => [name, earliest(known[name], other[name])] as const);
+  const set = Object.fromEntries(marks.filter(([, atMs]) => atMs !== undefined));
+  const newAgain = laterOf(known.newAgain ?? null, other.newAgain ?? null);
+  const merged = { ...base, ...set, ...(newAgain && { newAgain }) };
+  return isDeepStrictEqual(merged, known) ? known : merged;
+}
+
+/** Without its marks, in one order, so that rows can be compared as text. */
+function contentOf(row: ItemRow): ItemRow {
+  const { name, version, atMs, expiresAtMs, sizeBytes } = row;
+  const others = (['edition', 'sealedTo', 'about', 'announceAtMs'] as const).map((one) => [one, row[one]]);
+  const set = Object.fromEntries(others.filter(([, value]) => value !== undefined));
+  return { name, version, atMs, expiresAtMs, sizeBytes, ...set };
+}

@@ -1,0 +1,107 @@
+/**
+ * Removes what has lain its time in the mailboxes, and compares files with rows: a file that no row names is a mail that was written
+ * whole (a crash, or rows that are lost) and gets one; a row without its file is told, so that another server can give it again.
+ */
+import { statSync } from 'node:fs';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { ItemRow } from './mailbox-rows.ts';
+import type { MailboxStore } from './mailbox-store.ts';
+
+const EXPIRE_EVERY_MS = 60_000;
+const LOOK_EVERY_MS = 86_400_000;
+const AT_ONCE = 500;
+const YOUNG_MS = 3_600_000; // Its row may still be on the way.
+
+export interface SweepPorts {
+  readonly store: MailboxStore;
+  /** Null: not known for sure. A clock that is wrong must not empty the mailboxes. */
+  readonly nowMs: () => number | null;
+  /** How long a mail stays that says nothing of it. */
+  readonly keepMs: () => number;
+  readonly log: Log;
+}
+
+export interface LostItem {
+  readonly mailbox: string;
+  readonly row: ItemRow;
+}
+
+export interface Sweep {
+  /** Mails whose files are gone. */
+  lost(): LostItem[];
+  stop(): Promise<void>;
+}
+
+export async function removeDue(store: MailboxStore, nowMs: number): Promise<void> {
+  for (;;) {
+    const due = await store.due(nowMs, AT_ONCE);
+    await Promise.all(
+      due.map(({ mailbox, row }) =>
+        row.goneAtMs === undefined
+          ? store.mergeItem(mailbox, { ...row, goneAtMs: row.expiresAtMs ?? nowMs })
+          : store.forgetItem(mailbox, row),
+      ),
+    );
+    if (due.length < AT_ONCE) return;
+  }
+}
+
+/** Gives the mails whose files are gone. */
+export async function compareFiles(store: MailboxStore, nowMs: number, keepMs: number): Promise<LostItem[]> {
+  const lost: LostItem[] = [];
+  for (const mailbox of await store.mailboxes()) {
+    for (const file of await store.files.list(mailbox)) {
+      const row = await store.item(mailbox, file.name);
+      if (row && row.goneAtMs === undefined && row.version === file.version) continue;
+      const found = statSync(store.fileOf(mailbox, file), { throwIfNoEntry: false });
+      if (!found || nowMs - found.mtimeMs < YOUNG_MS) continue;
+      if (row && (row.goneAtMs !== undefined || row.version > file.version))
+        store.files.remove(mailbox, file);
+      else {
+        const [atMs, sizeBytes] = [Math.round(found.mtimeMs), found.size];
+        await store.mergeItem(mailbox, { ...file, atMs, sizeBytes, expiresAtMs: atMs + keepMs });
+      }
+    }
+    for (const row of await store.items(mailbox))
+      if (!store.files.isThere(mailbox, row)) lost.push({ mailbox, row });
+  }
+  return lost;
+}
+
+export function startSweep({ store, nowMs, keepMs, log }: SweepPorts): Sweep {
+  let lost: LostItem[] = [];
+  let lookedMs = Number.NEGATIVE_INFINITY;
+  let timer: NodeJS.Timeout | undefined;
+  let stopped = false;
+  let running: Promise<void> = Promise.resolve();
+
+  async function turn(): Promise<void> {
+    const now = nowMs();
+    if (now === null) return;
+    await removeDue(store, now);
+    if (performance.now() - lookedMs < LOOK_EVERY_MS) return;
+    lookedMs = performance.now();
+    lost = await compareFiles(store, now, keepMs());
+    if (lost.length > 0) log.error({ mails: lost.length }, 'files of mails are gone from the disk');
+  }
+  function later(): void {
+    if (stopped) return;
+    timer = setTimeout(() => {
+      running = turn()
+        .catch((error: Error) => log.error({ error: error.message }, 'mailboxes not swept'))
+        .finally(later);
+    }, EXPIRE_EVERY_MS);
+  }
+  later();
+  return {
+    lost() {
+      lost = lost.filter(({ mailbox, row }) => !store.files.isThere(mailbox, row));
+      return lost;
+    },
+    async stop() {
+      stopped = true;
+      clearTimeout(timer);
+      await running;
+    },
+  };
+}

@@ -1,0 +1,105 @@
+/** The letter that is answered or passed on: its text as it is quoted, its files when it is passed on. */
+
+import { parseAddressList } from '#domain/formats/address/address-list.ts';
+import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { cleanLine } from '#domain/formats/mime/subject.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { textLines } from '#domain/kernel/text/text-lines.ts';
+import { textOf } from '#domain/partners/pdf/part-text.ts';
+import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
+import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
+import type { Language } from '#domain/users/mail-domain.ts';
+import { endingOf } from '#node/formats/pdf/attach.ts';
+import type { EnclosedFile } from '#node/partners/portal/answer-upload.ts';
+import { dateTimeText } from '#node/partners/portal/texts/languages.ts';
+import { letterFiles } from '#node/partners/webmail/mailbox/letter-files.ts';
+import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
+import { type ReadLetter, readLetter } from '#node/partners/webmail/mailbox/read-letter.ts';
+import { type HtmlText, htmlText } from './html-text.ts';
+import { QUOTE_CHARS_MAX, quotedText } from './quoted-text.ts';
+import type { WritingKind } from './written-form.ts';
+
+export interface AboutLetter {
+  readonly header: LetterHeader;
+  /** Where its writer wants answers; empty: where it came from. */
+  readonly replyTo: readonly string[];
+  readonly references: string;
+  /** What goes below the partner's own text. */
+  readonly quoted: string;
+  readonly enclosed: readonly EnclosedFile[];
+  close(): void;
+}
+
+/** To be closed by the caller; null: it is not there any more. */
+export async function aboutLetter(
+  mailbox: OpenMailbox,
+  name: string,
+  kind: WritingKind,
+  language: Language,
+): Promise<AboutLetter | null> {
+  const letter = await mailbox.letter(name);
+  if (!letter) return null;
+  try {
+    const { header, close } = letter;
+    const read = readLetter(letter.octets);
+    const isForward = kind === 'forward';
+    const date = dateTimeText(language, header.atMs);
+    const texts = read?.content.texts.map((part) => readableText(read.octets, part)) ?? [];
+    const text = texts.map((one) => (one.isCut ? `${one.text}\n[…]` : one.text)).join('\n\n');
+    const replyTo = parseAddressList(read ? (firstValue(read.entity.header, 'reply-to') ?? '') : '');
+    const references = read ? fieldsNamed(read.entity.header, 'references') : [];
+    return {
+      header,
+      replyTo: replyTo.ok ? replyTo.mailboxes.map(({ address }) => address.text) : [],
+      references: references.map(({ value }) => cleanLine(value)).join(' '),
+      quoted: quotedText(language, isForward, { ...header, date, text }),
+      enclosed: isForward ? filesOf(read, letter.octets, texts, text.length > QUOTE_CHARS_MAX, language) : [],
+      close,
+    };
+  } catch (error) {
+    letter.close();
+    throw error;
+  }
+}
+
+/** The text that the page shows, without markup. */
+function readableText(octets: Octets, part: MimeEntity): HtmlText {
+  const { text, isCut } = textOf(octets, part);
+  const { value: type, parameters } = part.contentType;
+  if (type === 'text/html') {
+    const made = htmlText(text);
+    return { ...made, isCut: isCut || made.isCut };
+  }
+  if (parameters.get('format')?.toLowerCase() !== 'flowed') return { text, isCut, images: [] };
+  const lines = textLines(text, true, parameters.get('delsp')?.toLowerCase() === 'yes');
+  const joined = lines.map((line) =>
+    line.depth === 0 ? line.text : `${'>'.repeat(line.depth)} ${line.text}`,
+  );
+  return { text: joined.join('\n'), isCut, images: [] };
+}
+
+/** The attachments, the inline images, and the texts if the quote is not complete. What cannot be read goes along as it is. */
+function filesOf(
+  read: ReadLetter | null,
+  octets: Octets,
+  texts: readonly HtmlText[],
+  isQuoteCut: boolean,
+  language: Language,
+): EnclosedFile[] {
+  if (!read) return [{ name: 'message.eml', type: 'application/octet-stream', pieces: octets.chunks() }];
+  const cutTexts = read.content.texts.filter((_, i) => isQuoteCut || texts[i]?.isCut);
+  const files = letterFiles(read, { cutTexts }, language).map(({ name, type, content }) => ({
+    name,
+    type,
+    pieces: { [Symbol.iterator]: () => content()[Symbol.iterator]() },
+  }));
+  const images = texts
+    .flatMap((text) => text.images)
+    .map(({ type, base64 }, i) => ({
+      name: `${PDF_LABELS[language].picture} ${i + 1}${endingOf(type)}`,
+      type,
+      pieces: [Buffer.from(base64, 'base64')],
+    }));
+  return [...files, ...images];
+}

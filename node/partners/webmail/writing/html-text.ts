@@ -1,0 +1,164 @@
+/** HTML as plain text for a quote: its words with their paragraphs, lists, table rows, quote levels and link targets. */
+import { StyleSheet } from '#node/formats/pdf/html/css-rules.ts';
+import { type HtmlElement, htmlTree } from '#node/formats/pdf/html/html-tree.ts';
+import { symbolFontOf, withoutSymbolFont } from '#node/formats/pdf/html/symbol-fonts.ts';
+import { linkTarget } from '#node/partners/webmail/mailbox/link-target.ts';
+
+export interface HtmlText {
+  readonly text: string;
+  readonly isCut: boolean;
+  /** Images that are written into the HTML as `data:` addresses. */
+  readonly images: readonly { readonly type: string; readonly base64: string }[];
+}
+
+const PARAGRAPH = /^(?:p|h[1-6]|blockquote|pre|hr)$/;
+const BLOCK =
+  /^(?:div|table|tr|caption|[uod]l|li|d[td]|center|address|article|aside|section|header|footer|main|nav|figure|figcaption|details|summary)$/;
+const QUOTE_DEPTH_MAX = 8;
+const IMAGES_MAX = 100;
+
+export function htmlText(html: string): HtmlText {
+  const { root, sheet, isCut } = htmlTree(html);
+  const writer = new TextWriter(new StyleSheet(sheet));
+  writer.element(root, { font: null, keepsSpaces: false });
+  return { text: writer.end(), isCut, images: writer.images };
+}
+
+const isCell = (tag: string): boolean => tag === 'td' || tag === 'th';
+const textIn = (node: HtmlElement | string): string =>
+  typeof node === 'string' ? node : node.children.map(textIn).join('');
+const visibleChildren = ({ children }: HtmlElement): HtmlElement['children'] =>
+  children.filter((child) => typeof child !== 'string' || child.trim() !== '');
+
+interface Inherited {
+  readonly font: ReturnType<typeof symbolFontOf>;
+  readonly keepsSpaces: boolean;
+}
+
+class TextWriter {
+  readonly images: { type: string; base64: string }[] = [];
+  readonly #sheet: StyleSheet;
+  readonly #lines: string[] = [];
+  #line = '';
+  /** Written before the next word, if the line has words already. */
+  #gap = '';
+  /** Written before the next word in any case: the marker of a list item. */
+  #marker = '';
+  /** The quote depth of the empty line that is due before the next line; null when none is. */
+  #emptyLine: number | null = null;
+  #depth = 0;
+  #linkWords = '';
+
+  constructor(sheet: StyleSheet) {
+    this.#sheet = sheet;
+  }
+
+  element(element: HtmlElement, outer: Inherited, fillsCell = false): void {
+    const { tag, attributes } = element;
+    const declarations = this.#sheet.declarationsFor(element);
+    const style = (name: string): string | undefined =>
+      declarations.findLast((some) => some.has(name))?.get(name);
+    if (style('display') === 'none' || 'hidden' in attributes) return;
+    const family = style('font-family') ?? attributes.face;
+    const inherited = {
+      font: family === undefined ? outer.font : symbolFontOf(family),
+      keepsSpaces: outer.keepsSpaces || tag === 'pre' || /^pre/.test(style('white-space') ?? ''),
+    };
+    // Outlook writes each line as a paragraph without margins.
+    const isTight = /^mso/i.test(attributes.class ?? '') || /^0[a-z]*$/.test(style('margin') ?? '');
+    const isStruck = /^(?:s|strike|del)$/.test(tag) || /line-through/.test(style('text-decoration') ?? '');
+    const separate = (): void => {
+      // Outlook wraps the text of each cell in a paragraph, which must not break the row.
+      if (fillsCell && (tag === 'p' || tag === 'div')) return;
+      if (PARAGRAPH.test(tag) || BLOCK.test(tag)) this.#endLine(PARAGRAPH.test(tag) && !isTight);
+    };
+    separate();
+    if (tag === 'blockquote') this.#depth += 1;
+    else if (tag === 'br') this.#endLine(this.#line === '');
+    else if (tag === 'hr') this.#word('________________________________');
+    // An empty cell keeps its column.
+    else if (isCell(tag)) this.#gap = this.#gap.includes('|') ? `${this.#gap}| ` : ' | ';
+    else if (tag === 'img') this.#image(attributes);
+    else if (tag === 'a') this.#linkWords = '';
+    // Without a mark, ten to the ninth would read 109.
+    const isRaised = tag === 'sup' || style('vertical-align') === 'super';
+    if (isRaised && /^[-−–+]?\d/.test(textIn(element))) this.#word('^');
+    if (isStruck) this.#marker += '~~';
+    this.#children(element, inherited);
+    if (isStruck && this.#marker.endsWith('~~')) this.#marker = this.#marker.slice(0, -2);
+    else if (isStruck && this.#line !== '') this.#line += '~~';
+    if (tag === 'a') this.#link(attributes.href ?? '');
+    if (tag === 'blockquote') {
+      this.#endLine(false);
+      this.#depth -= 1;
+    }
+    separate();
+  }
+
+  end(): string {
+    this.#endLine(false);
+    return this.#lines.join('\n');
+  }
+
+  #children(element: HtmlElement, inherited: Inherited): void {
+    const { tag, attributes, children } = element;
+    const fillsCell = isCell(tag) && visibleChildren(element).length === 1;
+    let number = Number.parseInt(attributes.start ?? '', 10) || 1;
+    for (const child of children) {
+      if (typeof child === 'string')
+        this.#text(withoutSymbolFont(child, inherited.font), inherited.keepsSpaces);
+      else {
+        if (child.tag === 'li') this.#marker = tag === 'ol' ? `${number++}. ` : '* ';
+        this.element(child, inherited, fillsCell);
+        if (child.tag === 'li') this.#marker = '';
+      }
+    }
+  }
+
+  #text(text: string, keepsSpaces: boolean): void {
+    for (const [piece] of text.matchAll(keepsSpaces ? /\r?\n|[^\r\n]+/g : /[ \t\r\n]+|[^ \t\r\n]+/g)) {
+      if (keepsSpaces && piece.endsWith('\n')) this.#endLine(this.#line === '');
+      else if (!keepsSpaces && /^[ \t\r\n]/.test(piece)) this.#gap ||= ' ';
+      else this.#word(piece.replaceAll('\u00a0', ' '));
+    }
+  }
+
+  #word(word: string): void {
+    this.#line += `${this.#line === '' ? '' : this.#gap}${this.#marker}${word}`;
+    if (this.#linkWords.length < 2_000) this.#linkWords += word;
+    this.#gap = '';
+    this.#marker = '';
+  }
+
+  #image({ src = '', alt = '' }: HtmlElement['attributes']): void {
+    const data = /^\s*data:(image\/[\w.+-]+);base64,/i.exec(src);
+    if (data && this.images.length < IMAGES_MAX)
+      this.images.push({ type: data[1]!.toLowerCase(), base64: src.slice(data[0].length) });
+    if (alt.trim() !== '') this.#word(`[${alt.replace(/\s+/g, ' ').trim()}]`);
+  }
+
+  #link(href: string): void {
+    const target = linkTarget(href);
+    const bare = (address: string): string => address.replace(/^(?:https?:\/\/|mailto:|tel:)|\/$/g, '');
+    if (target === null || target.startsWith('#') || bare(target) === bare(this.#linkWords)) return;
+    const gap = this.#gap;
+    this.#gap = ' ';
+    this.#word(`<${target}>`);
+    this.#gap = gap;
+  }
+
+  #endLine(wantsEmptyLine: boolean): void {
+    const line = this.#line.trimEnd();
+    const quoted = (depth: number, text: string): string =>
+      depth === 0 ? text : `${'>'.repeat(Math.min(depth, QUOTE_DEPTH_MAX))} ${text}`.trimEnd();
+    if (line !== '') {
+      if (this.#emptyLine !== null && this.#lines.length > 0) this.#lines.push(quoted(this.#emptyLine, ''));
+      this.#lines.push(quoted(this.#depth, line));
+      this.#emptyLine = null;
+    }
+    // A line of nothing but no-break spaces is how Outlook writes an empty line.
+    if (wantsEmptyLine || (line === '' && this.#line !== ''))
+      this.#emptyLine = Math.min(this.#emptyLine ?? this.#depth, this.#depth);
+    this.#line = '';
+  }
+}

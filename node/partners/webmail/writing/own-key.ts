@@ -1,0 +1,49 @@
+/** The partner's own certificate or OpenPGP key in a file as people save them, looked at before anything of it leaves the session. */
+import { addressKey } from '#domain/formats/address/address.ts';
+import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';
+import { addressesOf, allowsMailUsage, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+
+export type OwnKeyProblem = 'private' | 'unknown' | 'otherAddress' | 'expired' | 'notForMail';
+
+/** Null: mail to `address` can be encrypted with it. */
+export async function ownKeyProblem(
+  octets: Uint8Array,
+  address: string,
+  nowMs: number,
+): Promise<OwnKeyProblem | null> {
+  const parts = readKeyFile(octets);
+  if (parts.some(isPrivate)) return 'private';
+  if (parts.some(({ kind }) => kind === 'openpgp')) return readOpenPgp(octets, address, nowMs);
+  const own = certificatesInFile(octets).filter((certificate) => !isCa(certificate));
+  if (own.length === 0) return 'unknown';
+  const hers = own.filter((certificate) => names(addressesOf(certificate), address));
+  if (hers.length === 0) return 'otherAddress';
+  const now = hers.filter(({ notBeforeMs, notAfterMs }) => notBeforeMs <= nowMs && nowMs < notAfterMs);
+  if (now.length === 0) return 'expired';
+  return now.some((certificate) => allowsMailUsage(certificate, 'encrypt')) ? null : 'notForMail';
+}
+
+/** Secret-key packets begin OpenPGP private keys (RFC 9580 §4.2, §5.5.1.3). */
+function isPrivate({ kind, ...part }: KeyFilePart): boolean {
+  if (kind === 'private-key' || kind === 'pkcs12') return true;
+  const first = ('octets' in part ? part.octets[0] : undefined) ?? 0;
+  const tag = (first & 0x40) === 0 ? (first & 0x3c) >> 2 : first & 0x3f;
+  return kind === 'openpgp' && tag === 5;
+}
+
+async function readOpenPgp(octets: Uint8Array, address: string, atMs: number): Promise<OwnKeyProblem | null> {
+  // Ten megabytes that a session can do without while nobody brings a key.
+  const { importPublicKeys } = await import('#node/formats/crypto/openpgp/public-key.ts');
+  const { keys, refused } = await importPublicKeys(octets, { atMs, selfSignaturesOnly: false });
+  if (refused.some(({ reason }) => reason === 'secret-key')) return 'private';
+  if (keys.length === 0) return 'unknown';
+  const hers = keys.filter((key) => names(key.addresses, address));
+  if (hers.length === 0) return 'otherAddress';
+  const valid = hers.filter(({ status }) => status === 'valid');
+  if (valid.length === 0) return 'expired';
+  return valid.some(({ usages }) => usages.includes('encrypt')) ? null : 'notForMail';
+}
+
+const names = (addresses: readonly string[], address: string): boolean =>
+  addresses.some((one) => addressKey(one) === addressKey(address));

@@ -1,0 +1,142 @@
+/** Certificates of one of our people with the private keys for them, and which of them the person signs with. */
+import { hash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { Instant } from '#domain/kernel/decider.ts';
+import { isOnlyInDirectory } from '#domain/pki/certificates/certificate.ts';
+import { type CertifiedKey, keysOf, type SmimeEquipment } from '#domain/users/person.ts';
+import { isPostQuantum } from '#node/formats/crypto/x509/post-quantum.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { OwnKey } from '#projections/own-keys.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { isOutlived } from './equipment.ts';
+
+interface CertifiedOwnKey {
+  readonly certificate: KnownCertificate;
+  readonly key: OwnKey;
+}
+
+/** Old ones too: they still read old mail. */
+export function certifiedKeys(models: ReadModels, address: string): CertifiedOwnKey[] {
+  // By the public key: a certificate may have been known before its private key was imported. Only keys of this
+  // person: a certificate that names a key of another must not open mail with it.
+  const keys = new Map(models.ownKeys.ofAddress(address).map((key) => [publicKeyOf(key).sha256, key]));
+  return models.certificates.naming(address).flatMap((certificate) => {
+    const key = keys.get(certificate.facts.publicKeySha256);
+    return key === undefined ? [] : [{ certificate, key }];
+  });
+}
+
+/** The key of one of our people that a certificate is for: it may have been requested from another authority. */
+export function ownKeyFor(
+  models: Pick<ReadModels, 'ownKeys'>,
+  { addresses, publicKeySha256: wanted }: Pick<KnownCertificate['facts'], 'addresses' | 'publicKeySha256'>,
+): { readonly keyId: string; readonly address: string } | null {
+  for (const address of addresses) {
+    const key = models.ownKeys.ofAddress(address).find((one) => publicKeyOf(one).sha256 === wanted);
+    if (key) return { keyId: key.facts.keyId, address };
+  }
+  return null;
+}
+
+interface PublicKeyFacts {
+  /** Hex, of the SubjectPublicKeyInfo, as certificates record it. */
+  readonly sha256: string;
+  readonly isPostQuantum: boolean;
+}
+
+/** Each mail asks for them. */
+const publicKeys = new WeakMap<OwnKey['facts'], PublicKeyFacts>();
+
+function publicKeyOf({ facts }: OwnKey): PublicKeyFacts {
+  const known = publicKeys.get(facts);
+  if (known) return known;
+  const octets = fromBase64Url(facts.publicKey);
+  const read = {
+    sha256: hash('sha256', octets),
+    isPostQuantum: facts.technology !== 'openpgp' && isPostQuantum(octets),
+  };
+  publicKeys.set(facts, read);
+  return read;
+}
+
+/**
+ * What a person signs with at `at`, and where answers are to be encrypted to. A certificate that an operator imported goes
+ * before one of the gateway's own CA, and serves until it ends, since only people can renew it; one of the own CA has to
+ * be good for `renewBeforeMs` more. Of several the one that lasts longest. Two of them may share the work, one that signs
+ * and one to encrypt to. Null: what is missing has to be made.
+ */
+export function smimeEquipmentOf(
+  models: ReadModels,
+  address: string,
+  at: Instant,
+  renewBeforeMs: number,
+): SmimeEquipment | null {
+  const recorded = models.people.person(address)?.smime;
+  const ours = new Set(recorded ? keysOf(recorded).map(({ certificate }) => certificate) : []);
+  const all = certifiedKeys(models, address).filter(({ certificate, key }) => {
+    const { facts, status, trust, origin } = certificate;
+    if (key.status !== 'active' || status !== 'known' || trust === 'distrusted') return false;
+    if (at < facts.notBefore || at > facts.notAfter) return false;
+    if (isOnlyInDirectory(certificate) || isIssuerRevoked(models, certificate)) return false;
+    return origin !== 'own-ca' || (ours.has(facts.sha256) && at + renewBeforeMs <= facts.notAfter);
+  });
+  // Most partners could not read them.
+  const isNew = ({ key }: CertifiedOwnKey): boolean => publicKeyOf(key).isPostQuantum;
+  const good = all.filter((one) => !isNew(one));
+  const signature = best(good, 'sign');
+  const encrypting = best(good, 'encrypt');
+  if (!signature || !encrypting) return null;
+  const alsoEncrypts = signature.certificate.facts.usages.includes('encrypt');
+  const isOwnCa = (one: CertifiedOwnKey): boolean => one.certificate.origin === 'own-ca';
+  const encryption = alsoEncrypts && isOwnCa(signature) === isOwnCa(encrypting) ? signature : encrypting;
+  const others = all.filter(isNew);
+  const postQuantum = [best(others, 'encrypt'), best(others, 'sign')].filter((one) => one !== undefined);
+  return {
+    signature: certifiedKey(signature),
+    encryption: certifiedKey(encryption),
+    ...(postQuantum.length > 0 && { postQuantum: postQuantum.map(certifiedKey) }),
+    notAfter: Math.min(signature.certificate.facts.notAfter, encryption.certificate.facts.notAfter),
+  };
+}
+
+/** One of our own authorities: whoever had certificates of it needs others. */
+export function isIssuerRevoked(
+  { authorities, certificates }: ReadModels,
+  { authorityId, facts }: Pick<KnownCertificate, 'authorityId' | 'facts'>,
+): boolean {
+  if (authorityId === null) return false;
+  for (const { facts: issuer } of authorities.authorities()) {
+    if (issuer.authorityId !== authorityId) continue;
+    const known = certificates.get(issuer.sha256);
+    return known !== null && isOutlived(facts, known);
+  }
+  return false;
+}
+
+/** What to record for a person whose certificates have changed; null: what is recorded is right. */
+export function betterEquipment(models: ReadModels, address: string, at: Instant): SmimeEquipment | null {
+  const smime = smimeEquipmentOf(models, address, at, 0);
+  const present = models.people.person(address)?.smime;
+  const names = (one?: SmimeEquipment | null) => one && keysOf(one).map(({ certificate }) => certificate);
+  return isDeepStrictEqual(names(smime), names(present)) ? null : smime;
+}
+
+const certifiedKey = ({ certificate, key }: CertifiedOwnKey): CertifiedKey => ({
+  keyId: key.facts.keyId,
+  certificate: certificate.facts.sha256,
+});
+
+function best(all: readonly CertifiedOwnKey[], usage: 'sign' | 'encrypt'): CertifiedOwnKey | undefined {
+  const rank = ({ certificate }: CertifiedOwnKey): number[] => [
+    certificate.origin === 'own-ca' ? 0 : 1,
+    certificate.facts.notAfter,
+    Number(certificate.firstPosition),
+  ];
+  return all
+    .filter(({ certificate }) => certificate.facts.usages.includes(usage))
+    .sort((a, b) => {
+      const [ofA, ofB] = [rank(a), rank(b)];
+      return ofB.map((value, i) => value - ofA[i]!).find((difference) => difference !== 0) ?? 0;
+    })[0];
+}

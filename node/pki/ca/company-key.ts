@@ -1,0 +1,88 @@
+/**
+ * The company's OpenPGP key, which certifies those of its people: a partner who trusts it need not compare fingerprints with
+ * each of them. Made when it is first needed.
+ *
+ * It names no address, since nobody writes to it, and it does not end: partners trust it by hand.
+ */
+import { randomUUID } from 'node:crypto';
+import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
+import { type KeyEvent, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { OpenPgpSigner } from '#node/formats/crypto/openpgp/signature-packet.ts';
+import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import { appendSurely, type CommandMeta, draftOf, errorCode } from '#node/storage/ledger/execute.ts';
+import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { readAuthority } from './own-authority.ts';
+
+const OWNER = { kind: 'authority', id: 'openpgp' } as const;
+const SUBJECT = `authority/${OWNER.id}`;
+
+export interface CompanyKeyPorts {
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+  readonly keys: Pick<KeysPort, 'generateOpenPgp' | 'extendOpenPgp' | 'openPgpSign'>;
+}
+
+/** Null while it cannot be recorded, as with older gateways in the cluster: keys are then made without its word. */
+export async function companyCertifier(
+  ports: CompanyKeyPorts,
+  meta: CommandMeta,
+): Promise<OpenPgpSigner | null> {
+  for (;;) {
+    const stored = await ports.ledger.readStream(COMPANY_KEY_STREAM);
+    const present = foldStream(companyKeyDecider, stored);
+    const key = present && foldStream(keyRecordDecider, await ports.ledger.readStream(keyStream(present)));
+    if (key && key.status === 'active') {
+      const { keyId, publicKey } = key.facts;
+      return { keyId, publicKey: fromBase64Url(publicKey), keys: ports.keys };
+    }
+    try {
+      await make(ports, meta, stored.length);
+    } catch (error) {
+      if (takesNoChanges(error)) return null;
+      if (errorCode(error) !== 'version-conflict') throw error; // Another gateway was first.
+    }
+  }
+}
+
+async function make(ports: CompanyKeyPorts, meta: CommandMeta, version: number): Promise<void> {
+  const keyId = randomUUID();
+  const place = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
+  const made = await ports.keys.generateOpenPgp({
+    userId: { name: `${await companyName(ports)} (certifies keys)` },
+    algorithm: 'curve25519',
+    certifiesOnly: true,
+    subject: SUBJECT,
+    place,
+    expiresInSeconds: 0,
+  });
+  const generated: KeyEvent = {
+    type: 'KeyGenerated',
+    keyId,
+    technology: 'openpgp',
+    usage: 'authority',
+    owner: OWNER,
+    publicKey: toBase64Url(made.publicKey),
+    fingerprint: made.fingerprint,
+    secret: recordSecret(made.secret),
+    at: meta.atMs,
+  };
+  const chosen = { type: 'CompanyKeyChosen', keyId, at: meta.atMs } as const;
+  const own = { ...meta, requestId: `${meta.requestId}|company-key` };
+  const drafts = [
+    draftOf(companyKeyDecider, COMPANY_KEY_STREAM, chosen, own, 0),
+    draftOf(keyRecordDecider, place.stream, generated, own, 1),
+  ];
+  await appendSurely(ports.ledger, drafts, { stream: COMPANY_KEY_STREAM, version });
+}
+
+/** As the own certification authority has it. */
+async function companyName({ ledger }: CompanyKeyPorts): Promise<string> {
+  const subject = (await readAuthority({ ledger }))?.certificate.subject;
+  const [organization] = subject ? attributeValues(subject, OID.organizationName) : [];
+  return organization ?? 'Sealgate';
+}

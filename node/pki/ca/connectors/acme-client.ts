@@ -1,0 +1,177 @@
+/**
+ * Signed requests to an ACME server: RFC 8555 §6 (JWS with ES256, nonces, problems) and §7.1 to §7.3 (directory, account).
+ *
+ * Errors: whatever keeps the server from answering is thrown as `AcmeTrouble`, which has the connector's answer.
+ */
+import { createHash, createHmac, createPrivateKey, type JsonWebKey, type KeyObject, sign } from 'node:crypto';
+import { z } from 'zod';
+import type { AcmeAccount, ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import type { ConnectorPorts, IssuerAnswer } from './connector.ts';
+import { type Exchanged, retryAfter, shortLine } from './http-answer.ts';
+
+const TIMEOUT_MS = 30_000; // An authority may ask a hardware module, and a directory before.
+const ANSWER_BYTES_MAX = 1024 * 1024;
+const NONCES_TRIED_MAX = 3; // §6.5: a refused one comes with the next; a server that refuses all of them is in trouble.
+
+type AcmeServer = Pick<ExternalIssuer, 'url' | 'trust' | 'user'>;
+
+export class AcmeTrouble extends Error {
+  readonly answer: IssuerAnswer;
+  constructor(answer: Exclude<IssuerAnswer, { kind: 'issued' | 'later' }>) {
+    super(answer.why);
+    this.answer = answer;
+  }
+}
+
+/** An answer with a status of 400 and more. */
+export interface Problem {
+  readonly status: number;
+  /** Without its URN; empty: the server does not say. */
+  readonly type: string;
+  readonly why: string;
+  readonly askAtMs: number | null;
+}
+
+export type Reply =
+  | { readonly ok: true; readonly answer: Exchanged }
+  | { readonly ok: false; readonly problem: Problem };
+
+export interface AcmeSession {
+  readonly newOrder: string;
+  /** What the authority knows the account's key by (RFC 7638). */
+  readonly thumbprint: string;
+  /** `payload` null: only to read (POST-as-GET, §6.3). */
+  post(url: string, payload: object | null): Promise<Reply>;
+}
+
+/** Whatever a server names is asked without another check. */
+export const httpsUrl = z.url({ protocol: /^https$/ });
+const directorySchema = z.object({ newNonce: httpsUrl, newAccount: httpsUrl, newOrder: httpsUrl });
+const accountSchema = z.object({ contact: z.array(z.string()) });
+export const problemSchema = z.object({ type: z.string().default(''), detail: z.string().default('') });
+
+const text = (data: string | object): string =>
+  Buffer.from(typeof data === 'string' ? data : JSON.stringify(data)).toString('base64url');
+
+export async function openSession(
+  ports: ConnectorPorts,
+  issuer: AcmeServer,
+  account: AcmeAccount,
+): Promise<AcmeSession> {
+  const key = await accountKey(ports, account);
+  const exchange = exchanger(ports, issuer);
+  const found = await exchange('GET', issuer.url);
+  const directory = directorySchema.safeParse(jsonOf(found));
+  if (found.status !== 200 || !directory.success) {
+    const why = `there is no directory of an ACME server at this address (HTTP status ${found.status})`;
+    throw new AcmeTrouble({ kind: 'failed', why });
+  }
+  const { newNonce, newAccount, newOrder } = directory.data;
+  let nonce = '';
+
+  /** `identity`: the account's address, or its key while there is none (§6.2). */
+  async function post(url: string, payload: object | null, identity: object): Promise<Reply> {
+    for (let tries = 1; ; tries += 1) {
+      if (nonce === '') nonce = nonceOf(await exchange('HEAD', newNonce));
+      const head = text({ alg: 'ES256', ...identity, nonce, url });
+      const body = payload === null ? '' : text(payload);
+      const signature = sign('sha256', Buffer.from(`${head}.${body}`), {
+        key: key.secret,
+        dsaEncoding: 'ieee-p1363',
+      });
+      const jws = { protected: head, payload: body, signature: signature.toString('base64url') };
+      const answer = await exchange('POST', url, jws);
+      nonce = nonceOf(answer);
+      if (answer.status < 400) return { ok: true, answer };
+      const problem = problemOf(answer, ports.nowMs());
+      if (problem.type !== 'badNonce' || tries === NONCES_TRIED_MAX) return { ok: false, problem };
+    }
+  }
+
+  const signIn = await accountRequest(ports, issuer, account, key.jwk, newAccount);
+  const registered = await post(newAccount, signIn, { jwk: key.jwk }); // §7.3.1: the same account as before.
+  if (!registered.ok) throw troubleOf(registered.problem);
+  const [kid = ''] = registered.answer.headers.location ?? [];
+  const contact = account.contact && `mailto:${account.contact}`;
+  const known = accountSchema.safeParse(jsonOf(registered.answer)).data?.contact;
+  if (contact && known && !known.includes(contact)) await post(kid, { contact: [contact] }, { kid }); // §7.3.2
+  return { newOrder, thumbprint: key.thumbprint, post: (url, payload) => post(url, payload, { kid }) };
+}
+
+/** Nobody gets a certificate now. */
+export function troubleOf({ why, askAtMs }: Problem): AcmeTrouble {
+  return new AcmeTrouble({ kind: 'failed', why, ...(askAtMs !== null && { askAtMs }) });
+}
+
+export function jsonOf({ bytes }: Exchanged): unknown {
+  try {
+    return JSON.parse(Buffer.from(bytes).toString('utf8'));
+  } catch {
+    return null;
+  }
+}
+
+type Exchange = (method: 'GET' | 'HEAD' | 'POST', url: string, body?: object) => Promise<Exchanged>;
+
+function exchanger({ fetch }: ConnectorPorts, { trust }: AcmeServer): Exchange {
+  return async (method, url, body) => {
+    const end = await fetch.exchange({
+      method,
+      url,
+      headers: body ? { 'content-type': 'application/jose+json' } : {},
+      redirects: body ? 'none' : 'no-downgrade', // §6.4: a signed request names its URL.
+      body: body && Buffer.from(JSON.stringify(body)),
+      trust: trust ?? undefined,
+      timeoutMs: TIMEOUT_MS,
+      bytesMax: ANSWER_BYTES_MAX,
+    });
+    if (end.kind === 'ok') return end;
+    throw new AcmeTrouble({ kind: 'failed', why: end.detail });
+  };
+}
+
+interface AccountKey {
+  readonly secret: KeyObject;
+  readonly jwk: JsonWebKey;
+  readonly thumbprint: string;
+}
+
+async function accountKey({ keys }: ConnectorPorts, { key }: AcmeAccount): Promise<AccountKey> {
+  const data = await keys.openToken({ purpose: 'server-password', token: key });
+  const { crv, kty, x, y, d } = JSON.parse(Buffer.from(data).toString('utf8')) as JsonWebKey;
+  const jwk = { crv, kty, x, y }; // In the order that RFC 7638 §3 hashes.
+  const thumbprint = createHash('sha256').update(JSON.stringify(jwk)).digest('base64url');
+  return { secret: createPrivateKey({ key: { ...jwk, d }, format: 'jwk' }), jwk, thumbprint };
+}
+
+/** §7.3, and §7.3.4 where the authority wants to know whose account it is. */
+async function accountRequest(
+  { keys }: ConnectorPorts,
+  { user }: AcmeServer,
+  { contact }: AcmeAccount,
+  jwk: JsonWebKey,
+  url: string,
+): Promise<object> {
+  const request = { termsOfServiceAgreed: true, ...(contact && { contact: [`mailto:${contact}`] }) };
+  if (user === null) return request;
+  const written = await keys.openToken({ purpose: 'server-password', token: user.password });
+  const macKey = Buffer.from(Buffer.from(written).toString('utf8').trim(), 'base64url');
+  const head = text({ alg: 'HS256', kid: user.name, url });
+  const payload = text(jwk);
+  const signature = createHmac('sha256', macKey).update(`${head}.${payload}`).digest('base64url');
+  return { ...request, externalAccountBinding: { protected: head, payload, signature } };
+}
+
+const nonceOf = ({ headers }: Exchanged): string => headers['replay-nonce']?.[0] ?? '';
+
+/** §6.7 */
+function problemOf(answer: Exchanged, atMs: number): Problem {
+  const { status } = answer;
+  const { type = '', detail = '' } = problemSchema.safeParse(jsonOf(answer)).data ?? {};
+  return {
+    status,
+    type: type.replace(/^urn:ietf:params:acme:error:/, ''),
+    why: shortLine(detail || type) || `it answers with the HTTP status ${status}`,
+    askAtMs: retryAfter(answer, atMs),
+  };
+}

@@ -1,0 +1,117 @@
+/**
+ * Enrollment over Secure Transport: RFC 7030 §4.1 (certificates of the authority) and §4.2 (requests), with the encodings of
+ * RFC 8951 §3. `url` is the address of the operations, as in `https://ca.example/.well-known/est/mail`.
+ */
+import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { serverSignIn } from '#node/pki/keys/server-sign-in.ts';
+import type { ExchangeEnd } from '#node/platform/fetch/port.ts';
+import type { Connector, ConnectorPorts, IssuerAnswer } from './connector.ts';
+import { keyIn } from './est-attributes.ts';
+import { type Exchanged, retryAfter, shortLine } from './http-answer.ts';
+
+const TIMEOUT_MS = 30_000; // An authority may ask a hardware module, and a directory before.
+const ANSWER_BYTES_MAX = 1024 * 1024; // All certificates of an authority with a long history.
+const LATER_MS = 3_600_000; // For a server that does not say when (it must).
+
+type Exchange = (operation: string, request?: Uint8Array) => Promise<ExchangeEnd>;
+
+const ask: Connector['ask'] = async (ports, issuer, { request, renews, resume }) => {
+  const exchange = await exchanger(ports, issuer);
+  const enrol = async (operation: string) =>
+    answerOf(await exchange(operation, request), operation, ports, exchange);
+  if (resume !== '') return enrol(resume);
+  if (renews) {
+    // Many servers renew only for who shows the old certificate in TLS. To them it is a first request.
+    const renewed = await enrol('simplereenroll');
+    if (renewed.kind === 'issued' || renewed.kind === 'later') return renewed;
+  }
+  return enrol('simpleenroll');
+};
+
+/** §4.5; a server need not say anything. */
+const wantedKey: Connector['wantedKey'] = async (ports, issuer) => {
+  const end = await (await exchanger(ports, issuer))('csrattrs');
+  if (end.kind !== 'ok' || end.status !== 200) return null;
+  return keyIn(Buffer.from(Buffer.from(end.bytes).toString('latin1'), 'base64'));
+};
+
+async function exchanger(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Exchange> {
+  const { url, trust, identity } = issuer;
+  const headers = await serverSignIn(ports.keys, issuer.user);
+  const key = identity && (await ports.keys.openToken({ purpose: 'server-password', token: identity.key }));
+  return (operation, body) =>
+    ports.fetch.exchange({
+      method: body ? 'POST' : 'GET',
+      url: `${url}/${operation}`,
+      headers: { ...headers, ...(body && { 'content-type': 'application/pkcs10' }) },
+      body: body && base64Lines(body),
+      redirects: body ? 'same-origin' : 'no-downgrade', // §3.2.1
+      trust: trust ?? undefined,
+      identity: key && { certificate: identity.certificate, key: Buffer.from(key).toString('utf8') },
+      timeoutMs: TIMEOUT_MS,
+      bytesMax: ANSWER_BYTES_MAX,
+    });
+}
+
+/** In lines: servers that read with OpenSSL find nothing in a longer one, and others ignore the line ends. */
+const base64Lines = (octets: Uint8Array): Buffer =>
+  Buffer.from(
+    `${Buffer.from(octets)
+      .toString('base64')
+      .replace(/.{64}(?=.)/g, '$&\n')}\n`,
+    'latin1',
+  );
+
+/** §3.2.2: the well-known path, with a label where one server has several authorities. */
+function addressOf(written: string): string | null {
+  const url = URL.parse(written.trim());
+  if (url?.protocol !== 'https:' || url.username || url.password || url.search || url.hash) return null;
+  const path = url.pathname.replace(/\/+$/, '').replace(/\/(?:simple(?:re)?enroll|cacerts)$/, '');
+  return `${url.origin}${path || '/.well-known/est'}`;
+}
+
+export const est: Connector = { addressOf, wantedKey, ask };
+
+async function answerOf(
+  end: ExchangeEnd,
+  operation: string,
+  { nowMs }: ConnectorPorts,
+  exchange: Exchange,
+): Promise<IssuerAnswer> {
+  if (end.kind !== 'ok') return { kind: 'failed', why: end.detail };
+  const { status } = end;
+  const askAtMs = retryAfter(end, nowMs());
+  if (status === 202) return { kind: 'later', askAtMs: askAtMs ?? nowMs() + LATER_MS, resume: operation };
+  if (status === 401) return { kind: 'failed', why: 'it does not accept the user name and password' };
+  if (status === 404)
+    return { kind: 'failed', why: 'there is no EST server at this address (HTTP status 404)' };
+  if (status !== 200) {
+    const why = wordsOf(end) || `it answers with the HTTP status ${status}`;
+    if (status >= 400 && status < 500) return { kind: 'refused', why };
+    return { kind: 'failed', why, ...(askAtMs !== null && { askAtMs }) };
+  }
+  const issued = certificatesInFile(end.bytes);
+  if (issued.length === 0) return { kind: 'refused', why: 'there is no certificate in its answer' };
+  const above = hasWholeChain(issued) ? [] : await authorityCertificates(exchange);
+  return { kind: 'issued', certificates: [...issued, ...above].map(({ der }) => der) };
+}
+
+/** §4.1. Without them the certificate is as good; partners may miss those between it and the root. */
+async function authorityCertificates(exchange: Exchange): Promise<X509Certificate[]> {
+  const end = await exchange('cacerts');
+  return end.kind === 'ok' && end.status === 200 ? certificatesInFile(end.bytes) : [];
+}
+
+function hasWholeChain(certificates: readonly X509Certificate[]): boolean {
+  const names = new Set(certificates.map(({ subject }) => subject.key));
+  return certificates.every(({ issuer }) => names.has(issuer.key));
+}
+
+/** §4.2.3: plain text for people, with or without a content type. */
+function wordsOf({ headers, bytes }: Exchanged): string {
+  const [type = 'text/plain'] = headers['content-type'] ?? [];
+  if (!/^text\/plain\b/i.test(type)) return '';
+  return shortLine(Buffer.from(bytes).toString('utf8'));
+}

@@ -1,0 +1,140 @@
+/**
+ * Enrols a person and equips them: keys, certificates, and the record of both, in one batch of events.
+ *
+ * The batch expects the person's stream at the version that was read, so whoever comes second (a mail on another
+ * gateway, an operator's click) finds what the first one made. What was made in vain was never recorded and is gone.
+ */
+import type { Draft } from '#consensus/event-log.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { foldStream, type Instant } from '#domain/kernel/decider.ts';
+import { isImported, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
+import {
+  keysOf,
+  type Person,
+  type PersonCommand,
+  type PersonEvent,
+  type PersonRefusal,
+  personDecider,
+  personStream,
+  type SmimeEquipment,
+} from '#domain/users/person.ts';
+import {
+  appendSurely,
+  type CommandMeta,
+  draftOf,
+  errorCode,
+  RETRIES_MAX,
+} from '#node/storage/ledger/execute.ts';
+import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { type CertifiedPerson, certifyPerson } from './certify-person.ts';
+import { hasPostQuantum, isCompromised, isStillGood } from './equipment.ts';
+import type { OwnAuthority } from './own-authority.ts';
+import { profileFor } from './profile-in-use.ts';
+
+export interface EnrolRequest {
+  /** Canonical; upper case in it is lowered. */
+  readonly address: string;
+  /** For display; empty where it is not known. */
+  readonly name: string;
+  /** A mail asks, not an operator: refused with `withdrawn` for a person whose seat was taken. */
+  readonly atFirstNeed?: boolean;
+  /** Certificates that were issued before that are replaced, however good they are. */
+  readonly anew?: Anew;
+}
+
+export interface Anew {
+  readonly before: Instant;
+  /** The new certificates are for the keys that the person has: only the old certificates were at fault. */
+  readonly keepKeys: boolean;
+}
+
+export type EnrolResult =
+  | { readonly kind: 'done'; readonly smime: SmimeEquipment }
+  | { readonly kind: 'refused'; readonly refusal: PersonRefusal | 'not-our-domain' };
+
+export async function enrolPerson(
+  ports: CaPorts,
+  settings: CaSettings,
+  authority: OwnAuthority,
+  { address: spelled, name, atFirstNeed = false, anew }: EnrolRequest,
+  meta: CommandMeta,
+): Promise<EnrolResult> {
+  const address = addressKey(spelled);
+  const domain = foldStream(
+    mailDomainDecider,
+    await ports.ledger.readStream(mailDomainStream(domainOf(address))),
+  );
+  if (domain.status !== 'ours') return { kind: 'refused', refusal: 'not-our-domain' };
+  const { language } = domain.settings;
+  const profile = await profileFor(ports, settings, domain.domain, domain.settings);
+  const enrol: PersonCommand = { type: 'EnrolPerson', address, name, language, atFirstNeed, at: meta.atMs };
+  let made: CertifiedPerson | null = null;
+  for (let attempt = 0; ; attempt++) {
+    const { person, version } = await readPerson(ports, address);
+    const smime = person.status === 'enrolled' ? person.smime : null;
+    const isGood = smime !== null && (await isStillGood(ports, smime, meta.atMs, anew?.before));
+    const present = isGood ? smime : null;
+    if (present && (await hasPostQuantum(ports, present, profile.postQuantum.length, meta.atMs))) {
+      return { kind: 'done', smime: present };
+    }
+    const enrolled = personDecider.decide(enrol, person);
+    if (enrolled.kind === 'refused') return enrolled;
+    // One request may come again at the next renewal: its events of then are others.
+    const batchMeta = { ...meta, requestId: `${meta.requestId}|${version}` };
+    const keys = anew?.keepKeys && smime && !(await isCompromised(ports, smime)) ? smime : null;
+    const { ocspUrl } = settings;
+    made ??= await certifyPerson(ports, { authority, profile, ocspUrl, address, keys, present }, batchMeta);
+    const drafts = await draftsFor(ports, made, person, enrolled.events, address, batchMeta);
+    try {
+      await appendSurely(ports.ledger, drafts, { stream: personStream(address), version });
+    } catch (error) {
+      if (errorCode(error) !== 'version-conflict' || attempt >= RETRIES_MAX) throw error;
+      if (present) made = null; // What it was made to stand beside may be another by now.
+      continue;
+    }
+    // Read again: the same request on another gateway may have recorded its own keys under the same ids.
+    const after = (await readPerson(ports, address)).person;
+    if (after.status === 'enrolled' && after.smime) return { kind: 'done', smime: after.smime };
+  }
+}
+
+async function readPerson(ports: CaPorts, address: string): Promise<{ person: Person; version: number }> {
+  const stored = await ports.ledger.readStream(personStream(address));
+  return { person: foldStream(personDecider, stored), version: stored.length };
+}
+
+async function draftsFor(
+  ports: CaPorts,
+  made: CertifiedPerson,
+  person: Person,
+  enrolled: readonly PersonEvent[],
+  address: string,
+  meta: CommandMeta,
+): Promise<Draft[]> {
+  const equipped: PersonEvent = { type: 'PersonEquippedWithSmime', smime: made.smime, at: meta.atMs };
+  const events = [...enrolled, equipped];
+  const drafts = events.map((event, i) => draftOf(personDecider, personStream(address), event, meta, i));
+  drafts.push(...made.drafts(drafts.length));
+  const old = person.status === 'enrolled' && person.smime;
+  const oldKeys = new Set(old ? keysOf(old).map(({ keyId }) => keyId) : []);
+  for (const { keyId } of keysOf(made.smime)) oldKeys.delete(keyId);
+  for (const keyId of oldKeys) drafts.push(...(await retirement(ports, keyId, meta, drafts.length)));
+  return drafts;
+}
+
+/**
+ * The key that is replaced stays for reading old mail. One that an operator imported is not replaced: it serves as long as
+ * its certificate does.
+ */
+async function retirement(ports: CaPorts, keyId: string, meta: CommandMeta, index: number): Promise<Draft[]> {
+  const key = foldStream(keyRecordDecider, await ports.ledger.readStream(keyStream(keyId)));
+  if (key.status !== 'absent' && isImported(key.facts)) return [];
+  const decision = keyRecordDecider.decide({ type: 'RetireKey', at: meta.atMs }, key);
+  if (decision.kind === 'refused') return []; // Revoked already.
+  return decision.events.map((event, i) =>
+    draftOf(keyRecordDecider, keyStream(keyId), event, meta, index + i),
+  );
+}
+
+const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);

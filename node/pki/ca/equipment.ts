@@ -1,0 +1,94 @@
+/**
+ * Whether what a person has is still good: keys active, certificates not revoked, and not about to end.
+ */
+
+import { foldStream, type Instant } from '#domain/kernel/decider.ts';
+import {
+  type Certificate,
+  type CertificateFacts,
+  certificateDecider,
+  certificateStream,
+} from '#domain/pki/certificates/certificate.ts';
+import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import type { CertifiedKey, SmimeEquipment } from '#domain/users/person.ts';
+import { BACKDATE_MS } from '#node/formats/crypto/x509/certificate-content.ts';
+import type { CaPorts } from './ca-ports.ts';
+import { readAuthority } from './own-authority.ts';
+
+/** A month: a partner's cached certificate is replaced before it ends. */
+export const RENEW_BEFORE_MS = 30 * 86_400_000;
+
+type Known = Exclude<Certificate, { status: 'absent' }>;
+
+/** By its dates, which begin a little earlier; whole seconds. */
+export const issuedAt = ({ notBefore }: Pick<CertificateFacts, 'notBefore'>): Instant =>
+  notBefore + BACKDATE_MS + 999;
+
+/**
+ * Its issuer was revoked since, so that partners refuse it. One that a revoked authority issued after that would only be
+ * followed by another such one.
+ */
+export const isOutlived = (facts: CertificateFacts, { revocation }: Pick<Known, 'revocation'>): boolean =>
+  revocation !== null && revocation.at > issuedAt(facts);
+
+/** Says nothing of what withstands quantum computers beside it. */
+export async function isStillGood(
+  { ledger }: Pick<CaPorts, 'ledger'>,
+  { signature, encryption, notAfter }: SmimeEquipment,
+  at: Instant,
+  issuedBefore = 0,
+): Promise<boolean> {
+  if (notAfter < at + RENEW_BEFORE_MS) return false;
+  const goodFor = (one: CertifiedKey, usage: 'sign' | 'encrypt') => isGood(ledger, one, usage, issuedBefore);
+  return (await goodFor(signature, 'sign')) && (await goodFor(encryption, 'encrypt'));
+}
+
+/** Whether as many keys that withstand quantum computers are good as the profile wants. */
+export async function hasPostQuantum(
+  { ledger }: Pick<CaPorts, 'ledger'>,
+  { postQuantum = [] }: SmimeEquipment,
+  wanted: number,
+  at: Instant,
+): Promise<boolean> {
+  const good = await Promise.all(
+    postQuantum.map((one) => isGood(ledger, one, null, 0, at + RENEW_BEFORE_MS)),
+  );
+  return good.filter(Boolean).length >= wanted;
+}
+
+async function isGood(
+  ledger: CaPorts['ledger'],
+  { keyId, certificate }: CertifiedKey,
+  usage: 'sign' | 'encrypt' | null,
+  issuedBefore: Instant,
+  until: Instant = 0,
+): Promise<boolean> {
+  const key = foldStream(keyRecordDecider, await ledger.readStream(keyStream(keyId)));
+  const issued = foldStream(certificateDecider, await ledger.readStream(certificateStream(certificate)));
+  if (key.status !== 'active' || issued.status !== 'known') return false;
+  if (issuedAt(issued.facts) < issuedBefore || issued.facts.notAfter < until) return false;
+  if (await isIssuerRevoked(ledger, issued)) return false;
+  return issued.trust !== 'distrusted' && (usage === null || issued.facts.usages.includes(usage));
+}
+
+async function isIssuerRevoked(ledger: CaPorts['ledger'], { authorityId, facts }: Known): Promise<boolean> {
+  const issuer = authorityId === null ? null : await readAuthority({ ledger }, authorityId);
+  if (!issuer) return false;
+  const stream = certificateStream(issuer.facts.sha256);
+  const state = foldStream(certificateDecider, await ledger.readStream(stream));
+  return state.status !== 'absent' && isOutlived(facts, state);
+}
+
+/** A certificate was revoked because its key is in wrong hands: the key must not be certified again. */
+export async function isCompromised(
+  { ledger }: Pick<CaPorts, 'ledger'>,
+  { signature, encryption }: SmimeEquipment,
+): Promise<boolean> {
+  const revocations = await Promise.all(
+    [signature, encryption].map(async ({ certificate }) => {
+      const state = foldStream(certificateDecider, await ledger.readStream(certificateStream(certificate)));
+      return state.status === 'revoked' ? state.revocation?.reason : undefined;
+    }),
+  );
+  return revocations.includes('keyCompromise');
+}

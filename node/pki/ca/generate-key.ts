@@ -1,0 +1,91 @@
+/**
+ * Makes a private key in the `keys` process and prepares the event that records it: with its sealed secret, or, where operators have
+ * chosen so, with its place in a hardware security module.
+ */
+import { randomUUID } from 'node:crypto';
+import type { Draft } from '#consensus/event-log.ts';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import {
+  type KeyFacts,
+  type KeyOwner,
+  type KeyUsage,
+  keyRecordDecider,
+  keyStream,
+  subjectOf,
+} from '#domain/pki/keys/key-record.ts';
+import {
+  isMadeInHsm,
+  KEY_RESIDENCE_STREAM,
+  type KeyResidence,
+  keyResidenceDecider,
+} from '#domain/pki/keys/key-residence.ts';
+import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
+import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import type { SecretPlace } from '#node/pki/keys/secret-shapes.ts';
+import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
+import type { CaPorts } from './ca-ports.ts';
+
+export interface KeyToRecord {
+  readonly keyId: string;
+  readonly publicKey: Uint8Array;
+  /** The event, as number `index` of the request's batch. Its stream is new, so it needs no expectation. */
+  draft(index: number): Draft;
+}
+
+type MadeKey = Pick<KeyFacts, 'keyId' | 'secret' | 'resident'> & { readonly publicKey: Uint8Array };
+
+/** Other keys (Ed25519, those against quantum computers) are beyond most modules: they are sealed in the log. */
+const IN_MODULES: ReadonlySet<KeyAlgorithm['type']> = new Set(['rsa', 'ec']);
+
+export const readKeyResidence = async ({ ledger }: Pick<CaPorts, 'ledger'>): Promise<KeyResidence> =>
+  foldStream(keyResidenceDecider, await ledger.readStream(KEY_RESIDENCE_STREAM));
+
+export async function generateKey(
+  ports: Pick<CaPorts, 'keys' | 'ledger'>,
+  algorithm: KeyAlgorithm,
+  owner: KeyOwner,
+  usage: KeyUsage,
+  meta: CommandMeta,
+): Promise<KeyToRecord> {
+  const stream = keyStream(randomUUID());
+  const place = { stream, version: 1, kind: 'KeyGenerated' };
+  const residence = await readKeyResidence(ports);
+  const inHsm = IN_MODULES.has(algorithm.type) && isMadeInHsm(residence, { owner, usage });
+  const made = await (inHsm ? inModule(ports, algorithm, place) : inLog(ports, algorithm, owner, place));
+  const { publicKey, ...kept } = made;
+  if (keyStream(made.keyId) !== stream)
+    throw new Error('the keys process named the key otherwise than its stream');
+  const facts: KeyFacts = {
+    technology: 'smime',
+    usage,
+    owner,
+    publicKey: toBase64Url(publicKey),
+    ...kept,
+  };
+  return {
+    keyId: made.keyId,
+    publicKey,
+    draft: (index) =>
+      draftOf(keyRecordDecider, stream, { type: 'KeyGenerated', ...facts, at: meta.atMs }, meta, index),
+  };
+}
+
+async function inLog(
+  { keys }: Pick<CaPorts, 'keys'>,
+  algorithm: KeyAlgorithm,
+  owner: KeyOwner,
+  place: SecretPlace,
+): Promise<MadeKey> {
+  const { secret, ...made } = await keys.generate({ algorithm, subject: subjectOf(owner), place });
+  return { ...made, secret: recordSecret(secret) };
+}
+
+async function inModule(
+  { keys }: Pick<CaPorts, 'keys'>,
+  algorithm: KeyAlgorithm,
+  place: SecretPlace,
+): Promise<MadeKey> {
+  const { keyId, publicKey, gateway, uri } = await keys.generateInHsm({ algorithm, place });
+  return { keyId, publicKey, resident: { [gateway]: uri } };
+}

@@ -1,0 +1,52 @@
+/** A TLS certificate of our own authority by which a relay or a device proves itself to the gateway, with its key. */
+import { generateKeyPairSync, X509Certificate as NodeCertificate } from 'node:crypto';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
+import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
+import type { CaPorts } from './ca-ports.ts';
+import { addressesOfIssuer, authoritySigner, issuerFor } from './own-authority.ts';
+
+const VALIDITY_DAYS = 397; // Somebody installs it by hand, so once a year.
+
+export interface DeviceIdentity {
+  /** PEM: its own, then its issuer. */
+  readonly certificate: string;
+  /** PEM; kept nowhere. */
+  readonly key: string;
+  readonly sha256: string;
+  readonly notAfterMs: number;
+}
+
+/** Null: there is no authority yet. */
+export async function issueDeviceCertificate(
+  ports: CaPorts,
+  hostname: string,
+  meta: CommandMeta,
+): Promise<DeviceIdentity | null> {
+  const authority = await issuerFor(ports, 'servers');
+  if (!authority) return null;
+  const { certificate: issuer, facts } = authority;
+  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const spki = publicKey.export({ type: 'spki', format: 'der' });
+  const request = { issuer, hostname, publicKey: spki, validityDays: VALIDITY_DAYS, atMs: meta.atMs };
+  const certificate = await issueServerCertificate(
+    { ...request, ...addressesOfIssuer(authority), isForClient: true },
+    authoritySigner(ports, authority),
+  );
+  const { sha256, notAfterMs } = certificate;
+  const command = {
+    type: 'RecordIssuedCertificate',
+    authorityId: facts.authorityId,
+    ...factsOfCertificate(certificate, null),
+    at: meta.atMs,
+  } as const;
+  await execute(ports.ledger, certificateDecider, certificateStream(sha256), command, meta);
+  const chain = issuer.isSelfIssued ? [certificate] : [certificate, issuer];
+  return {
+    certificate: chain.map(({ der }) => new NodeCertificate(der).toString()).join(''),
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    sha256,
+    notAfterMs,
+  };
+}

@@ -1,0 +1,63 @@
+/**
+ * Our own authorities, as the log has them.
+ */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import {
+  type Authority,
+  type AuthorityFacts,
+  type AuthorityPurpose,
+  authorityDecider,
+  authorityStream,
+  ROOT_AUTHORITY_ID,
+} from '#domain/pki/certificates/authority.ts';
+import { ISSUING_STREAM, type IssuingAuthorities, issuingDecider } from '#domain/pki/certificates/issuing.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import type { Signer } from '#node/pki/keys/port.ts';
+import type { CaPorts } from './ca-ports.ts';
+import { certificateAddress } from './published-addresses.ts';
+
+export interface OwnAuthority {
+  readonly facts: AuthorityFacts;
+  readonly certificate: X509Certificate;
+  readonly state: Extract<Authority, { status: 'active' }>;
+  /** Of its stream, for the expected-version check. */
+  readonly version: number;
+}
+
+/** Null when there is none of this id. */
+export async function readAuthority(
+  { ledger }: Pick<CaPorts, 'ledger'>,
+  authorityId: string = ROOT_AUTHORITY_ID,
+): Promise<OwnAuthority | null> {
+  const stored = await ledger.readStream(authorityStream(authorityId));
+  const state = foldStream(authorityDecider, stored);
+  if (state.status === 'absent') return null;
+  const certificate = readCertificate(fromBase64Url(state.facts.der));
+  return { facts: state.facts, certificate, state, version: stored.length };
+}
+
+export async function readIssuing({
+  ledger,
+}: Pick<CaPorts, 'ledger'>): Promise<{ readonly state: IssuingAuthorities; readonly version: number }> {
+  const stored = await ledger.readStream(ISSUING_STREAM);
+  return { state: foldStream(issuingDecider, stored), version: stored.length };
+}
+
+/** Who issues such certificates now; null before the first start has made the root. */
+export async function issuerFor(
+  ports: Pick<CaPorts, 'ledger'>,
+  purpose: AuthorityPurpose,
+): Promise<OwnAuthority | null> {
+  return readAuthority(ports, (await readIssuing(ports)).state[purpose]);
+}
+
+export const authoritySigner = (ports: Pick<CaPorts, 'keys'>, { facts }: OwnAuthority): Signer => {
+  return (scheme, tbs) => ports.keys.sign({ keyId: facts.keyId, scheme, tbs });
+};
+
+/** What a certificate says about where to ask about its issuer. A root is known, or it is not believed. */
+export function addressesOfIssuer({ facts }: OwnAuthority): { crlUrl: string; issuerUrl?: string } {
+  const { crlUrl, purpose } = facts;
+  return purpose === undefined ? { crlUrl } : { crlUrl, issuerUrl: certificateAddress(crlUrl) };
+}

@@ -1,0 +1,98 @@
+/**
+ * Issues the CRLs of our own authorities when they are due: after a revocation, and before the last one ends.
+ */
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import {
+  authorityDecider,
+  authorityStream,
+  countRevoked,
+  linesOfCrl,
+  nextCrlNumber,
+} from '#domain/pki/certificates/authority.ts';
+import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
+import {
+  appendSurely,
+  type CommandMeta,
+  draftOf,
+  errorCode,
+  RETRIES_MAX,
+} from '#node/storage/ledger/execute.ts';
+import type { CaPorts } from './ca-ports.ts';
+import { authoritySigner, readAuthority, readIssuing } from './own-authority.ts';
+
+const DAY_MS = 86_400_000;
+/** A week: S/MIME BR §4.9.7 allows ten days. */
+const CRL_VALIDITY_MS = 7 * DAY_MS;
+/** Of a root whose key is in a safe: S/MIME BR §4.9.7 allows twelve months for what only authorities stand below. */
+const LONG_VALIDITY_MS = 360 * DAY_MS;
+const LONG_RENEW_BEFORE_MS = LONG_VALIDITY_MS - 30 * DAY_MS; // Whenever the key is here anyway.
+/** Of a list that stands in the log as a whole: some 50 KB. Longer ones are rebuilt (own-list.ts). */
+const WHOLE_LINES_MAX = 1_000;
+/** A gateway may be down over a long weekend before partners see an outdated list. */
+const RENEW_BEFORE_MS = 4 * DAY_MS;
+
+/**
+ * True when a CRL was issued and recorded by this call, false when none was due or there is no authority yet.
+ */
+export async function ensureCrls(ports: CaPorts, meta: CommandMeta): Promise<boolean> {
+  let issued = false;
+  let problem: unknown = null;
+  for (const authorityId of (await readIssuing(ports)).state.known) {
+    try {
+      issued = (await ensureCrl(ports, authorityId, meta)) || issued;
+    } catch (error) {
+      // The key of a root in a safe; its list is long enough, and an alarm asks for it in time.
+      if (errorCode(error) !== 'no-such-key') problem ??= error; // The lists of the others do not wait for this one.
+    }
+  }
+  if (problem !== null) throw problem;
+  return issued;
+}
+
+/** `leaves`: its key is taken to a safe afterwards. */
+export async function ensureCrl(
+  ports: CaPorts,
+  authorityId: string,
+  meta: CommandMeta,
+  leaves?: true,
+): Promise<boolean> {
+  for (let attempt = 0; ; attempt++) {
+    const own = await readAuthority(ports, authorityId);
+    if (!own) return false;
+    const { crl, crlIsDue, keyIsAway = leaves } = own.state;
+    const renewBeforeMs = keyIsAway ? LONG_RENEW_BEFORE_MS : RENEW_BEFORE_MS;
+    if (!crlIsDue && crl && crl.nextUpdate >= meta.atMs + renewBeforeMs) return false;
+    const thisUpdate = Math.floor(meta.atMs / 1_000) * 1_000; // Times in a CRL have no fractions.
+    const nextUpdate = thisUpdate + (keyIsAway ? LONG_VALIDITY_MS : CRL_VALIDITY_MS);
+    const number = nextCrlNumber(own.state);
+    const lines = linesOfCrl(own.state, thisUpdate);
+    let signature = new Uint8Array();
+    const der = await issueCrl(
+      {
+        issuer: own.certificate,
+        lines,
+        number,
+        thisUpdateMs: thisUpdate,
+        nextUpdateMs: nextUpdate,
+      },
+      async (scheme, tbs) => {
+        signature = Uint8Array.from(await authoritySigner(ports, own)(scheme, tbs));
+        return signature;
+      },
+    );
+    const stream = authorityStream(authorityId);
+    const content =
+      lines.length <= WHOLE_LINES_MAX
+        ? { der: toBase64Url(der) }
+        : { signature: toBase64Url(signature), revokedCount: countRevoked(own.state) };
+    const issued = { number, thisUpdate, nextUpdate, ...content, at: meta.atMs };
+    const numbered = { ...meta, requestId: `${meta.requestId}|crl|${authorityId}|${number}` };
+    const draft = draftOf(authorityDecider, stream, { type: 'CrlIssued', ...issued }, numbered, 0);
+    try {
+      await appendSurely(ports.ledger, [draft], { stream, version: own.version });
+      return true;
+    } catch (error) {
+      if (errorCode(error) !== 'version-conflict' || attempt >= RETRIES_MAX) throw error;
+    }
+  }
+}

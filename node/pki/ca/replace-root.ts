@@ -1,0 +1,67 @@
+/**
+ * A new root with new authorities below it, in the place of those of a try-out: a root's name and the address of its list
+ * cannot be changed. Only for a root that no partner knows, since its revocation list ends here.
+ *
+ * All in one append. The authorities below the old root are revoked, so that everybody gets new certificates at the next need;
+ * private keys of people stay, so that what was encrypted to them still opens.
+ */
+import type { Draft } from '#consensus/event-log.ts';
+import { type Decider, foldStream } from '#domain/kernel/decider.ts';
+import { authorityStream, ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
+import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
+import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { appendSurely, type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
+import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { subordinate } from './create-issuing.ts';
+import { makeRoot } from './make-authority.ts';
+import { readAuthority, readIssuing } from './own-authority.ts';
+import { ensureCrls } from './publish-crl.ts';
+
+/** False once somebody has put the root's key into a safe, or has an authority below another root. */
+export async function mayRootBeReplaced(ports: Pick<CaPorts, 'ledger'>): Promise<boolean> {
+  const { state } = await readIssuing(ports);
+  const [root, people] = await Promise.all([readAuthority(ports), readAuthority(ports, state.people)]);
+  if (!root || !people || root.state.keyIsAway || state.requests.length > 0) return false;
+  return people.certificate.issuer.key === root.certificate.subject.key;
+}
+
+/** `issued`: fingerprints of the certificates that the old root and its authorities gave out. */
+export async function replaceRoot(
+  ports: CaPorts,
+  settings: CaSettings,
+  issued: readonly string[],
+  meta: CommandMeta,
+): Promise<void> {
+  const { ledger } = ports;
+  const { state } = await readIssuing(ports);
+  const root = await makeRoot(ports, settings, meta);
+  const below = (['people', 'servers'] as const).map((p) =>
+    subordinate(ports, settings, root, p, state, meta),
+  );
+  const drafts: Draft[] = [];
+  for (const one of [root, ...(await Promise.all(below))]) drafts.push(...one.drafts(drafts.length));
+
+  async function add<C, E extends { readonly type: string }, S>(
+    decider: Decider<C, E, S, string>,
+    stream: string,
+    command: C,
+  ): Promise<void> {
+    const decision = decider.decide(command, foldStream(decider, await ledger.readStream(stream)));
+    for (const event of decision.kind === 'accepted' ? decision.events : [])
+      drafts.push(draftOf(decider, stream, event, meta, drafts.length));
+  }
+
+  const old = await readAuthority(ports);
+  if (!old) throw new Error('there is no root to replace');
+  const at = meta.atMs;
+  await add(trustAnchorDecider, anchorStream(old.facts.sha256), { type: 'RemoveTrustAnchor', at });
+  const revoke = { type: 'RevokeCertificate', reason: 'superseded', at } as const;
+  for (const sha256 of issued) await add(certificateDecider, certificateStream(sha256), revoke);
+  // It bears the name of the root, and is made anew when it is needed.
+  const companyKey = foldStream(companyKeyDecider, await ledger.readStream(COMPANY_KEY_STREAM));
+  if (companyKey !== null) await add(keyRecordDecider, keyStream(companyKey), { type: 'RetireKey', at });
+  await appendSurely(ledger, drafts, { stream: authorityStream(ROOT_AUTHORITY_ID), version: old.version });
+  await ensureCrls(ports, { ...meta, requestId: `${meta.requestId}|lists` });
+}

@@ -1,0 +1,139 @@
+/**
+ * Answers the requests of our own processes for certificates (node/pki/tls/certificate-folder.ts): issued, recorded in the log,
+ * replaced in time.
+ *
+ * What a certificate says is ours to decide, never the request's. Whoever took over a process could only ask again and
+ * again, so a folder gets ISSUED_PER_DAY_MAX answers a day.
+ */
+
+import { createPublicKey, X509Certificate as NodeCertificate } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import {
+  certificatePath,
+  certificatesIn,
+  publicKeyPath,
+  writeWhole,
+} from '#node/pki/tls/certificate-folder.ts';
+import { SHOWN_MODE } from '#node/platform/files/modes.ts';
+import { readIfThere } from '#node/platform/files/read-if-there.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { CaPorts } from './ca-ports.ts';
+
+const DAY_MS = 86_400_000;
+const ISSUED_PER_DAY_MAX = 5;
+const LOOK_MS = 1_000; // A new gateway offers STARTTLS a second after its authority is there.
+
+export interface RequestedCertificate {
+  readonly folder: string;
+  readonly renewBeforeMs: number;
+  /** Whether these, which are for the key of the request, still say what they should. */
+  fits(certificates: readonly X509Certificate[]): boolean;
+  /** For this key (SubjectPublicKeyInfo, DER); null: there is nobody yet who could issue it. */
+  issue(publicKey: Uint8Array): Promise<IssuedCertificates | null>;
+}
+
+interface IssuedCertificates {
+  readonly certificates: readonly { readonly certificate: X509Certificate; readonly authorityId: string }[];
+  /** Issuers that are told along. */
+  readonly chain: readonly X509Certificate[];
+}
+
+export interface RequestPorts {
+  readonly ports: CaPorts;
+  readonly models: ReadModels;
+  /** `node/<id>` in the log. */
+  readonly node: string;
+  readonly log: Log;
+  readonly nowMs: () => number;
+}
+
+/** Gives the function that stops it. */
+export function answerRequests(ports: RequestPorts, requested: readonly RequestedCertificate[]): () => void {
+  const { log, nowMs } = ports;
+  const issuedAt = new Map<string, number[]>();
+  let running: Promise<void> = Promise.resolve();
+  let busy = false;
+
+  async function look(): Promise<void> {
+    for (const wanted of requested) {
+      const { folder } = wanted;
+      const request = readIfThere(publicKeyPath(folder));
+      if (!request) continue;
+      const state = stateOf(ports, wanted, request);
+      if (state === 'good') continue;
+      if (state === 'ending') {
+        rmSync(publicKeyPath(folder), { force: true }); // The process makes a new key and asks for it.
+        continue;
+      }
+      const today = (issuedAt.get(folder) ?? []).filter((at) => at > nowMs() - DAY_MS);
+      if (today.length >= ISSUED_PER_DAY_MAX) continue;
+      if (await answer(ports, wanted, request)) issuedAt.set(folder, [...today, nowMs()]);
+    }
+  }
+
+  const timer = setInterval(() => {
+    if (busy) return;
+    busy = true;
+    running = look()
+      .catch((error: Error) =>
+        log.warn({ error: error.message }, 'certificate for the gateway itself not made'),
+      )
+      .finally(() => {
+        busy = false;
+      });
+  }, LOOK_MS);
+  return () => {
+    clearInterval(timer);
+    void running;
+  };
+}
+
+/** `none`: there is no certificate for this key that says what it should. */
+function stateOf(
+  { models, nowMs }: RequestPorts,
+  { folder, fits, renewBeforeMs }: RequestedCertificate,
+  request: Buffer,
+): 'good' | 'ending' | 'none' {
+  const pem = readIfThere(certificatePath(folder));
+  const spki = spkiOf(request);
+  const own = (pem ? certificatesIn(pem) : [])
+    .map((der) => readCertificate(der))
+    .filter((certificate) => spki.equals(certificate.spki));
+  if (own.length === 0 || !fits(own)) return 'none';
+  const isEnding = ({ sha256, notAfterMs }: X509Certificate): boolean =>
+    notAfterMs < nowMs() + renewBeforeMs || models.certificates.get(sha256)?.status === 'revoked';
+  return own.some(isEnding) ? 'ending' : 'good';
+}
+
+const spkiOf = (pem: Buffer): Buffer => createPublicKey(pem).export({ type: 'spki', format: 'der' });
+
+async function answer(
+  { ports, node, nowMs }: RequestPorts,
+  { folder, issue }: RequestedCertificate,
+  request: Buffer,
+): Promise<boolean> {
+  const issued = await issue(spkiOf(request));
+  if (!issued) return false; // The first start is not over.
+  // First the record: what the log does not know is not in use.
+  for (const { certificate, authorityId } of issued.certificates) {
+    const { sha256 } = certificate;
+    const facts = factsOfCertificate(certificate, null);
+    const atMs = nowMs();
+    const command = { type: 'RecordIssuedCertificate', authorityId, ...facts, at: atMs } as const;
+    const reason = 'certificate of a server of the gateway';
+    const meta = { requestId: sha256, actor: `node/${node}`, reason, atMs };
+    await execute(ports.ledger, certificateDecider, certificateStream(sha256), command, meta);
+  }
+  const all = [...issued.certificates.map(({ certificate }) => certificate), ...issued.chain];
+  writeWhole(
+    certificatePath(folder),
+    all.map(({ der }) => new NodeCertificate(der).toString()).join(''),
+    SHOWN_MODE,
+  );
+  return true;
+}

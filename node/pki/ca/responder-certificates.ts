@@ -1,0 +1,45 @@
+/**
+ * Certificates with which this gateway answers OCSP in the name of our authorities: one of each, all for the same key, since
+ * an answer counts only from somebody whom the issuer of the certificate has certified himself (RFC 6960 §4.2.2.2).
+ */
+import { issueResponderCertificate } from '#node/formats/crypto/x509/issue-responder-certificate.ts';
+import { authoritySigner, readAuthority } from './own-authority.ts';
+import { answerRequests, type RequestPorts } from './requested-certificates.ts';
+
+const DAY_MS = 86_400_000;
+const VALIDITY_DAYS = 30;
+const RENEW_BEFORE_MS = 15 * DAY_MS; // As long as no changes may be possible without anybody noticing.
+
+export interface ResponderCertificatesOptions extends RequestPorts {
+  readonly folder: string;
+}
+
+/** Gives the function that stops it. */
+export function keepResponderCertificates(options: ResponderCertificatesOptions): () => void {
+  const { ports, models, node, folder, nowMs } = options;
+  /** Not a root whose key lies in a safe. */
+  const present = () =>
+    [...models.authorities.authorities()].filter(
+      ({ facts, keyIsAway }) => facts.notAfter > nowMs() && !keyIsAway,
+    );
+  const responder = {
+    folder,
+    renewBeforeMs: RENEW_BEFORE_MS,
+    fits: (certificates: readonly { readonly issuer: { readonly key: string } }[]) =>
+      certificates.length >= present().length,
+    async issue(publicKey: Uint8Array) {
+      const certificates = [];
+      for (const { facts } of present()) {
+        const authority = await readAuthority(ports, facts.authorityId);
+        if (!authority) continue;
+        const { certificate: issuer } = authority;
+        const commonName = `OCSP responder of ${node}`;
+        const request = { issuer, commonName, publicKey, validityDays: VALIDITY_DAYS, atMs: nowMs() };
+        const certificate = await issueResponderCertificate(request, authoritySigner(ports, authority));
+        certificates.push({ certificate, authorityId: facts.authorityId });
+      }
+      return certificates.length === 0 ? null : { certificates, chain: [] };
+    },
+  };
+  return answerRequests(options, [responder]);
+}

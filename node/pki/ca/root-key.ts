@@ -1,0 +1,105 @@
+/**
+ * The root's private key goes to a safe, and comes back for an hour when something has to be signed with it.
+ *
+ * It is destroyed here only when the file that was saved has been shown to hold it. Meanwhile the root's list must last:
+ * it is good for almost a year, and whatever the root did from day to day is done by authorities below it.
+ */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { authorityDecider, authorityStream, ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
+import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
+import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
+import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { createIssuing } from './create-issuing.ts';
+import { type OwnAuthority, readAuthority, readIssuing } from './own-authority.ts';
+import { ensureCrl, ensureCrls } from './publish-crl.ts';
+
+const LENT_MS = 3_600_000;
+
+export type RootKeyRefusal = 'unknown' | 'key-is-away' | 'key-is-here' | 'another-key';
+
+export type RootKeyResult<T> =
+  | { readonly kind: 'done'; readonly value: T }
+  | { readonly kind: 'refused'; readonly refusal: RootKeyRefusal };
+
+export interface KeyFile {
+  readonly p12: Uint8Array;
+  readonly password: string;
+}
+
+const refused = (refusal: RootKeyRefusal) => ({ kind: 'refused', refusal }) as const;
+
+/** PKCS#12 under the password; recorded before it is given. The key stays here. */
+export async function saveRootKey(
+  ports: CaPorts,
+  password: string,
+  meta: CommandMeta,
+): Promise<RootKeyResult<Uint8Array>> {
+  const root = await readAuthority(ports);
+  if (!root) return refused('unknown');
+  if (root.state.keyIsAway) return refused('key-is-away');
+  const { keyId, sha256: certificate, der, subject } = root.facts;
+  const command = { type: 'RecordKeyExport', keyId, certificate, at: meta.atMs } as const;
+  await execute(ports.ledger, exportDecider, exportStream(keyId), command, meta);
+  const key = { keyId, certificates: [fromBase64Url(der)], friendlyName: subject };
+  const value = await ports.keys.exportPkcs12({ keys: [key], authorities: [], password });
+  return { kind: 'done', value };
+}
+
+/** Destroys the key on all gateways, when `file` holds it. Rejects with KeysError `wrong-password`, `malformed`. */
+export async function removeRootKey(
+  ports: CaPorts,
+  settings: CaSettings,
+  file: KeyFile,
+  meta: CommandMeta,
+): Promise<RootKeyResult<null>> {
+  const root = await readAuthority(ports);
+  if (!root) return refused('unknown');
+  if (!(await holdsKeyOf(ports, root, file))) return refused('another-key');
+  if (!root.state.keyIsAway) {
+    const { people, servers } = (await readIssuing(ports)).state;
+    for (const [purpose, issuer] of [
+      ['people', people],
+      ['servers', servers],
+    ] as const) {
+      const part = { ...meta, requestId: `${meta.requestId}|${purpose}` };
+      if (issuer === ROOT_AUTHORITY_ID) await createIssuing(ports, settings, purpose, part);
+    }
+    await ensureCrls(ports, meta);
+    await ensureCrl(ports, ROOT_AUTHORITY_ID, { ...meta, requestId: `${meta.requestId}|long` }, true);
+    const command = { type: 'RemoveAuthorityKey', at: meta.atMs } as const;
+    await execute(ports.ledger, authorityDecider, authorityStream(ROOT_AUTHORITY_ID), command, meta);
+  }
+  // Also when it was recorded before: the erasure may have broken off.
+  await ports.keys.eraseAuthorityKeys({ authorityId: ROOT_AUTHORITY_ID, keyId: root.facts.keyId });
+  return { kind: 'done', value: null };
+}
+
+/** In the memory of this gateway alone. Its list is renewed at once. Gives the end of the hour. */
+export async function lendRootKey(
+  ports: CaPorts,
+  { p12, password }: KeyFile,
+  meta: CommandMeta,
+): Promise<RootKeyResult<number>> {
+  const root = await readAuthority(ports);
+  if (!root) return refused('unknown');
+  const until = meta.atMs + LENT_MS;
+  const command = { type: 'LendAuthorityKey', until, at: meta.atMs } as const;
+  if (!root.state.keyIsAway) return refused('key-is-here');
+  if (!(await holdsKeyOf(ports, root, { p12, password }))) return refused('another-key');
+  // First the record: nobody has the key without it.
+  await execute(ports.ledger, authorityDecider, authorityStream(ROOT_AUTHORITY_ID), command, meta);
+  await ports.keys.lendKey({ keyId: root.facts.keyId, p12, password, forMs: LENT_MS });
+  await ensureCrls(ports, { ...meta, requestId: `${meta.requestId}|lists` });
+  return { kind: 'done', value: until };
+}
+
+async function holdsKeyOf(
+  { keys }: Pick<CaPorts, 'keys'>,
+  { certificate }: OwnAuthority,
+  file: KeyFile,
+): Promise<boolean> {
+  const listing = await keys.listPkcs12(file);
+  return listing.keys.some(
+    ({ publicKey }) => publicKey !== null && Buffer.compare(publicKey, certificate.spki) === 0,
+  );
+}

@@ -1,0 +1,46 @@
+/**
+ * Certificates for our own TLS servers: for this gateway's host name, and no other one that a server might ask for.
+ */
+import { X509Certificate as NodeCertificate } from 'node:crypto';
+import { isHostName, issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
+import { addressesOfIssuer, authoritySigner, issuerFor } from './own-authority.ts';
+import { answerRequests, type RequestPorts } from './requested-certificates.ts';
+
+const DAY_MS = 86_400_000;
+const VALIDITY_DAYS = 90; // Renewed by itself; a stolen key is worth little for long.
+const RENEW_BEFORE_MS = 30 * DAY_MS; // As long as a gateway may stand still without anybody noticing.
+
+export interface ServerCertificatesOptions extends RequestPorts {
+  readonly hostname: string;
+  readonly folders: readonly string[];
+}
+
+/** Gives the function that stops it. */
+export function keepServerCertificates(options: ServerCertificatesOptions): () => void {
+  const { ports, hostname, folders, log, nowMs } = options;
+  if (!isHostName(hostname)) {
+    log.warn({ hostname }, 'no certificate for STARTTLS is made: not a host name');
+    return () => {};
+  }
+  const requested = folders.map((folder) => ({
+    folder,
+    renewBeforeMs: RENEW_BEFORE_MS,
+    fits: ([certificate]: readonly { readonly der: Uint8Array }[]) =>
+      certificate !== undefined && new NodeCertificate(certificate.der).checkHost(hostname) !== undefined,
+    async issue(publicKey: Uint8Array) {
+      const authority = await issuerFor(ports, 'servers');
+      if (!authority) return null;
+      const { certificate: issuer, facts } = authority;
+      const request = { issuer, hostname, publicKey, validityDays: VALIDITY_DAYS, atMs: nowMs() };
+      const certificate = await issueServerCertificate(
+        { ...request, ...addressesOfIssuer(authority) },
+        authoritySigner(ports, authority),
+      );
+      return {
+        certificates: [{ certificate, authorityId: facts.authorityId }],
+        chain: issuer.isSelfIssued ? [] : [issuer],
+      };
+    },
+  }));
+  return answerRequests(options, requested);
+}

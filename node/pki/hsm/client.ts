@@ -1,0 +1,60 @@
+/**
+ * HsmPort for `keys`, and HsmConsolePort for status and PIN, over the sockets of the `hsm` process.
+ *
+ * A process that restarts is waited for, for RESTART_WAIT_MS at most; then a call rejects with `unavailable`. Every call may be made
+ * twice: a key that is there already is not made again.
+ */
+import type { Layout } from '#node/platform/config/layout.ts';
+import { lastingCaller } from '#node/platform/ipc/lasting-caller.ts';
+import { HsmError } from './hsm-error.ts';
+import type { HsmConsolePort, HsmPort } from './port.ts';
+
+/** Shorter than what the callers of `keys` wait: they shall hear what is missing. */
+const RESTART_WAIT_MS = 5_000;
+
+const unavailable = (): HsmError => new HsmError('unavailable', 'the hsm process does not answer');
+const noGateway = (): HsmError =>
+  new HsmError(
+    'unavailable',
+    'the hsm process does not answer: see `sealgate status`, and start the gateway',
+  );
+
+export function hsmClient(
+  layout: Layout,
+  restartWaitMs: number = RESTART_WAIT_MS,
+): HsmPort & { close(): void } {
+  const { call, close } = lastingCaller<keyof HsmPort>(layout.hsmSocket, restartWaitMs, unavailable);
+  return {
+    status: (request) => call('status', request),
+    wrappingKey: (request) => call('wrappingKey', request),
+    isTrusted: (request) => call('isTrusted', request),
+    ignoredGuard: (request) => call('ignoredGuard', request),
+    makeSealingKey: (request) => call('makeSealingKey', request),
+    sealingKeys: (request) => call('sealingKeys', request),
+    seal: (request) => call('seal', request),
+    open: (request) => call('open', request),
+    wrapSealingKey: (request) => call('wrapSealingKey', request),
+    takeSealingKey: (request) => call('takeSealingKey', request),
+    removeSealingKey: (request) => call('removeSealingKey', request),
+    generate: (request) => call('generate', request),
+    findKey: (request) => call('findKey', request),
+    sign: (request) => call('sign', request),
+    unwrapRsa: (request) => call('unwrapRsa', request),
+    deriveSharedSecret: (request) => call('deriveSharedSecret', request),
+    remove: (request) => call('remove', request),
+    close,
+  };
+}
+
+export function hsmConsole(layout: Layout): HsmConsolePort & { close(): void } {
+  const { call, close } = lastingCaller<keyof HsmConsolePort>(layout.hsmConsoleSocket, 0, noGateway);
+  return {
+    status: (request) => call('status', request),
+    state: (request) => call('state', request),
+    unlock: (request) => call('unlock', request),
+    wrappingKey: (request) => call('wrappingKey', request),
+    trustedKeys: (request) => call('trustedKeys', request),
+    check: (request) => call('check', request),
+    close,
+  };
+}

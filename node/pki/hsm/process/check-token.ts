@@ -1,0 +1,95 @@
+/** `sealgate hsm check`: every use is tried on the token itself, since what a module lists is not always what it does. */
+import {
+  constants,
+  createPublicKey,
+  diffieHellman,
+  generateKeyPairSync,
+  publicEncrypt,
+  randomBytes,
+  verify,
+} from 'node:crypto';
+import type { HsmCheck, HsmKey } from '#node/pki/hsm/port.ts';
+import type { KeyAlgorithm, SignatureScheme } from '#node/pki/keys/port.ts';
+import type { Token } from './token.ts';
+
+const SECRET_BYTES = 32;
+const TBS = Buffer.from('Sealgate tries a signature');
+
+const spkiKey = (key: Uint8Array) => createPublicKey({ key: Buffer.from(key), type: 'spki', format: 'der' });
+
+function same(found: Uint8Array, wanted: Uint8Array): void {
+  if (!Buffer.from(found).equals(wanted)) throw new Error('the token answers, but wrongly');
+}
+
+/** Rejects when the token cannot be used at all: that says nothing about what it can do. */
+export async function checkToken(token: Token): Promise<HsmCheck[]> {
+  await token.sealingKeys({});
+  const id = `check-${randomBytes(6).toString('hex')}`;
+  const rows: HsmCheck[] = [];
+  const tried = async (use: HsmCheck['use'], attempt: () => Promise<void>): Promise<void> => {
+    const startMs = performance.now();
+    const problem = await attempt().then(
+      () => null,
+      (error: Error) => error.message,
+    );
+    rows.push({ use, problem, tookMs: Math.round(performance.now() - startMs) });
+  };
+  const withKey = async (algorithm: KeyAlgorithm, use: (key: HsmKey) => Promise<void>): Promise<void> => {
+    const key = await token.generate({ id, algorithm });
+    await use(key).finally(() => token.remove({ uri: key.uri }));
+  };
+  const signs = async ({ uri, publicKey }: HsmKey, scheme: SignatureScheme): Promise<void> => {
+    const signature = await token.sign({ uri, scheme, tbs: TBS });
+    const padding = scheme.scheme === 'rsa-pss' ? { padding: constants.RSA_PKCS1_PSS_PADDING } : {};
+    const hash = 'hash' in scheme ? scheme.hash : null;
+    if (!verify(hash, TBS, { key: spkiKey(publicKey), ...padding }, signature))
+      throw new Error('the signature is wrong');
+  };
+
+  await tried('seal', async () => {
+    await token.makeSealingKey({ id });
+    const secret = randomBytes(SECRET_BYTES);
+    const sealed = await token.seal({ id, name: id, secret });
+    same(await token.open({ id, name: id, sealed }), secret);
+  });
+  await tried('guard', async () => {
+    await token.wrappingKey({}); // That `guard` finds it: the gateway may be making it at this moment.
+    const problem = await token.guard({ id });
+    if (problem !== null) throw new Error(problem);
+  });
+  await token.removeSealingKey({ id }).catch(() => {}); // The rows above have said what is wrong.
+  await tried('move-sealing-key', async () => {
+    const key = spkiKey(await token.wrappingKey({}));
+    const wrapped = publicEncrypt({ key, oaepHash: 'sha1' }, randomBytes(SECRET_BYTES));
+    await token.takeSealingKey({ id, wrapped }).finally(() => token.removeSealingKey({ id }));
+  });
+  const rsa = { type: 'rsa', bits: 2048 } as const;
+  await tried('rsa-sign', () => withKey(rsa, (key) => signs(key, { scheme: 'rsa-pkcs1', hash: 'sha256' })));
+  await tried('rsa-pss-sign', () =>
+    withKey(rsa, (key) => signs(key, { scheme: 'rsa-pss', hash: 'sha256', saltBytes: 32 })),
+  );
+  await tried('rsa-decrypt', () =>
+    withKey(rsa, async ({ uri, publicKey }) => {
+      const key = spkiKey(publicKey);
+      const secret = randomBytes(SECRET_BYTES);
+      const ask = { uri, lengthBytes: SECRET_BYTES };
+      const old = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
+      same(await token.unwrapRsa({ ...ask, transport: { scheme: 'rsa-pkcs1' }, ciphertext: old }), secret);
+      const transport = { scheme: 'rsa-oaep', hash: 'sha256', mgfHash: 'sha256' } as const;
+      const oaep = publicEncrypt({ key, oaepHash: 'sha256' }, secret);
+      same(await token.unwrapRsa({ ...ask, transport, ciphertext: oaep }), secret);
+    }),
+  );
+  const curve = { type: 'ec', curve: 'P-256' } as const;
+  await tried('ecdsa-sign', () => withKey(curve, (key) => signs(key, { scheme: 'ecdsa', hash: 'sha256' })));
+  await tried('ecdh', () =>
+    withKey(curve, async ({ uri, publicKey }) => {
+      const other = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+      const peerPublicKey = other.publicKey.export({ type: 'spki', format: 'der' });
+      const wanted = diffieHellman({ privateKey: other.privateKey, publicKey: spkiKey(publicKey) });
+      same(await token.deriveSharedSecret({ uri, peerPublicKey }), wanted);
+    }),
+  );
+  await tried('ed25519-sign', () => withKey({ type: 'ed25519' }, (key) => signs(key, { scheme: 'ed25519' })));
+  return rows;
+}

@@ -1,0 +1,47 @@
+/** Shapes of the requests to the `hsm` process. */
+import { z } from 'zod';
+import type { HsmConsolePort, HsmPort } from '#node/pki/hsm/port.ts';
+import { algorithm, scheme, transport } from '#node/pki/keys/operation-shapes.ts';
+
+const octets = z.instanceof(Uint8Array);
+const id = z.string().regex(/^[0-9A-Za-z._/-]{1,128}$/);
+const uri = z.string().max(2000);
+const name = z.string().max(4000);
+const nothing = z.strictObject({});
+const CONTENT_KEY_BYTES_MAX = 64;
+/** Longer ones are no PIN of any token, and the module would have to read them. */
+const PIN_CHARS_MAX = 255;
+
+export const REQUESTS: Readonly<Record<keyof HsmPort, z.ZodType>> = {
+  status: nothing,
+  wrappingKey: nothing,
+  isTrusted: z.strictObject({ publicKey: octets }),
+  ignoredGuard: nothing,
+  makeSealingKey: z.strictObject({ id }),
+  sealingKeys: nothing,
+  seal: z.strictObject({ id, name, secret: octets }),
+  open: z.strictObject({ id, name, sealed: octets }),
+  wrapSealingKey: z.strictObject({ id, forKey: octets }),
+  takeSealingKey: z.strictObject({ id, wrapped: octets }),
+  removeSealingKey: z.strictObject({ id }),
+  generate: z.strictObject({ id, algorithm }),
+  findKey: z.strictObject({ id }),
+  sign: z.strictObject({ uri, scheme, tbs: octets }),
+  unwrapRsa: z.strictObject({
+    uri,
+    transport,
+    ciphertext: octets,
+    lengthBytes: z.number().int().min(1).max(CONTENT_KEY_BYTES_MAX),
+  }),
+  deriveSharedSecret: z.strictObject({ uri, peerPublicKey: octets }),
+  remove: z.strictObject({ uri }),
+};
+
+export const CONSOLE_REQUESTS: Readonly<Record<keyof HsmConsolePort, z.ZodType>> = {
+  status: nothing,
+  state: nothing,
+  unlock: z.strictObject({ pin: z.string().min(1).max(PIN_CHARS_MAX) }),
+  wrappingKey: nothing,
+  trustedKeys: nothing,
+  check: nothing,
+};

@@ -1,0 +1,189 @@
+/**
+ * Sessions with the token, each in a thread of its own, opened when the others are busy.
+ *
+ * A token may have fewer sessions than are set: then the operation waits for one of those that are open.
+ *
+ * A module may take seconds, or never come back: the caller is told `slow` after his time, his thread stays out until the module
+ * has answered, and the others serve on. Threads cannot be ended inside a module; when all hang, `isStuck` says that only another
+ * process helps.
+ */
+import { setTimeout as wait } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import type { ThreadAnswer, ThreadData, ThreadJob } from '#node/pki/hsm/thread/session-thread.ts';
+import type { TokenChoice } from '#node/pki/hsm/thread/token-session.ts';
+
+interface Waiting {
+  readonly job: ThreadJob;
+  readonly threadId?: number | undefined;
+  isOver?: boolean;
+  end(answer: ThreadAnswer): void;
+}
+
+interface Thread {
+  readonly worker: Worker;
+  readonly id: number;
+  /** What it does; the caller may have gone. */
+  doing: Waiting | null;
+  sinceMs: number;
+  /** The token had no session for it: until then it gets no work. */
+  restsUntilMs: number;
+}
+
+export interface SessionPool {
+  /** Rejects with `slow` after `limitMs`, the time in the queue included. `threadId`: in this thread, while it lives. */
+  run(job: ThreadJob, limitMs: number, threadId?: number): Promise<ThreadAnswer>;
+  readonly inUse: number;
+  /**
+   * Lets the module look for its tokens anew: many see one that came later only then (C_Finalize), and others mend a
+   * broken connection only then. False: something stays under way, or the module takes longer than `limitMs`.
+   */
+  reload(limitMs: number): Promise<boolean>;
+  /** Every session has hung for so long, or the module when it was to look anew. */
+  isStuck(forMs: number): boolean;
+  stop(): Promise<void>;
+}
+
+/** V8's heap of a thread: it holds one request at a time. */
+const THREAD_HEAP_MB = 64;
+
+const STOP_MS_MAX = 5_000;
+/** So long no new operation begins, that those under way can end before a reload. */
+const DRAIN_MS_MAX = 1000;
+/** Other programs may have closed their sessions by then. */
+const REST_MS = 60_000;
+const RELOAD: ThreadJob = { operation: 'finalize', request: null };
+
+export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPool {
+  const threads = new Set<Thread>();
+  const queue: Waiting[] = [];
+  const openLock = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  let reloading: Promise<boolean> | null = null;
+  let isFinalizing = false;
+  let onIdle = (): void => {};
+  const isIdle = (): boolean => [...threads].every(({ doing }) => doing === null);
+
+  function working(): Thread[] {
+    const nowMs = performance.now();
+    return [...threads].filter(({ restsUntilMs }) => restsUntilMs <= nowMs);
+  }
+
+  function open(): Thread {
+    const worker = new Worker(new URL('../thread/session-thread.ts', import.meta.url), {
+      workerData: { choice, openLock } satisfies ThreadData,
+      resourceLimits: { maxOldGenerationSizeMb: THREAD_HEAP_MB },
+    });
+    const thread: Thread = { worker, id: worker.threadId, doing: null, sinceMs: 0, restsUntilMs: 0 };
+    threads.add(thread);
+    let fault = 'the thread ended';
+    worker.on('message', (answer: ThreadAnswer) => {
+      const { doing } = thread;
+      thread.doing = null;
+      if (answer.kind === 'no-session' && working().some((other) => other !== thread)) {
+        thread.restsUntilMs = performance.now() + REST_MS;
+        if (doing && !doing.isOver) queue.unshift(doing);
+      } else doing?.end(answer);
+      next();
+    });
+    worker.on('error', (error: Error) => {
+      fault = error.message;
+    });
+    worker.on('exit', () => {
+      threads.delete(thread);
+      thread.doing?.end({ kind: 'failed', message: fault });
+      next();
+    });
+    return thread;
+  }
+
+  function give(thread: Thread, waiting: Waiting): void {
+    thread.doing = waiting;
+    thread.sinceMs = performance.now();
+    thread.worker.postMessage(waiting.job);
+  }
+
+  function freeThread(): Thread | null {
+    const ready = working();
+    const idle = ready.find(({ doing }) => doing === null);
+    if (idle) return idle;
+    if (ready.length < threads.size) return ready.length === 0 ? [...threads][0]! : null;
+    return threads.size < sessionsMax ? open() : null;
+  }
+
+  function next(): void {
+    if (isIdle()) onIdle();
+    for (let at = 0; at < queue.length && !reloading; ) {
+      const { threadId } = queue[at]!;
+      const thread = working().find(({ id }) => id === threadId) ?? freeThread();
+      if (!thread) return;
+      if (thread.doing === null) give(thread, queue.splice(at, 1)[0]!);
+      else at += 1;
+    }
+  }
+
+  function drained(): Promise<boolean> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, DRAIN_MS_MAX, false);
+      onIdle = () => {
+        clearTimeout(timer);
+        resolve(true);
+      };
+    });
+  }
+
+  /** In each thread: some modules, as p11-kit's client, give each that loads them a connection of its own. */
+  async function finalize(all: Iterable<Thread>): Promise<boolean> {
+    if (!isIdle() && !(await drained())) return false;
+    isFinalizing = true;
+    for (const thread of all) await new Promise((end) => give(thread, { job: RELOAD, end }));
+    isFinalizing = false;
+    return true;
+  }
+
+  function reload(limitMs: number, all: Iterable<Thread>): Promise<boolean> {
+    reloading ??= finalize(all).finally(() => {
+      reloading = null;
+      next();
+    });
+    return Promise.race([reloading, wait(limitMs, false, { ref: false })]);
+  }
+
+  return {
+    run: (job, limitMs, threadId) =>
+      new Promise((resolve, reject) => {
+        const waiting: Waiting = {
+          job,
+          threadId,
+          end(answer) {
+            clearTimeout(timer);
+            resolve(answer);
+          },
+        };
+        const timer = setTimeout(() => {
+          waiting.isOver = true;
+          const at = queue.indexOf(waiting);
+          if (at >= 0) queue.splice(at, 1);
+          reject(new HsmError('slow', `the token has not answered within ${limitMs / 1000} s`));
+        }, limitMs);
+        queue.push(waiting);
+        next();
+      }),
+    get inUse() {
+      return [...threads].filter(({ doing }) => doing !== null).length;
+    },
+    reload: (limitMs) => reload(limitMs, threads),
+    isStuck(forMs) {
+      const beforeMs = performance.now() - forMs;
+      const hanging = [...threads].filter(({ doing, sinceMs }) => doing !== null && sinceMs < beforeMs);
+      return hanging.length === (isFinalizing ? 1 : sessionsMax);
+    },
+    async stop() {
+      queue.length = 0;
+      // Some devices keep sessions that nobody has closed.
+      if (isIdle()) await reload(STOP_MS_MAX, [...threads].slice(0, 1));
+      // One that hangs in the module cannot be ended: the process is.
+      const idle = [...threads].filter(({ doing }) => doing === null);
+      await Promise.all(idle.map(({ worker }) => worker.terminate()));
+    },
+  };
+}

@@ -1,0 +1,97 @@
+/**
+ * The `hsm` process: PKCS#11 sessions with a hardware security module, and its PIN. It is there when `hsm` is in the settings.
+ *
+ * A vendor's module runs inside it, and may crash or hang: neither `keys` nor a mail goes with it, and the supervisor starts it again.
+ * Without a compiler or the vendor's library it runs all the same, says what is missing, and goes on when that is there.
+ */
+import { join } from 'node:path';
+import { ensureAddon, requireAddon } from '#node/pki/hsm/addon.ts';
+import type { HsmConsolePort, HsmPort } from '#node/pki/hsm/port.ts';
+import { serveKeys } from '#node/pki/keys/process/serve.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { SettingsError } from '#node/platform/config/settings-error.ts';
+import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
+import { checkToken } from './check-token.ts';
+import { missingPart, withoutModule } from './missing-parts.ts';
+import { refusedPins } from './pin.ts';
+import { CONSOLE_REQUESTS, REQUESTS } from './requests.ts';
+import { sessionPool } from './session-pool.ts';
+import { hsmToken } from './token.ts';
+
+/** Every session has hung in the module for so long: nothing but another process helps. */
+const STUCK_MS = 600_000;
+const LOOK_MS = 30_000;
+const PARTS_LOOK_MS = 1000;
+
+type HsmSettings = NonNullable<Settings['hsm']>;
+
+export const start: StartProcess = async (context) => {
+  const { hsm } = context.settings;
+  if (!hsm) throw new SettingsError('there is no `hsm` in the settings');
+  const missing = missingPart(hsm.module, ensureAddon);
+  return missing === null ? runToken(context, hsm) : waitForParts(context, hsm, missing);
+};
+
+async function serve(
+  { layout, log }: ProcessContext,
+  port: HsmPort & HsmConsolePort,
+): Promise<RunningProcess> {
+  const servers = [
+    await serveKeys<HsmPort>(layout.hsmSocket, port, REQUESTS, log),
+    await serveKeys<HsmConsolePort>(layout.hsmConsoleSocket, port, CONSOLE_REQUESTS, log),
+  ];
+  return { stop: async () => void (await Promise.all(servers.map((server) => server.close()))) };
+}
+
+async function waitForParts(
+  context: ProcessContext,
+  hsm: HsmSettings,
+  first: string,
+): Promise<RunningProcess> {
+  context.log.error({ missing: first }, 'the security module cannot be used');
+  // The compiler is not run at each look: what it said at the start still holds.
+  const missingNow = (): string | null => missingPart(hsm.module, () => requireAddon(first));
+  let running = serve(
+    context,
+    withoutModule(() => missingNow() ?? first, hsm.sessions),
+  );
+  await running;
+  const watch = setInterval(() => {
+    if (missingNow() !== null) return;
+    clearInterval(watch);
+    running = running.then(({ stop }) => stop()).then(() => runToken(context, hsm));
+  }, PARTS_LOOK_MS);
+  return {
+    async stop() {
+      clearInterval(watch);
+      await (await running).stop();
+    },
+  };
+}
+
+async function runToken(context: ProcessContext, hsm: HsmSettings): Promise<RunningProcess> {
+  const { layout, log } = context;
+  const pool = sessionPool({ module: hsm.module, token: hsm.token }, hsm.sessions);
+  const token = hsmToken(pool, {
+    pin: hsm.pin,
+    refused: refusedPins(join(layout.hsm, 'refused-pin')),
+    timeoutMs: hsm.timeoutMs,
+    sessionsMax: hsm.sessions,
+    log,
+  });
+  const serving = await serve(context, { ...token, check: () => checkToken(token) });
+  const watch = setInterval(() => {
+    void token.status({}); // So that the state is known, and a token that is back is ready before a mail needs it.
+    if (!pool.isStuck(STUCK_MS)) return;
+    log.fatal('the module hangs in every session');
+    process.kill(process.pid, 'SIGKILL'); // Node would wait for the threads, and they for the module.
+  }, LOOK_MS).unref();
+  void token.status({}).then(({ state, lacks }) => log.info({ state, lacks }, 'looked at the token'));
+  return {
+    async stop() {
+      clearInterval(watch);
+      await serving.stop();
+      await pool.stop();
+    },
+  };
+}

@@ -1,0 +1,261 @@
+/**
+ * The token as the rest of the gateway sees it: sessions, login and state together.
+ *
+ * One login counts for all sessions of the process. It is done when an operation asks for it, also after the token was away.
+ * Some modules, as p11-kit's client, take each thread for a program of its own: then each logs in, one after the other.
+ */
+import { setTimeout as wait } from 'node:timers/promises';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import type { HsmConsolePort, HsmKey, HsmPort, HsmState, HsmStatus } from '#node/pki/hsm/port.ts';
+import type { Unwrapped } from '#node/pki/hsm/thread/decrypt.ts';
+import type { LoginEnd } from '#node/pki/hsm/thread/log-in.ts';
+import type { OperationName, TokenAndLacks } from '#node/pki/hsm/thread/operations.ts';
+import type { ThreadAnswer, ThreadJob } from '#node/pki/hsm/thread/session-thread.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { type PinSource, type RefusedPins, readPin } from './pin.ts';
+import type { SessionPool } from './session-pool.ts';
+
+/** Small tokens take a minute for an RSA key of 4096 bits. */
+const MAKING_MS_MAX = 300_000;
+/** Whoever waits for a login may give up before; it goes on, since another one would be another try of the PIN. */
+const LOGIN_MS_MAX = 300_000;
+/** An answer of a module that reads the padding itself comes at a multiple of this, whatever it found. */
+const ANSWER_STEP_MS = 50;
+
+/** What these find is there for everybody: that they work does not say that somebody has logged in. */
+const WITHOUT_PIN: readonly OperationName[] = ['look', 'wrappingKey', 'isTrusted', 'trustedKeys'];
+
+/** The state alone does not say what to mend. */
+const MANY_CAUSES: readonly HsmState[] = ['absent', 'no-pin', 'failing'];
+
+export interface TokenOptions {
+  readonly pin: PinSource | undefined;
+  readonly refused: RefusedPins;
+  readonly timeoutMs: number;
+  readonly sessionsMax: number;
+  readonly log: Log;
+}
+
+export interface Token extends HsmPort, Pick<HsmConsolePort, 'state' | 'unlock' | 'trustedKeys'> {
+  /** Whether the token keeps what it was told about a sealing key (thread/guard.ts). */
+  guard(request: { id: string }): Promise<string | null>;
+}
+
+const LOGIN_PROBLEMS: Readonly<Record<Exclude<LoginEnd, 'done'>, { state: HsmState; text: string }>> = {
+  refused: {
+    state: 'wrong-pin',
+    text: 'the token has refused the PIN, which is not tried again: correct it, or type it with `sealgate hsm unlock`',
+  },
+  'last-try': {
+    state: 'wrong-pin',
+    text: 'wrong PINs have left one try: type the right one with `sealgate hsm unlock`',
+  },
+  locked: {
+    state: 'pin-locked',
+    text: 'the token has locked the PIN: its security officer must set another',
+  },
+};
+
+export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
+  const { refused, timeoutMs, log } = options;
+  let typedPin: string | null = null;
+  let state: HsmState = 'absent';
+  /** Of the state; null until the token was asked. */
+  let reason: string | null = null;
+  let known: TokenAndLacks = { token: null, lacks: [] };
+  let login: Promise<void> | null = null;
+  /** By what is made. Two at a time would make it twice, and one of the two would be found. */
+  const making = new Map<string, Promise<unknown>>();
+
+  function enter(next: HsmState, why = ''): void {
+    const isKnown = next === state && reason !== null;
+    state = next;
+    reason = why;
+    if (isKnown) return;
+    if (next === 'ready') log.info('the token is ready');
+    else log.warn({ state, why }, 'the token is not ready');
+  }
+
+  function unavailable(next: HsmState, text: string): HsmError {
+    enter(next, text);
+    return new HsmError('unavailable', text);
+  }
+
+  async function run(job: ThreadJob, limitMs: number, threadId?: number): Promise<ThreadAnswer> {
+    try {
+      const end = await pool.run(job, limitMs, threadId);
+      return end.kind === 'absent' && (await pool.reload(limitMs))
+        ? await pool.run(job, limitMs, threadId)
+        : end;
+    } catch (error) {
+      if (error instanceof HsmError) enter('slow', error.message);
+      throw error;
+    }
+  }
+
+  async function answer(job: ThreadJob, limitMs: number, threadId?: number): Promise<unknown> {
+    const end = await run(job, limitMs, threadId);
+    if (end.kind === 'done') return end.value;
+    if (end.kind === 'refused') throw new HsmError(end.code, end.message);
+    if (end.kind === 'absent') throw unavailable('absent', end.message);
+    if (end.kind === 'log-in') throw new LoginNeeded(end.threadId);
+    log.error({ operation: job.operation, module: end.message }, 'the module failed');
+    throw new ModuleFailed(`the module failed: ${end.message}`);
+  }
+
+  async function tryPin(pin: string, byHand: boolean, threadId?: number): Promise<void> {
+    const end = (await answer(
+      { operation: 'logIn', request: { pin, byHand } },
+      LOGIN_MS_MAX,
+      threadId,
+    )) as LoginEnd;
+    if (end === 'done') {
+      refused.clear();
+      enter('ready');
+      return;
+    }
+    if (end === 'refused') refused.add(pin);
+    throw unavailable(LOGIN_PROBLEMS[end].state, LOGIN_PROBLEMS[end].text);
+  }
+
+  async function logIn(threadId?: number): Promise<void> {
+    // The token may have got another PIN since, which is in the file by now.
+    if (options.pin && typedPin !== null && refused.has(typedPin)) typedPin = null;
+    const read = typedPin === null ? readPin(options.pin) : { pin: typedPin };
+    if (read.pin === null) throw unavailable('no-pin', read.problem);
+    if (refused.has(read.pin)) throw unavailable('wrong-pin', LOGIN_PROBLEMS.refused.text);
+    await tryPin(read.pin, false, threadId);
+  }
+
+  async function loggedIn(limitMs: number): Promise<void> {
+    const { promise: late, reject } = Promise.withResolvers<never>();
+    const timer = setTimeout(() => {
+      const text = `the token has not answered a login within ${limitMs / 1000} s`;
+      enter('slow', text);
+      reject(new HsmError('slow', text));
+    }, limitMs);
+    await Promise.race([login, late]).finally(() => clearTimeout(timer));
+  }
+
+  async function perform(operation: OperationName, request: unknown, limitMs = timeoutMs): Promise<unknown> {
+    let threadId: number | undefined;
+    for (let attempt = 1; ; attempt++) {
+      try {
+        if (login) await loggedIn(limitMs);
+        const value = await answer({ operation, request }, limitMs, threadId);
+        if (!WITHOUT_PIN.includes(operation)) enter('ready');
+        return value;
+      } catch (error) {
+        if (!(error instanceof LoginNeeded)) throw error;
+        if (attempt > 2) throw new HsmError('unavailable', 'the token forgets the login');
+        if (attempt === 2) {
+          threadId = error.threadId; // The login of another thread has not counted for this one.
+          while (login) await loggedIn(limitMs);
+        }
+        login ??= logIn(threadId).finally(() => {
+          login = null;
+        });
+        await loggedIn(limitMs);
+      }
+    }
+  }
+
+  function lastSeen(): HsmStatus {
+    const sessions = { inUse: pool.inUse, max: options.sessionsMax };
+    return {
+      state,
+      ...(MANY_CAUSES.includes(state) && reason !== null && { missing: reason }),
+      ...known,
+      sessions,
+    };
+  }
+
+  async function status(): Promise<HsmStatus> {
+    try {
+      known = (await perform('look', {})) as TokenAndLacks;
+      await perform('sealingKeys', {}); // Needs the PIN.
+    } catch (error) {
+      if (!(error instanceof HsmError)) throw error;
+      if (error instanceof ModuleFailed) enter('failing', error.message);
+      if (state === 'absent') known = { token: null, lacks: [] };
+    }
+    return lastSeen();
+  }
+
+  const asked =
+    <Name extends OperationName & keyof HsmPort>(operation: Name, limitMs?: number) =>
+    (request: Parameters<HsmPort[Name]>[0]): ReturnType<HsmPort[Name]> =>
+      perform(operation, request, limitMs) as ReturnType<HsmPort[Name]>;
+
+  function make(
+    operation: OperationName,
+    request: { readonly id?: string },
+    limitMs?: number,
+  ): Promise<unknown> {
+    const what = `${operation} ${request.id}`;
+    const running =
+      making.get(what) ?? perform(operation, request, limitMs).finally(() => making.delete(what));
+    making.set(what, running);
+    return running;
+  }
+
+  return {
+    status,
+    state: async () => state,
+    async unlock({ pin }) {
+      await login?.catch(() => {});
+      login = tryPin(pin, true).finally(() => {
+        login = null;
+      });
+      await login.then(
+        () => {
+          typedPin = pin;
+        },
+        (error: Error) => {
+          if (!(error instanceof HsmError)) throw error;
+        },
+      );
+      return lastSeen();
+    },
+    wrappingKey: () => make('wrappingKey', {}, MAKING_MS_MAX) as Promise<Uint8Array>,
+    isTrusted: asked('isTrusted'),
+    ignoredGuard: asked('ignoredGuard'),
+    trustedKeys: (request) => perform('trustedKeys', request) as Promise<Uint8Array[]>,
+    makeSealingKey: (request) => make('makeSealingKey', request) as Promise<void>,
+    sealingKeys: asked('sealingKeys'),
+    seal: asked('seal'),
+    open: asked('open'),
+    wrapSealingKey: asked('wrapSealingKey'),
+    takeSealingKey: (request) => make('takeSealingKey', request) as Promise<void>,
+    removeSealingKey: asked('removeSealingKey'),
+    generate: (request) => make('generate', request, MAKING_MS_MAX) as Promise<HsmKey>,
+    findKey: asked('findKey'),
+    sign: asked('sign'),
+    async unwrapRsa(request) {
+      const startMs = performance.now();
+      const { key, byModule } = (await perform('unwrapRsa', request)) as Unwrapped;
+      const tookMs = performance.now() - startMs;
+      if (byModule) await wait(ANSWER_STEP_MS - (tookMs % ANSWER_STEP_MS));
+      return key;
+    },
+    guard: (request) => perform('guard', request) as Promise<string | null>,
+    deriveSharedSecret: asked('deriveSharedSecret'),
+    remove: asked('remove'),
+  };
+}
+
+/** The session is there, and nobody has logged in. */
+class LoginNeeded extends Error {
+  readonly threadId: number;
+  constructor(threadId: number) {
+    super('nobody has logged in');
+    this.threadId = threadId;
+  }
+}
+
+/** One operation may fail by what it was given. When `status` meets it, the module is broken. */
+class ModuleFailed extends HsmError {
+  constructor(message: string) {
+    super('unavailable', message);
+  }
+}

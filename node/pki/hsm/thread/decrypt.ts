@@ -1,0 +1,144 @@
+/**
+ * Keys of mails, opened by keys in the token: RSA key transport and ECDH.
+ *
+ * RSA: always octets of the expected length, random ones when anything is wrong with the ciphertext. The token does the raw operation,
+ * and the padding is read here, where every fault takes the way and the time of success (node/formats/crypto/rsa-unwrap.ts). A module without
+ * raw RSA reads the padding itself; then token.ts evens out the time of the answer.
+ */
+import { randomBytes } from 'node:crypto';
+import pkcs11, { type Handle, type Mechanism } from 'pkcs11js';
+import { unpadKey } from '#node/formats/crypto/rsa-unwrap.ts';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import type { KeyTransport } from '#node/pki/keys/port.ts';
+import { HASH_PARAMETERS } from './hash-parameters.ts';
+import { privateKeyOf } from './key-pairs.ts';
+import { has } from './mechanisms.ts';
+import { CKZ_DATA_SPECIFIED } from './newer-constants.ts';
+import { CURVES, publicKeyFrom } from './public-key.ts';
+import { attributesOf, isLoggedIn, NotLoggedIn, rvOf, type TokenSession } from './token-session.ts';
+
+export interface Unwrapped {
+  readonly key: Uint8Array;
+  /** The module has read the padding: how long it took may say what it found. */
+  readonly byModule: boolean;
+}
+
+interface RsaRequest {
+  readonly uri: string;
+  readonly transport: KeyTransport;
+  readonly ciphertext: Uint8Array;
+  readonly lengthBytes: number;
+}
+
+export function unwrapRsa(session: TokenSession, request: RsaRequest): Unwrapped {
+  const known = session.privateKeys.get(request.uri);
+  // The token is not asked about such a ciphertext, so it could not say that another key has the name by now.
+  if (known && !isInRange(request.ciphertext, known.numbers)) session.privateKeys.delete(request.uri);
+  const { handle: key, numbers: modulus } = privateKeyOf(session, request.uri, 'rsa');
+  const random = randomBytes(request.lengthBytes);
+  const bytes = modulus.length;
+  // Some senders drop leading zeros of the number. Length and size of it are visible to everybody.
+  const missing = bytes - request.ciphertext.length;
+  if (missing < 0) return { key: random, byModule: false };
+  const ciphertext = Buffer.concat([Buffer.alloc(missing), request.ciphertext]);
+  if (!isInRange(ciphertext, modulus)) return { key: random, byModule: false };
+  if (!has(session, RAW_RSA))
+    return { key: keyByModule(session, key, request.transport, ciphertext, random), byModule: true };
+  const number = decrypted(session, key, { mechanism: pkcs11.CKM_RSA_X_509 }, ciphertext);
+  const block = Buffer.alloc(bytes); // Some modules drop leading zeros, too.
+  number.copy(block, bytes - number.length);
+  return { key: unpadKey(block, request.transport, random), byModule: false };
+}
+
+/** Modules in FIPS mode refuse 0, 1 and the modulus less 1, too (NIST SP 800-56B §7.1.2.1): a mail with them would wait for ever. */
+function isInRange(ciphertext: Uint8Array, modulus: Buffer): boolean {
+  const [number, n] = [ciphertext, modulus].map((octets) =>
+    BigInt(`0x0${Buffer.from(octets).toString('hex')}`),
+  );
+  return number! > 1n && number! < n! - 1n;
+}
+
+function decrypted(
+  { p11, handle }: TokenSession,
+  key: Handle,
+  mechanism: Mechanism,
+  ciphertext: Buffer,
+): Buffer {
+  p11.C_DecryptInit(handle, mechanism, key);
+  return p11.C_Decrypt(handle, ciphertext, Buffer.alloc(ciphertext.length));
+}
+
+const RAW_RSA = { mechanism: pkcs11.CKM_RSA_X_509, flag: pkcs11.CKF_DECRYPT };
+
+function mechanismOf(transport: KeyTransport): Mechanism {
+  if (transport.scheme === 'rsa-pkcs1') return { mechanism: pkcs11.CKM_RSA_PKCS };
+  const parameter = {
+    type: pkcs11.CK_PARAMS_RSA_OAEP,
+    hashAlg: HASH_PARAMETERS[transport.hash].hashAlg,
+    mgf: HASH_PARAMETERS[transport.mgfHash].mgf,
+    source: CKZ_DATA_SPECIFIED,
+    ...(transport.label && { sourceData: Buffer.from(transport.label) }),
+  };
+  return { mechanism: pkcs11.CKM_RSA_PKCS_OAEP, parameter };
+}
+
+/** What modules say of a wrong padding; SoftHSM has only the general one. */
+const WRONG_PADDING = [
+  pkcs11.CKR_ENCRYPTED_DATA_INVALID,
+  pkcs11.CKR_ENCRYPTED_DATA_LEN_RANGE,
+  pkcs11.CKR_DATA_INVALID,
+  pkcs11.CKR_DATA_LEN_RANGE,
+  pkcs11.CKR_GENERAL_ERROR,
+  pkcs11.CKR_FUNCTION_FAILED,
+];
+
+function keyByModule(
+  session: TokenSession,
+  key: Handle,
+  transport: KeyTransport,
+  ciphertext: Buffer,
+  random: Buffer,
+): Buffer {
+  const wasLoggedIn = isLoggedIn(session); // Some modules never say so.
+  let found = random;
+  try {
+    const opened = decrypted(session, key, mechanismOf(transport), ciphertext);
+    if (opened.length === random.length) found = Buffer.from(opened);
+  } catch (error) {
+    if (!WRONG_PADDING.includes(rvOf(error) ?? -1)) throw error;
+  }
+  // Asked each time: a module says the same of a token that has gone away meanwhile, and then the mail waits.
+  if (!isLoggedIn(session) && wasLoggedIn) throw new NotLoggedIn();
+  return found;
+}
+
+export function deriveSharedSecret(
+  session: TokenSession,
+  { uri, peerPublicKey }: { uri: string; peerPublicKey: Uint8Array },
+): Buffer {
+  const { p11, handle } = session;
+  const key = privateKeyOf(session, uri, 'curve');
+  const peer = publicKeyFrom(peerPublicKey).export({ format: 'jwk' }); // Node has seen that the point is on its curve.
+  const curve = CURVES[peer.crv as keyof typeof CURVES];
+  if (!curve?.parameters.equals(key.numbers))
+    throw new HsmError('wrong-key-type', 'the two keys are not on the same curve');
+  const number = (text: string | undefined): Buffer => Buffer.from(text!, 'base64url');
+  const parameter = {
+    type: pkcs11.CK_PARAMS_EC_DH,
+    kdf: pkcs11.CKD_NULL,
+    publicData: Buffer.concat([Buffer.of(4), number(peer.x), number(peer.y)]),
+  };
+  const secret = p11.C_DeriveKey(handle, { mechanism: pkcs11.CKM_ECDH1_DERIVE, parameter }, key.handle, [
+    { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
+    { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_GENERIC_SECRET },
+    { type: pkcs11.CKA_TOKEN, value: false },
+    { type: pkcs11.CKA_SENSITIVE, value: false },
+    { type: pkcs11.CKA_EXTRACTABLE, value: true },
+    { type: pkcs11.CKA_VALUE_LEN, value: curve.bytes },
+  ]);
+  try {
+    return Buffer.from(attributesOf(session, secret, [pkcs11.CKA_VALUE])[0]!);
+  } finally {
+    p11.C_DestroyObject(handle, secret);
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * Whether the token keeps its word: a sealing key is neither read nor wrapped for a key that nobody trusts.
+ *
+ * It is judged by what it does, not by the attributes that it shows: one that knows no trust and wraps nothing keeps its keys, too.
+ */
+import pkcs11, { type Handle } from 'pkcs11js';
+import type { KeyGuard } from '#node/pki/hsm/port.ts';
+import { guardedAttributes, OAEP, sealingKey, wrappingHalf, wrappingKey } from './sealing-keys.ts';
+import { attributesOf, findObject, rvOf, type TokenSession } from './token-session.ts';
+
+const GIVEN_AWAY: Readonly<Record<KeyGuard, string>> = {
+  CKA_SENSITIVE: 'the token tells the key in clear',
+  CKA_WRAP_WITH_TRUSTED: 'the token wraps the key for any other key, trusted or not',
+};
+
+/** These say nothing about what the token allows. */
+const PASSING: readonly number[] = [
+  pkcs11.CKR_DEVICE_REMOVED,
+  pkcs11.CKR_TOKEN_NOT_PRESENT,
+  pkcs11.CKR_SESSION_HANDLE_INVALID,
+  pkcs11.CKR_SESSION_CLOSED,
+  pkcs11.CKR_USER_NOT_LOGGED_IN,
+];
+
+/** Null when it does; else what it gave away. */
+export function guard(session: TokenSession, { id }: { id: string }): string | null {
+  const ignored = ignoredFor(session, findObject(session, sealingKey(id), `sealing key ${id}`));
+  return ignored && GIVEN_AWAY[ignored];
+}
+
+/** As `HsmPort.ignoredGuard`. */
+export function ignoredGuard(session: TokenSession): KeyGuard | null {
+  const key = trialKey(session);
+  try {
+    return ignoredFor(session, key);
+  } finally {
+    session.p11.C_DestroyObject(session.handle, key);
+  }
+}
+
+/** Of the session where the token has such keys: then nothing is written, and a crash leaves nothing behind. */
+function trialKey({ p11, handle }: TokenSession): Handle {
+  const make = (isStored: boolean): Handle =>
+    p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
+      { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
+      { type: pkcs11.CKA_LABEL, value: 'Sealgate trial key' },
+      { type: pkcs11.CKA_TOKEN, value: isStored },
+      { type: pkcs11.CKA_VALUE_LEN, value: 32 },
+      ...guardedAttributes,
+    ]);
+  try {
+    return make(false);
+  } catch (error) {
+    if (rvOf(error) === null) throw error;
+    return make(true);
+  }
+}
+
+function ignoredFor(session: TokenSession, key: Handle): KeyGuard | null {
+  const { p11, handle } = session;
+  wrappingKey(session); // Made here, and trusted by nobody.
+  const untrusted = findObject(session, wrappingHalf(pkcs11.CKO_PUBLIC_KEY), 'wrapping key');
+  if (!refuses(() => attributesOf(session, key, [pkcs11.CKA_VALUE]))) return 'CKA_SENSITIVE';
+  const ways = [
+    () => wrapByNewKey(session, key),
+    () => p11.C_WrapKey(handle, OAEP, untrusted, key, Buffer.alloc(1024)),
+    () => p11.C_WrapKey(handle, { mechanism: pkcs11.CKM_RSA_PKCS }, untrusted, key, Buffer.alloc(1024)),
+  ];
+  if (!ways.every(refuses)) return 'CKA_WRAP_WITH_TRUSTED';
+  // A token that has gone meanwhile refuses everything: this throws then.
+  for (const object of [key, untrusted]) attributesOf(session, object, [pkcs11.CKA_LABEL]);
+  return null;
+}
+
+/** An AES key that whoever has the PIN can make, and knows. */
+function wrapByNewKey({ p11, handle }: TokenSession, key: Handle): void {
+  const other = p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
+    { type: pkcs11.CKA_TOKEN, value: false },
+    { type: pkcs11.CKA_VALUE_LEN, value: 32 },
+    { type: pkcs11.CKA_WRAP, value: true },
+  ]);
+  try {
+    p11.C_WrapKey(handle, { mechanism: pkcs11.CKM_AES_KEY_WRAP }, other, key, Buffer.alloc(1024));
+  } finally {
+    p11.C_DestroyObject(handle, other);
+  }
+}
+
+function refuses(attempt: () => unknown): boolean {
+  try {
+    attempt();
+    return false;
+  } catch (error) {
+    const rv = rvOf(error);
+    if (rv === null || PASSING.includes(rv)) throw error;
+    return true;
+  }
+}

@@ -1,0 +1,178 @@
+/** Key pairs that live in the token: made, found, removed. */
+import pkcs11, { type Handle, type Template } from 'pkcs11js';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import { keyUri, parseKeyUri } from '#node/pki/hsm/key-uri.ts';
+import type { HsmKey } from '#node/pki/hsm/port.ts';
+import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import { CKM_EC_EDWARDS_KEY_PAIR_GEN, CKR_CURVE_NOT_SUPPORTED } from './newer-constants.ts';
+import { CURVES, ED25519_PARAMETERS, publicKeyOf } from './public-key.ts';
+import { attributesOf, findObjects, type PrivateKey, rvOf, type TokenSession } from './token-session.ts';
+
+const LABEL = 'Sealgate key';
+
+const half = (side: number, id: Buffer): Template => [
+  { type: pkcs11.CKA_CLASS, value: side },
+  { type: pkcs11.CKA_ID, value: id },
+  { type: pkcs11.CKA_LABEL, value: LABEL },
+];
+
+interface Recipe {
+  readonly mechanism: number;
+  readonly publicHalf: Template;
+  readonly privateHalf: Template;
+}
+
+function recipesOf(algorithm: KeyAlgorithm): readonly Recipe[] {
+  switch (algorithm.type) {
+    case 'rsa':
+      return [
+        {
+          mechanism: pkcs11.CKM_RSA_PKCS_KEY_PAIR_GEN,
+          publicHalf: [
+            { type: pkcs11.CKA_MODULUS_BITS, value: algorithm.bits },
+            { type: pkcs11.CKA_PUBLIC_EXPONENT, value: Buffer.of(1, 0, 1) },
+          ],
+          privateHalf: [
+            { type: pkcs11.CKA_SIGN, value: true },
+            { type: pkcs11.CKA_DECRYPT, value: true },
+          ],
+        },
+      ];
+    case 'ec':
+      return [ecRecipe(pkcs11.CKM_EC_KEY_PAIR_GEN, CURVES[algorithm.curve].parameters, true)];
+    case 'ed25519':
+      return ED25519_PARAMETERS.map((parameters) => ecRecipe(CKM_EC_EDWARDS_KEY_PAIR_GEN, parameters, false));
+    default:
+      throw new HsmError('not-supported', `keys of the type ${algorithm.type} are not made in tokens`);
+  }
+}
+
+const ecRecipe = (mechanism: number, parameters: Buffer, derives: boolean): Recipe => ({
+  mechanism,
+  publicHalf: [{ type: pkcs11.CKA_EC_PARAMS, value: parameters }],
+  privateHalf: [
+    { type: pkcs11.CKA_SIGN, value: true },
+    { type: pkcs11.CKA_DERIVE, value: derives },
+  ],
+});
+
+export function generate(
+  session: TokenSession,
+  { id: name, algorithm }: { id: string; algorithm: KeyAlgorithm },
+): HsmKey {
+  const id = Buffer.from(name);
+  const recipes = recipesOf(algorithm);
+  const privateHalf = [CLASS_OF_PRIVATE, { type: pkcs11.CKA_ID, value: id }];
+  const there = findWhole(session, half(pkcs11.CKO_PUBLIC_KEY, id), privateHalf);
+  // Of two private keys with one id, either would sign.
+  if (!there && findObjects(session, privateHalf).length > 0)
+    throw new HsmError(
+      'wrong-key-type',
+      `the token has a private key ${name} already, without its public half`,
+    );
+  const publicHalf = there ?? firstThatWorks(recipes, (recipe) => makePair(session, id, recipe));
+  const { label: token, serial } = session.token;
+  return { publicKey: publicKeyOf(session, publicHalf), uri: keyUri({ token, serial, id }) };
+}
+
+export function findKey(session: TokenSession, { id: name }: { id: string }): string | null {
+  const id = Buffer.from(name);
+  const found = findObjects(session, [CLASS_OF_PRIVATE, { type: pkcs11.CKA_ID, value: id }]);
+  const { label: token, serial } = session.token;
+  return found.length > 0 ? keyUri({ token, serial, id }) : null;
+}
+
+/** The public half; one alone is what a module has left that broke off, and goes. */
+export function findWhole(session: TokenSession, publicHalf: Template, privateHalf: Template): Handle | null {
+  const found = findObjects(session, publicHalf);
+  if (found.length === 0 || findObjects(session, privateHalf).length > 0) return found[0] ?? null;
+  for (const object of found) session.p11.C_DestroyObject(session.handle, object);
+  return null;
+}
+
+/** Modules differ in how they want a curve named. */
+function firstThatWorks<T>(ways: readonly T[], attempt: (way: T) => Handle): Handle {
+  for (const [index, way] of ways.entries()) {
+    try {
+      return attempt(way);
+    } catch (error) {
+      const mayBeTheWay = [
+        CKR_CURVE_NOT_SUPPORTED,
+        pkcs11.CKR_ATTRIBUTE_VALUE_INVALID,
+        pkcs11.CKR_GENERAL_ERROR,
+      ];
+      if (index === ways.length - 1 || !mayBeTheWay.includes(rvOf(error) ?? -1)) throw error;
+    }
+  }
+  throw new Error('no way to make a key');
+}
+
+function makePair({ p11, handle }: TokenSession, id: Buffer, recipe: Recipe): Handle {
+  const made = p11.C_GenerateKeyPair(
+    handle,
+    { mechanism: recipe.mechanism },
+    [
+      ...half(pkcs11.CKO_PUBLIC_KEY, id),
+      { type: pkcs11.CKA_TOKEN, value: true },
+      { type: pkcs11.CKA_VERIFY, value: true },
+      ...recipe.publicHalf,
+    ],
+    [
+      ...half(pkcs11.CKO_PRIVATE_KEY, id),
+      { type: pkcs11.CKA_TOKEN, value: true },
+      { type: pkcs11.CKA_PRIVATE, value: true },
+      { type: pkcs11.CKA_SENSITIVE, value: true },
+      { type: pkcs11.CKA_EXTRACTABLE, value: false },
+      ...recipe.privateHalf,
+    ],
+  );
+  return made.publicKey;
+}
+
+function templateOf(uri: string): Template {
+  const { id, object } = parseKeyUri(uri);
+  return [
+    ...(id ? [{ type: pkcs11.CKA_ID, value: id }] : []),
+    ...(object === undefined ? [] : [{ type: pkcs11.CKA_LABEL, value: object }]),
+  ];
+}
+
+const CLASS_OF_PRIVATE = { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_PRIVATE_KEY };
+
+/** `wrong-key-type` when it is of the other kind. What is known of it is asked once a session: a device may be far away. */
+export function privateKeyOf(session: TokenSession, uri: string, kind: PrivateKey['kind']): PrivateKey {
+  const known = session.privateKeys.get(uri);
+  if (known?.kind === kind) return known;
+  const key = findPrivateKey(session, uri); // Another one may have taken its name.
+  session.privateKeys.set(uri, key);
+  if (key.kind !== kind)
+    throw new HsmError('wrong-key-type', `this is ${kind === 'rsa' ? 'no' : 'an'} RSA key`);
+  return key;
+}
+
+function findPrivateKey(session: TokenSession, uri: string): PrivateKey {
+  const template = [CLASS_OF_PRIVATE, ...templateOf(uri)];
+  const found = findObjects(session, template);
+  // Another program may have given its key the same id.
+  const ours =
+    found.length > 1 ? findObjects(session, [...template, { type: pkcs11.CKA_LABEL, value: LABEL }]) : [];
+  const handle = ours[0] ?? found[0];
+  if (!handle) throw new HsmError('no-such-key', 'the token has no such private key');
+  const [type] = attributesOf(session, handle, [pkcs11.CKA_KEY_TYPE]);
+  const kind = type!.readUInt32LE(0) === pkcs11.CKK_RSA ? 'rsa' : 'curve';
+  const [numbers] = attributesOf(session, handle, [
+    kind === 'rsa' ? pkcs11.CKA_MODULUS : pkcs11.CKA_EC_PARAMS,
+  ]);
+  // Some modules write a zero before the modulus; its length is that of a ciphertext.
+  const start = kind === 'rsa' ? numbers!.findIndex((octet) => octet !== 0) : 0;
+  return { handle, kind, numbers: numbers!.subarray(start) };
+}
+
+export function remove(session: TokenSession, { uri }: { uri: string }): void {
+  const { p11, handle } = session;
+  const template = templateOf(uri);
+  const ours = { type: pkcs11.CKA_LABEL, value: LABEL }; // What somebody else has made is not ours to remove.
+  for (const side of [pkcs11.CKO_PRIVATE_KEY, pkcs11.CKO_PUBLIC_KEY])
+    for (const object of findObjects(session, [{ type: pkcs11.CKA_CLASS, value: side }, ...template, ours]))
+      p11.C_DestroyObject(handle, object);
+}

@@ -1,0 +1,65 @@
+/** What Sealgate wants of a module, and which mechanisms that takes. */
+import pkcs11 from 'pkcs11js';
+import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
+import { CKM_EDDSA } from './newer-constants.ts';
+import { rvOf, type TokenSession } from './token-session.ts';
+
+interface Need {
+  readonly name: string;
+  readonly mechanism: number;
+  /** CKF_… of C_GetMechanismInfo. */
+  readonly flag: number;
+}
+
+const need = (name: string, mechanism: number, flag: number): Need => ({ name, mechanism, flag });
+
+/** Each use with the ways to it; each way with all that it takes. */
+const USES: Readonly<Record<HsmUse, readonly (readonly Need[])[]>> = {
+  seal: [
+    [
+      need('CKM_AES_KEY_GEN', pkcs11.CKM_AES_KEY_GEN, pkcs11.CKF_GENERATE),
+      need('CKM_AES_CBC', pkcs11.CKM_AES_CBC, pkcs11.CKF_ENCRYPT),
+    ],
+  ],
+  'move-sealing-key': [
+    [
+      need('CKM_RSA_PKCS_OAEP (wrap)', pkcs11.CKM_RSA_PKCS_OAEP, pkcs11.CKF_WRAP),
+      need('CKM_RSA_PKCS_OAEP (unwrap)', pkcs11.CKM_RSA_PKCS_OAEP, pkcs11.CKF_UNWRAP),
+    ],
+  ],
+  'rsa-sign': [[need('CKM_RSA_PKCS (sign)', pkcs11.CKM_RSA_PKCS, pkcs11.CKF_SIGN)]],
+  'rsa-pss-sign': [[need('CKM_RSA_PKCS_PSS', pkcs11.CKM_RSA_PKCS_PSS, pkcs11.CKF_SIGN)]],
+  'rsa-decrypt': [
+    [need('CKM_RSA_X_509 (decrypt)', pkcs11.CKM_RSA_X_509, pkcs11.CKF_DECRYPT)],
+    [
+      need('CKM_RSA_PKCS (decrypt)', pkcs11.CKM_RSA_PKCS, pkcs11.CKF_DECRYPT),
+      need('CKM_RSA_PKCS_OAEP (decrypt)', pkcs11.CKM_RSA_PKCS_OAEP, pkcs11.CKF_DECRYPT),
+    ],
+  ],
+  'ecdsa-sign': [[need('CKM_ECDSA', pkcs11.CKM_ECDSA, pkcs11.CKF_SIGN)]],
+  ecdh: [[need('CKM_ECDH1_DERIVE', pkcs11.CKM_ECDH1_DERIVE, pkcs11.CKF_DERIVE)]],
+  'ed25519-sign': [[need('CKM_EDDSA', CKM_EDDSA, pkcs11.CKF_SIGN)]],
+};
+
+export function lacksOf(session: TokenSession): HsmStatus['lacks'] {
+  return (Object.keys(USES) as HsmUse[]).flatMap((use) => {
+    const missing = USES[use].map((way) => way.find((one) => !has(session, one)));
+    const [first] = missing;
+    return first && missing.every(Boolean) ? [{ use, mechanism: first.name }] : [];
+  });
+}
+
+export function has(session: TokenSession, { mechanism, flag }: Omit<Need, 'name'>): boolean {
+  const flags = session.mechanisms.get(mechanism) ?? flagsOf(session, mechanism);
+  session.mechanisms.set(mechanism, flags);
+  return (flags & flag) !== 0;
+}
+
+function flagsOf({ p11, slot }: TokenSession, mechanism: number): number {
+  try {
+    return p11.C_GetMechanismInfo(slot, mechanism).flags;
+  } catch (error) {
+    if (rvOf(error) === pkcs11.CKR_MECHANISM_INVALID) return 0;
+    throw error;
+  }
+}

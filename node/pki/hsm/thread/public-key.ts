@@ -1,0 +1,70 @@
+/** Public keys between PKCS#11 attributes and SubjectPublicKeyInfo. */
+import { createHash, createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
+import pkcs11, { type Handle } from 'pkcs11js';
+import { encodeDer, oid } from '#node/formats/crypto/asn1/der-writer.ts';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import { attributesOf, type TokenSession } from './token-session.ts';
+
+type CurveName = 'P-256' | 'P-384' | 'P-521';
+
+export const CURVES: Readonly<Record<CurveName, { readonly parameters: Buffer; readonly bytes: number }>> = {
+  'P-256': { parameters: encodeDer(oid('1.2.840.10045.3.1.7')), bytes: 32 },
+  'P-384': { parameters: encodeDer(oid('1.3.132.0.34')), bytes: 48 },
+  'P-521': { parameters: encodeDer(oid('1.3.132.0.35')), bytes: 66 },
+};
+/** PKCS#11 3.0 has the curve's name, later the OID of RFC 8410; modules take one of them. */
+export const ED25519_PARAMETERS = [
+  encodeDer(oid('1.3.101.112')),
+  Buffer.from('130c656477617264733235353139', 'hex'),
+];
+
+const DER_OCTET_STRING = 0x04;
+const UNCOMPRESSED = 0x04;
+
+const spkiOf = (key: KeyObject): Buffer => key.export({ type: 'spki', format: 'der' });
+
+/** The public key of a pair that was found or made. */
+export function publicKeyOf(session: TokenSession, object: Handle): Buffer {
+  const [type] = attributesOf(session, object, [pkcs11.CKA_KEY_TYPE]);
+  const keyType = type!.readUInt32LE(0);
+  if (keyType === pkcs11.CKK_RSA) {
+    const [n, e] = attributesOf(session, object, [pkcs11.CKA_MODULUS, pkcs11.CKA_PUBLIC_EXPONENT]);
+    return spkiFrom({ kty: 'RSA', n: n!.toString('base64url'), e: e!.toString('base64url') });
+  }
+  const [parameters, written] = attributesOf(session, object, [pkcs11.CKA_EC_PARAMS, pkcs11.CKA_EC_POINT]);
+  if (ED25519_PARAMETERS.some((known) => known.equals(parameters!)))
+    return spkiFrom({ kty: 'OKP', crv: 'Ed25519', x: written!.subarray(-32).toString('base64url') });
+  const [crv, curve] = Object.entries(CURVES).find(([, known]) => known.parameters.equals(parameters!)) ?? [];
+  if (!curve) throw new HsmError('wrong-key-type', 'a key on a curve that Sealgate does not use');
+  const point = written!.subarray(-(2 * curve.bytes + 1)); // In an OCTET STRING, as it should be, or bare.
+  const isPoint = point[0] === UNCOMPRESSED && [UNCOMPRESSED, DER_OCTET_STRING].includes(written![0]!);
+  if (!isPoint)
+    throw new HsmError('wrong-key-type', 'the module writes the point of a key in an unknown form');
+  const x = point.subarray(1, 1 + curve.bytes);
+  const y = point.subarray(1 + curve.bytes);
+  return spkiFrom({ kty: 'EC', crv: crv!, x: x.toString('base64url'), y: y.toString('base64url') });
+}
+
+const spkiFrom = (jwk: JsonWebKey): Buffer => spkiOf(createPublicKey({ key: jwk, format: 'jwk' }));
+
+/** Modulus and exponent of an RSA key; `malformed` for any other. */
+export function rsaNumbers(spki: Uint8Array): { modulus: Buffer; exponent: Buffer } {
+  const { n, e } = publicKeyFrom(spki).export({ format: 'jwk' });
+  if (!n || !e) throw new HsmError('malformed', 'this is no RSA public key');
+  return { modulus: Buffer.from(n, 'base64url'), exponent: Buffer.from(e, 'base64url') };
+}
+
+export function publicKeyFrom(spki: Uint8Array): KeyObject {
+  try {
+    return createPublicKey({ key: Buffer.from(spki), type: 'spki', format: 'der' });
+  } catch {
+    throw new HsmError('malformed', 'this is no public key');
+  }
+}
+
+/** What a trusted key is found by on the token. */
+export const thumbprint = (spki: Uint8Array): Buffer =>
+  createHash('sha256')
+    .update(spkiOf(publicKeyFrom(spki)))
+    .digest()
+    .subarray(0, 20);

@@ -1,0 +1,242 @@
+/**
+ * Keys that seal secrets, and their way from one token to another.
+ *
+ * Sealing takes two steps: the token encrypts 32 zero octets under a fresh random vector, which gives a key for this one secret; the
+ * secret is sealed with it here, by AES-256-GCM, its name as additional data. So a module needs AES-CBC, which all have, and
+ * not GCM, which some lack and others do only with vectors of their own (docs/adr/0013). What was sealed is
+ * `1 | vector (16) | tag (16) | ciphertext`.
+ */
+import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import pkcs11, { type Handle, type Template } from 'pkcs11js';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import { findWhole } from './key-pairs.ts';
+import { CKZ_DATA_SPECIFIED } from './newer-constants.ts';
+import { publicKeyOf, thumbprint } from './public-key.ts';
+import {
+  attributesOf,
+  findObject,
+  findObjects,
+  isLoggedIn,
+  rvOf,
+  type TokenSession,
+} from './token-session.ts';
+
+const FORMAT = 1;
+const VECTOR_BYTES = 16;
+const TAG_BYTES = 16;
+const KEY_BYTES = 32;
+/** The vector is used once, with its own key. */
+const NONCE = Buffer.alloc(12);
+
+const SEALING_LABEL = 'Sealgate sealing key';
+const WRAPPING_LABEL = 'Sealgate wrapping key';
+const WRAPPING_ID = Buffer.from('sealgate-wrapping');
+const WRAPPING_BITS = 3072;
+
+/** SHA-1 is what every module has for it; OAEP does not rest on its collisions (RFC 8017 §B.1). */
+export const OAEP = {
+  mechanism: pkcs11.CKM_RSA_PKCS_OAEP,
+  parameter: {
+    type: pkcs11.CK_PARAMS_RSA_OAEP,
+    hashAlg: pkcs11.CKM_SHA_1,
+    mgf: pkcs11.CKG_MGF1_SHA1,
+    source: CKZ_DATA_SPECIFIED,
+  },
+};
+
+export const sealingKey = (id: string): Template => [
+  { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
+  { type: pkcs11.CKA_LABEL, value: SEALING_LABEL },
+  { type: pkcs11.CKA_ID, value: Buffer.from(id) },
+];
+
+/** What a sealing key is, and what may be done with it. */
+export const guardedAttributes: Template = [
+  { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_AES },
+  { type: pkcs11.CKA_PRIVATE, value: true },
+  { type: pkcs11.CKA_SENSITIVE, value: true },
+  { type: pkcs11.CKA_EXTRACTABLE, value: true },
+  { type: pkcs11.CKA_WRAP_WITH_TRUSTED, value: true },
+  { type: pkcs11.CKA_ENCRYPT, value: true },
+  { type: pkcs11.CKA_DECRYPT, value: false },
+  { type: pkcs11.CKA_WRAP, value: false },
+  { type: pkcs11.CKA_UNWRAP, value: false },
+];
+
+/** The same whether it is made here or comes from another token. */
+const sealingAttributes = (id: string): Template => [
+  ...sealingKey(id),
+  { type: pkcs11.CKA_TOKEN, value: true },
+  ...guardedAttributes,
+];
+
+const isThere = (session: TokenSession, id: string): boolean =>
+  findObjects(session, sealingKey(id)).length > 0;
+
+export function makeSealingKey(session: TokenSession, { id }: { id: string }): void {
+  if (isThere(session, id)) return;
+  const { p11, handle } = session;
+  const length = { type: pkcs11.CKA_VALUE_LEN, value: KEY_BYTES };
+  p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [...sealingAttributes(id), length]);
+}
+
+export function sealingKeys(session: TokenSession): string[] {
+  const all = findObjects(session, sealingKey('').slice(0, 2));
+  return all.map((key) => attributesOf(session, key, [pkcs11.CKA_ID])[0]!.toString());
+}
+
+export function removeSealingKey(session: TokenSession, { id }: { id: string }): void {
+  for (const key of findObjects(session, sealingKey(id))) session.p11.C_DestroyObject(session.handle, key);
+}
+
+/** Ciphertext in CBC mode of a random vector looks random: a key for whoever has the key, and nobody else. */
+function keyOfVector(session: TokenSession, id: string, vector: Buffer): Buffer {
+  const { p11, handle } = session;
+  const key = findObject(session, sealingKey(id), `sealing key ${id}`);
+  p11.C_EncryptInit(handle, { mechanism: pkcs11.CKM_AES_CBC, parameter: vector }, key);
+  // Some modules want more room than they fill.
+  return Buffer.from(p11.C_Encrypt(handle, Buffer.alloc(KEY_BYTES), Buffer.alloc(2 * KEY_BYTES)));
+}
+
+type Sealing = { id: string; name: string };
+
+export function seal(session: TokenSession, { id, name, secret }: Sealing & { secret: Uint8Array }): Buffer {
+  const vector = randomBytes(VECTOR_BYTES);
+  const key = keyOfVector(session, id, vector);
+  const cipher = createCipheriv('aes-256-gcm', key, NONCE).setAAD(Buffer.from(name));
+  const ciphertext = Buffer.concat([cipher.update(secret), cipher.final()]);
+  key.fill(0);
+  return Buffer.concat([Buffer.of(FORMAT), vector, cipher.getAuthTag(), ciphertext]);
+}
+
+export function open(session: TokenSession, { id, name, sealed }: Sealing & { sealed: Uint8Array }): Buffer {
+  const all = Buffer.from(sealed);
+  const wrong = (): HsmError => new HsmError('malformed', `not sealed by the key ${id} for this place`);
+  const tagStart = 1 + VECTOR_BYTES;
+  const textStart = tagStart + TAG_BYTES;
+  if (all[0] !== FORMAT || all.length < textStart) throw wrong();
+  const key = keyOfVector(session, id, all.subarray(1, tagStart));
+  const decipher = createDecipheriv('aes-256-gcm', key, NONCE, { authTagLength: TAG_BYTES });
+  decipher.setAAD(Buffer.from(name)).setAuthTag(all.subarray(tagStart, textStart));
+  key.fill(0);
+  const secret = decipher.update(all.subarray(textStart));
+  try {
+    decipher.final();
+    return secret;
+  } catch {
+    secret.fill(0);
+    throw wrong();
+  }
+}
+
+export const wrappingHalf = (side: number): Template => [
+  { type: pkcs11.CKA_CLASS, value: side },
+  { type: pkcs11.CKA_LABEL, value: WRAPPING_LABEL },
+  { type: pkcs11.CKA_ID, value: WRAPPING_ID },
+];
+
+export function wrappingKey(session: TokenSession): Buffer {
+  const { p11, handle } = session;
+  const publicHalf = wrappingHalf(pkcs11.CKO_PUBLIC_KEY);
+  // Without a login nobody sees whether the private half is still there.
+  const there = isLoggedIn(session)
+    ? findWhole(session, publicHalf, wrappingHalf(pkcs11.CKO_PRIVATE_KEY))
+    : findObjects(session, publicHalf)[0];
+  if (there) return publicKeyOf(session, there);
+  const made = p11.C_GenerateKeyPair(
+    handle,
+    { mechanism: pkcs11.CKM_RSA_PKCS_KEY_PAIR_GEN },
+    [
+      ...wrappingHalf(pkcs11.CKO_PUBLIC_KEY),
+      { type: pkcs11.CKA_TOKEN, value: true },
+      { type: pkcs11.CKA_MODULUS_BITS, value: WRAPPING_BITS },
+      { type: pkcs11.CKA_PUBLIC_EXPONENT, value: Buffer.of(1, 0, 1) },
+      { type: pkcs11.CKA_WRAP, value: true },
+      { type: pkcs11.CKA_ENCRYPT, value: false },
+      { type: pkcs11.CKA_VERIFY, value: false },
+    ],
+    [
+      ...wrappingHalf(pkcs11.CKO_PRIVATE_KEY),
+      { type: pkcs11.CKA_TOKEN, value: true },
+      { type: pkcs11.CKA_PRIVATE, value: true },
+      { type: pkcs11.CKA_SENSITIVE, value: true },
+      { type: pkcs11.CKA_EXTRACTABLE, value: false },
+      { type: pkcs11.CKA_UNWRAP, value: true },
+      { type: pkcs11.CKA_DECRYPT, value: false },
+      { type: pkcs11.CKA_SIGN, value: false },
+    ],
+  );
+  return publicKeyOf(session, made.publicKey);
+}
+
+const trustedKey = (spki: Uint8Array): Template => [
+  { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_PUBLIC_KEY },
+  { type: pkcs11.CKA_ID, value: thumbprint(spki) },
+  { type: pkcs11.CKA_TRUSTED, value: true },
+];
+
+const trustedObject = (session: TokenSession, spki: Uint8Array): Handle | undefined =>
+  findObjects(session, trustedKey(spki))[0];
+
+export const isTrusted = (session: TokenSession, { publicKey }: { publicKey: Uint8Array }): boolean =>
+  trustedObject(session, publicKey) !== undefined;
+
+/** Also those that somebody has marked with the vendor's tool: the token gives its keys to them all the same. */
+export const trustedObjects = (session: TokenSession): Handle[] =>
+  findObjects(session, [
+    { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_PUBLIC_KEY },
+    { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_RSA },
+    { type: pkcs11.CKA_TRUSTED, value: true },
+  ]);
+
+export const trustedKeys = (session: TokenSession): Buffer[] =>
+  trustedObjects(session).map((object) => publicKeyOf(session, object));
+
+export function wrapSealingKey(
+  session: TokenSession,
+  { id, forKey }: { id: string; forKey: Uint8Array },
+): Buffer {
+  const notTrusted = (): HsmError =>
+    new HsmError(
+      'not-trusted',
+      'the security officer has not marked that wrapping key as trusted: sealgate hsm trust',
+    );
+  const wrapping = trustedObject(session, forKey);
+  if (!wrapping) throw notTrusted();
+  const key = findObject(session, sealingKey(id), `sealing key ${id}`);
+  try {
+    return Buffer.from(session.p11.C_WrapKey(session.handle, OAEP, wrapping, key, Buffer.alloc(1024)));
+  } catch (error) {
+    if (rvOf(error) === pkcs11.CKR_KEY_NOT_WRAPPABLE) throw notTrusted(); // The token's own word.
+    throw error;
+  }
+}
+
+/** What a module says of octets that were not wrapped for it; SoftHSM has only the general one. */
+const NOT_FOR_US = [
+  pkcs11.CKR_WRAPPED_KEY_INVALID,
+  pkcs11.CKR_WRAPPED_KEY_LEN_RANGE,
+  pkcs11.CKR_ENCRYPTED_DATA_INVALID,
+  pkcs11.CKR_ENCRYPTED_DATA_LEN_RANGE,
+  pkcs11.CKR_GENERAL_ERROR,
+];
+
+export function takeSealingKey(
+  session: TokenSession,
+  { id, wrapped }: { id: string; wrapped: Uint8Array },
+): void {
+  if (isThere(session, id)) return;
+  const { p11, handle } = session;
+  // There are several when somebody has deleted a public half, or two gateways made the pair in one token at the same time.
+  const halves = findObjects(session, wrappingHalf(pkcs11.CKO_PRIVATE_KEY));
+  if (halves.length === 0) throw new HsmError('no-such-key', 'the token has no wrapping key');
+  for (const half of halves) {
+    try {
+      p11.C_UnwrapKey(handle, OAEP, half, Buffer.from(wrapped), sealingAttributes(id));
+      return;
+    } catch (error) {
+      if (!NOT_FOR_US.includes(rvOf(error) ?? -1)) throw error;
+    }
+  }
+  throw new HsmError('malformed', 'the key was not wrapped for this token');
+}

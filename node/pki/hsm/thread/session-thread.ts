@@ -1,0 +1,187 @@
+/**
+ * A thread with one session: it does one operation after the other, and may hang in the module without anybody else.
+ *
+ * A session that the token has forgotten is opened anew and the operation done again, once: none of them does harm when it is done
+ * twice. The login is the whole process's; when it is missing, the pool's owner hears it (token.ts).
+ */
+import { parentPort, threadId, workerData } from 'node:worker_threads';
+import pkcs11, { type PKCS11 } from 'pkcs11js';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import type { HsmErrorCode } from '#node/pki/hsm/port.ts';
+import { logIn } from './log-in.ts';
+import { CKR_CURVE_NOT_SUPPORTED } from './newer-constants.ts';
+import { OPERATIONS, type OperationName } from './operations.ts';
+import { syncSoftHsm } from './softhsm-files.ts';
+import {
+  isPublic,
+  loadModule,
+  NotLoggedIn,
+  openSession,
+  rvOf,
+  TokenAbsent,
+  type TokenChoice,
+  type TokenSession,
+} from './token-session.ts';
+
+export interface ThreadData {
+  readonly choice: TokenChoice;
+  /** Shared by the threads of a pool: 1 while one of them opens a session. */
+  readonly openLock: Int32Array;
+}
+
+export interface ThreadJob {
+  readonly operation: OperationName | 'logIn' | 'finalize';
+  readonly request: unknown;
+}
+
+export type ThreadAnswer =
+  | { readonly kind: 'done'; readonly value: unknown }
+  | { readonly kind: 'refused'; readonly code: HsmErrorCode; readonly message: string }
+  | { readonly kind: 'log-in'; readonly threadId: number }
+  | { readonly kind: 'absent'; readonly message: string }
+  | { readonly kind: 'no-session'; readonly message: string }
+  /** The module's own word, `CKR_…`. */
+  | { readonly kind: 'failed'; readonly message: string };
+
+/** After these the session is of no use, or the handles that are known by it. */
+const LOST: readonly number[] = [
+  pkcs11.CKR_SESSION_HANDLE_INVALID,
+  pkcs11.CKR_SESSION_CLOSED,
+  pkcs11.CKR_OBJECT_HANDLE_INVALID,
+  pkcs11.CKR_KEY_HANDLE_INVALID,
+  pkcs11.CKR_DEVICE_REMOVED,
+  pkcs11.CKR_DEVICE_ERROR,
+  pkcs11.CKR_TOKEN_NOT_PRESENT,
+  pkcs11.CKR_TOKEN_NOT_RECOGNIZED,
+  pkcs11.CKR_SLOT_ID_INVALID,
+  pkcs11.CKR_CRYPTOKI_NOT_INITIALIZED,
+  pkcs11.CKR_OPERATION_ACTIVE, // A fault in the middle of an operation has left it open.
+];
+/** Of a token that is away, when the session is opened. */
+const AWAY: readonly number[] = [
+  pkcs11.CKR_DEVICE_REMOVED,
+  pkcs11.CKR_DEVICE_ERROR,
+  pkcs11.CKR_TOKEN_NOT_PRESENT,
+  pkcs11.CKR_TOKEN_NOT_RECOGNIZED,
+  pkcs11.CKR_SLOT_ID_INVALID,
+];
+const NOT_SUPPORTED: readonly number[] = [
+  pkcs11.CKR_MECHANISM_INVALID,
+  pkcs11.CKR_MECHANISM_PARAM_INVALID,
+  pkcs11.CKR_FUNCTION_NOT_SUPPORTED,
+  CKR_CURVE_NOT_SUPPORTED,
+];
+const WRONG_KEY: readonly number[] = [
+  pkcs11.CKR_KEY_TYPE_INCONSISTENT,
+  pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED,
+  pkcs11.CKR_ATTRIBUTE_TYPE_INVALID,
+];
+
+/** Of errors that an administrator can mend. */
+const MEANINGS: Readonly<Record<number, string>> = {
+  [pkcs11.CKR_SESSION_READ_ONLY]: 'the token is write-protected',
+  [pkcs11.CKR_TOKEN_WRITE_PROTECTED]: 'the token is write-protected',
+  [pkcs11.CKR_DEVICE_MEMORY]: 'the token is full',
+  [pkcs11.CKR_USER_PIN_NOT_INITIALIZED]:
+    'the token has no PIN for its user yet: its security officer must set one',
+  [pkcs11.CKR_PIN_EXPIRED]: "the PIN has expired: change it with the vendor's tool",
+};
+
+/** Their answer says that the token has a key for good. A login rewrites the file that all keys of a SoftHSM token depend on. */
+const LASTING: readonly ThreadJob['operation'][] = [
+  'logIn',
+  'wrappingKey',
+  'makeSealingKey',
+  'takeSealingKey',
+  'sealingKeys',
+  'generate',
+];
+
+const { choice, openLock } = workerData as ThreadData;
+let p11: PKCS11 | null = null;
+let session: TokenSession | null = null;
+
+/** One thread at a time: a module has no locks of its own until C_Initialize returns, and concurrent calls crash SoftHSM. */
+function open(): TokenSession {
+  while (Atomics.compareExchange(openLock, 0, 0, 1) !== 0) Atomics.wait(openLock, 0, 1);
+  try {
+    p11 ??= loadModule(choice.module);
+    return openSession(p11, choice);
+  } finally {
+    Atomics.store(openLock, 0, 0);
+    Atomics.notify(openLock, 0);
+  }
+}
+
+function forget(): void {
+  const lost = session;
+  session = null;
+  try {
+    lost?.p11.C_CloseSession(lost.handle);
+  } catch {
+    // It is closed already.
+  }
+}
+
+/** Modules count their handles from the beginning afterwards: one from before may be another key then, or another thread's session. */
+function finalize(): void {
+  try {
+    p11?.C_Finalize();
+  } catch (error) {
+    if (rvOf(error) !== pkcs11.CKR_CRYPTOKI_NOT_INITIALIZED) throw error; // Another thread was first.
+  }
+  session = null;
+}
+
+function isSurelyPublic(): boolean {
+  try {
+    return session !== null && isPublic(session);
+  } catch {
+    return false;
+  }
+}
+
+function perform({ operation, request }: ThreadJob): ThreadAnswer {
+  if (operation === 'finalize') {
+    finalize();
+    return { kind: 'done', value: null };
+  }
+  session ??= open();
+  const value = (operation === 'logIn' ? logIn : OPERATIONS[operation])(session, request as never);
+  if (LASTING.includes(operation)) syncSoftHsm(session.token);
+  return { kind: 'done', value };
+}
+
+function answerTo(job: ThreadJob): ThreadAnswer {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return perform(job);
+    } catch (error) {
+      const rv = rvOf(error);
+      if (error instanceof NotLoggedIn) return { kind: 'log-in', threadId };
+      if (error instanceof TokenAbsent) return { kind: 'absent', message: error.message };
+      if (error instanceof HsmError) return { kind: 'refused', code: error.code, message: error.message };
+      if (rv === null) return { kind: 'failed', message: (error as Error).message };
+      const word = (error as Error).message;
+      if (rv === pkcs11.CKR_USER_NOT_LOGGED_IN) return { kind: 'log-in', threadId };
+      if (rv === pkcs11.CKR_SESSION_COUNT)
+        return { kind: 'no-session', message: `other programs have all sessions of the token (${word})` };
+      if (NOT_SUPPORTED.includes(rv))
+        return { kind: 'refused', code: 'not-supported', message: `the module cannot do this: ${word}` };
+      if (WRONG_KEY.includes(rv))
+        return { kind: 'refused', code: 'wrong-key-type', message: `the key cannot do this: ${word}` };
+      // NSS says CKR_HOST_MEMORY of a key whose login has ended.
+      const lacksLogin = job.operation !== 'logIn' && job.operation !== 'look' && isSurelyPublic();
+      forget();
+      if (attempt === 1 && LOST.includes(rv)) continue;
+      if (lacksLogin && !AWAY.includes(rv)) return { kind: 'log-in', threadId };
+      return AWAY.includes(rv)
+        ? { kind: 'absent', message: `the token does not answer: ${word}` }
+        : { kind: 'failed', message: MEANINGS[rv] ? `${MEANINGS[rv]} (${word})` : word };
+    }
+  }
+}
+
+parentPort?.on('message', (job: ThreadJob) => {
+  parentPort?.postMessage(answerTo(job));
+});

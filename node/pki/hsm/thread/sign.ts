@@ -1,0 +1,62 @@
+/** Signatures by keys in the token. The digest is made here: a large mail does not go through the module. */
+import { createHash } from 'node:crypto';
+import pkcs11, { type Handle, type Mechanism } from 'pkcs11js';
+import { encodeDer, integer, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { DIGEST_INFO } from '#node/formats/crypto/digest-info.ts';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import type { HashName, SignatureScheme } from '#node/pki/keys/port.ts';
+import { HASH_PARAMETERS } from './hash-parameters.ts';
+import { privateKeyOf } from './key-pairs.ts';
+import { CKM_EDDSA } from './newer-constants.ts';
+import { CURVES } from './public-key.ts';
+import type { PrivateKey, TokenSession } from './token-session.ts';
+
+const SIGNATURE_BYTES_MAX = 1024;
+
+export function sign(
+  session: TokenSession,
+  { uri, scheme, tbs }: { uri: string; scheme: SignatureScheme; tbs: Uint8Array },
+): Buffer {
+  const key = privateKeyOf(session, uri, scheme.scheme.startsWith('rsa') ? 'rsa' : 'curve');
+  const digest = (hash: HashName): Buffer => createHash(hash).update(tbs).digest();
+  const by = (mechanism: Mechanism, data: Buffer): Buffer => signature(session, key.handle, mechanism, data);
+  switch (scheme.scheme) {
+    case 'rsa-pkcs1':
+      return by(
+        { mechanism: pkcs11.CKM_RSA_PKCS },
+        Buffer.concat([DIGEST_INFO[scheme.hash], digest(scheme.hash)]),
+      );
+    case 'rsa-pss': {
+      const parameter = {
+        type: pkcs11.CK_PARAMS_RSA_PSS,
+        ...HASH_PARAMETERS[scheme.hash],
+        saltLen: scheme.saltBytes,
+      };
+      return by({ mechanism: pkcs11.CKM_RSA_PKCS_PSS, parameter }, digest(scheme.hash));
+    }
+    case 'ecdsa':
+      return ecdsa(by({ mechanism: pkcs11.CKM_ECDSA }, leftmost(digest(scheme.hash), key)));
+    case 'ed25519':
+      return by({ mechanism: CKM_EDDSA }, Buffer.from(tbs));
+    case 'ml-dsa':
+      throw new HsmError('not-supported', 'ML-DSA is not done by tokens');
+  }
+}
+
+function signature({ p11, handle }: TokenSession, key: Handle, mechanism: Mechanism, data: Buffer): Buffer {
+  p11.C_SignInit(handle, mechanism, key);
+  return Buffer.from(p11.C_Sign(handle, data, Buffer.alloc(SIGNATURE_BYTES_MAX)));
+}
+
+/** Some modules refuse a digest that is longer than the key, instead of taking its first bits (FIPS 186-5 §6.4.1). */
+function leftmost(digest: Buffer, key: PrivateKey): Buffer {
+  const curve = Object.values(CURVES).find(({ parameters }) => parameters.equals(key.numbers));
+  return digest.subarray(0, curve?.bytes);
+}
+
+/** PKCS#11 has r and s side by side, CMS and X.509 an Ecdsa-Sig-Value (RFC 3279 §2.2.3). */
+function ecdsa(rs: Buffer): Buffer {
+  const unsigned = (half: Buffer): bigint => BigInt(`0x${half.toString('hex')}`);
+  const bytes = rs.length / 2;
+  return encodeDer(sequence(integer(unsigned(rs.subarray(0, bytes))), integer(unsigned(rs.subarray(bytes)))));
+}

@@ -1,0 +1,200 @@
+/**
+ * One session with the token, and what is known by it. Calls block the thread that they are made in, and no other.
+ *
+ * Objects are found by class, `CKA_ID` and label. A handle is kept as long as the session: when the token forgets it, the session is
+ * opened anew (session-thread.ts).
+ */
+import pkcs11, { type Handle, type PKCS11, type Template } from 'pkcs11js';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import {
+  CKS_RO_PUBLIC_SESSION,
+  CKS_RO_USER_FUNCTIONS,
+  CKS_RW_PUBLIC_SESSION,
+  CKS_RW_USER_FUNCTIONS,
+} from './newer-constants.ts';
+
+export interface TokenChoice {
+  readonly module: string;
+  /** Its label or its serial number. */
+  readonly token: string;
+}
+
+export interface TokenFacts {
+  readonly label: string;
+  readonly serial: string;
+  readonly manufacturer: string;
+  readonly model: string;
+  readonly firmware: string;
+  /** CKF_… */
+  readonly flags: number;
+}
+
+/** There is no such token at the moment. */
+export class TokenAbsent extends Error {}
+
+/** The library cannot be loaded, or does not start. */
+export class ModuleUnfit extends Error {}
+
+export interface PrivateKey {
+  readonly handle: Handle;
+  readonly kind: 'rsa' | 'curve';
+  /** The modulus of an RSA key, `CKA_EC_PARAMS` of one on a curve. */
+  readonly numbers: Buffer;
+}
+
+export interface TokenSession {
+  readonly p11: PKCS11;
+  readonly handle: Handle;
+  readonly slot: Handle;
+  readonly token: TokenFacts;
+  /** By what they were looked for. */
+  readonly found: Map<string, Handle>;
+  /** By their URIs. */
+  readonly privateKeys: Map<string, PrivateKey>;
+  /** Flags of mechanisms that were asked for. */
+  readonly mechanisms: Map<number, number>;
+}
+
+const OBJECTS_MAX = 1000;
+
+/** Loads the module into this process, or finds it there. Threads share it. */
+export function loadModule(path: string): PKCS11 {
+  const p11 = new pkcs11.PKCS11();
+  try {
+    p11.load(path);
+  } catch (error) {
+    throw new ModuleUnfit(`hsm.module cannot be loaded as a PKCS#11 library (${(error as Error).message})`);
+  }
+  return p11;
+}
+
+export function openSession(p11: PKCS11, choice: TokenChoice): TokenSession {
+  initialize(p11);
+  const { slot, token } = findToken(p11, choice);
+  const handle = openOn(p11, slot);
+  return { p11, handle, slot, token, found: new Map(), privateKeys: new Map(), mechanisms: new Map() };
+}
+
+/** A token that is write-protected still signs and decrypts. */
+function openOn(p11: PKCS11, slot: Handle): Handle {
+  try {
+    return p11.C_OpenSession(slot, pkcs11.CKF_SERIAL_SESSION | pkcs11.CKF_RW_SESSION);
+  } catch (error) {
+    if (rvOf(error) !== pkcs11.CKR_TOKEN_WRITE_PROTECTED) throw error;
+    return p11.C_OpenSession(slot, pkcs11.CKF_SERIAL_SESSION);
+  }
+}
+
+function initialize(p11: PKCS11): void {
+  try {
+    p11.C_Initialize({ flags: pkcs11.CKF_OS_LOCKING_OK }); // Several threads use it.
+  } catch (error) {
+    if (rvOf(error) === pkcs11.CKR_ARGUMENTS_BAD)
+      throw new ModuleUnfit(
+        'the library does not start (CKR_ARGUMENTS_BAD): its own settings are missing, or it wants parameters, as NSS does, and Sealgate gives none',
+      );
+    if (rvOf(error) !== pkcs11.CKR_CRYPTOKI_ALREADY_INITIALIZED) throw error;
+  }
+}
+
+/** `ü` is one character or two, as the keyboard has it. */
+const asCompared = (text: string): string => text.normalize('NFC');
+
+function findToken(p11: PKCS11, { token }: TokenChoice): { slot: Handle; token: TokenFacts } {
+  const wanted = asCompared(token.trimEnd());
+  const all = p11.C_GetSlotList(true).flatMap((slot) => {
+    const token = factsOf(p11, slot);
+    return token === null ? [] : [{ slot, token }];
+  });
+  const named = all.filter(({ token }) => [token.label, token.serial].includes(wanted));
+  const [first, second] = named;
+  if (!first) {
+    const labels = all.map(({ token }) => `"${token.label}"`).join(', ') || 'none';
+    throw new TokenAbsent(
+      `the module has no token with the label or serial number "${wanted}"; it has ${labels}`,
+    );
+  }
+  if (second) {
+    const serials = named.map(({ token }) => token.serial).join(', ');
+    throw new TokenAbsent(
+      `two tokens are called "${wanted}": name the one by its serial number (${serials})`,
+    );
+  }
+  return first;
+}
+
+/** Null for one that goes away at this moment, or that nobody has initialised. */
+function factsOf(p11: PKCS11, slot: Handle): TokenFacts | null {
+  try {
+    const info = p11.C_GetTokenInfo(slot);
+    if ((info.flags & pkcs11.CKF_TOKEN_INITIALIZED) === 0) return null;
+    const text = (padded: string): string => asCompared(padded.replace(/[\0 ]+$/, ''));
+    return {
+      label: text(info.label),
+      serial: text(info.serialNumber),
+      manufacturer: text(info.manufacturerID),
+      model: text(info.model),
+      firmware: `${info.firmwareVersion.major}.${info.firmwareVersion.minor}`,
+      flags: info.flags,
+    };
+  } catch (error) {
+    if (rvOf(error) === null) throw error;
+    return null;
+  }
+}
+
+/** CKR_… of an error of the module; null for any other. */
+export const rvOf = (error: unknown): number | null =>
+  error instanceof pkcs11.Pkcs11Error ? error.code : null;
+
+const PUBLIC: readonly number[] = [CKS_RO_PUBLIC_SESSION, CKS_RW_PUBLIC_SESSION];
+const LOGGED_IN = [CKS_RO_USER_FUNCTIONS, CKS_RW_USER_FUNCTIONS];
+
+export const isLoggedIn = ({ p11, handle }: TokenSession): boolean =>
+  LOGGED_IN.includes(p11.C_GetSessionInfo(handle).state);
+
+/** Not the opposite of `isLoggedIn`: the security officer is neither. */
+export const isPublic = ({ p11, handle }: TokenSession): boolean =>
+  PUBLIC.includes(p11.C_GetSessionInfo(handle).state);
+
+/** Nobody has logged in, and a token shows its private objects to nobody else: it seems empty. */
+export class NotLoggedIn extends Error {}
+
+export function findObjects(session: TokenSession, template: Template): Handle[] {
+  const { p11, handle } = session;
+  const wasPublic = isPublic(session); // Another thread may log in during the search.
+  p11.C_FindObjectsInit(handle, template);
+  let found: Handle[];
+  try {
+    found = p11.C_FindObjects(handle, OBJECTS_MAX);
+  } finally {
+    p11.C_FindObjectsFinal(handle);
+  }
+  if (found.length > 0) return found;
+  // SoftHSM without its folder finds nothing and tells no error, also when the folder is back: until the module is loaded anew.
+  if (factsOf(p11, session.slot) === null) throw new TokenAbsent('the token does not answer');
+  if (wasPublic || isPublic(session)) throw new NotLoggedIn();
+  return found;
+}
+
+/** The first one; `what` names it in `no-such-key`. */
+export function findObject(session: TokenSession, template: Template, what: string): Handle {
+  const key = template
+    .map(({ type, value }) => `${type}=${Buffer.from(String(value)).toString('hex')}`)
+    .join();
+  const known = session.found.get(key);
+  if (known) return known;
+  const [object] = findObjects(session, template);
+  if (!object) throw new HsmError('no-such-key', `the token has no ${what}`);
+  session.found.set(key, object);
+  return object;
+}
+
+export function attributesOf(
+  { p11, handle }: TokenSession,
+  object: Handle,
+  types: readonly number[],
+): Buffer[] {
+  const template = types.map((type) => ({ type }));
+  return p11.C_GetAttributeValue(handle, object, template).map(({ value }) => value);
+}

@@ -1,0 +1,90 @@
+/**
+ * The security officer's part: a wrapping key of another gateway is put on the token and marked as trusted (CKA_TRUSTED), or
+ * taken off it again.
+ *
+ * The token lets nobody else do that. It runs in the process of the command: the PIN of the security officer is never with the
+ * gateway, and a token has one kind of user in a process at a time.
+ */
+import pkcs11 from 'pkcs11js';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
+import { publicKeyOf, rsaNumbers, thumbprint } from './public-key.ts';
+import { trustedObjects } from './sealing-keys.ts';
+import { syncSoftHsm } from './softhsm-files.ts';
+import {
+  findObjects,
+  loadModule,
+  ModuleUnfit,
+  openSession,
+  rvOf,
+  TokenAbsent,
+  type TokenChoice,
+  type TokenSession,
+} from './token-session.ts';
+
+const LABEL = 'Sealgate trusted key';
+
+/** Rejects with `unavailable` for a wrong PIN, which is tried once. False: it was trusted already. */
+export function trustKey(choice: TokenChoice, soPin: string, spki: Uint8Array): boolean {
+  const { modulus, exponent } = rsaNumbers(spki);
+  const id = thumbprint(spki);
+  return asOfficer(choice, soPin, (session) => {
+    const { p11, handle } = session;
+    const known = [
+      { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_PUBLIC_KEY },
+      { type: pkcs11.CKA_ID, value: id },
+    ];
+    const trusted = { type: pkcs11.CKA_TRUSTED, value: true };
+    if (findObjects(session, [...known, trusted]).length > 0) return false;
+    p11.C_CreateObject(handle, [
+      ...known,
+      trusted,
+      { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_RSA },
+      { type: pkcs11.CKA_LABEL, value: LABEL },
+      { type: pkcs11.CKA_TOKEN, value: true },
+      { type: pkcs11.CKA_PRIVATE, value: false },
+      { type: pkcs11.CKA_WRAP, value: true },
+      { type: pkcs11.CKA_ENCRYPT, value: false },
+      { type: pkcs11.CKA_VERIFY, value: false },
+      { type: pkcs11.CKA_MODULUS, value: modulus },
+      { type: pkcs11.CKA_PUBLIC_EXPONENT, value: exponent },
+    ]);
+    return true;
+  });
+}
+
+/** `sha256`: as `keyFingerprint` writes it. Rejects as `trustKey` does. False: it was not trusted. */
+export function distrustKey(choice: TokenChoice, soPin: string, sha256: string): boolean {
+  return asOfficer(choice, soPin, (session) => {
+    const named = trustedObjects(session).filter(
+      (one) => keyFingerprint(publicKeyOf(session, one)) === sha256,
+    );
+    for (const object of named) session.p11.C_DestroyObject(session.handle, object);
+    return named.length > 0;
+  });
+}
+
+function asOfficer<T>(choice: TokenChoice, soPin: string, act: (session: TokenSession) => T): T {
+  try {
+    const session = openSession(loadModule(choice.module), choice);
+    const { p11, handle } = session;
+    p11.C_Login(handle, pkcs11.CKU_SO, soPin);
+    try {
+      return act(session);
+    } finally {
+      p11.C_Logout(handle);
+      p11.C_Finalize();
+      syncSoftHsm(session.token);
+    }
+  } catch (error) {
+    if (error instanceof TokenAbsent || error instanceof ModuleUnfit)
+      throw new HsmError('unavailable', error.message);
+    if (rvOf(error) === null) throw error;
+    const word = (error as Error).message;
+    const isPin = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_LOCKED, pkcs11.CKR_PIN_LEN_RANGE].includes(
+      rvOf(error)!,
+    );
+    const what = isPin ? 'the PIN of the security officer' : 'this';
+    throw new HsmError('unavailable', `the token has refused ${what}: ${word}`);
+  }
+}

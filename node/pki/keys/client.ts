@@ -1,0 +1,77 @@
+/**
+ * KeysPort for the other processes of this gateway, over the socket of the `keys` process.
+ *
+ * A call that breaks because that process restarts is made again, for RESTART_WAIT_MS at most; then it rejects with
+ * `unavailable`. Making a call twice is harmless: a key that was made and never recorded is forgotten.
+ */
+import type { Layout } from '#node/platform/config/layout.ts';
+import { type LastingCaller, lastingCaller } from '#node/platform/ipc/lasting-caller.ts';
+import { KeysError } from './keys-error.ts';
+import type { KeysPort } from './port.ts';
+
+const RESTART_WAIT_MS = 15_000; // The supervisor's first back-offs and the start of the process fit into it.
+
+export interface KeysClient extends KeysPort {
+  close(): void;
+}
+
+/** Calls over one of the sockets of the `keys` process, repeated while it restarts. */
+export const keysCaller = <Method extends string>(
+  socketPath: string,
+  restartWaitMs: number = RESTART_WAIT_MS,
+): LastingCaller<Method> =>
+  lastingCaller(
+    socketPath,
+    restartWaitMs,
+    (problem) => new KeysError('unavailable', `the keys process does not answer: ${problem}`),
+  );
+
+export function keysClient(layout: Layout, restartWaitMs: number = RESTART_WAIT_MS): KeysClient {
+  const { call, close } = keysCaller<keyof KeysPort>(layout.keysSocket, restartWaitMs);
+  return {
+    generate: (request) => call('generate', request),
+    generateInHsm: (request) => call('generateInHsm', request),
+    proveHandle: (request) => call('proveHandle', request),
+    residentUse: (request) => call('residentUse', request),
+    generateOpenPgp: (request) => call('generateOpenPgp', request),
+    importPrivateKey: (request) => call('importPrivateKey', request),
+    importOpenPgp: (request) => call('importOpenPgp', request),
+    listPkcs12: (request) => call('listPkcs12', request),
+    importPkcs12: (request) => call('importPkcs12', request),
+    exportPkcs12: (request) => call('exportPkcs12', request),
+    exportOpenPgp: (request) => call('exportOpenPgp', request),
+    extendOpenPgp: (request) => call('extendOpenPgp', request),
+    lendKey: (request) => call('lendKey', request),
+    eraseDataKey: (request) => call('eraseDataKey', request),
+    pdfMailboxName: (request) => call('pdfMailboxName', request),
+    eraseAuthorityKeys: (request) => call('eraseAuthorityKeys', request),
+    sign: (request) => call('sign', request),
+    unwrapRsa: (request) => call('unwrapRsa', request),
+    deriveSharedSecret: (request) => call('deriveSharedSecret', request),
+    decapsulate: (request) => call('decapsulate', request),
+    openPgpSessionKey: (request) => call('openPgpSessionKey', request),
+    openPgpSign: (request) => call('openPgpSign', request),
+    openSealedKey: (request) => call('openSealedKey', request),
+    sealedKeySecret: (request) => call('sealedKeySecret', request),
+    mac: (request) => call('mac', request),
+    nodeKey: (request) => call('nodeKey', request),
+    giveClusterKey: (request) => call('giveClusterKey', request),
+    nodeAuthorityKey: (request) => call('nodeAuthorityKey', request),
+    signAsNodeAuthority: (request) => call('signAsNodeAuthority', request),
+    replaceClusterKey: (request) => call('replaceClusterKey', request),
+    refreshSecrets: (request) => call('refreshSecrets', request),
+    keyHomeProblem: (request) => call('keyHomeProblem', request),
+    replacementProgress: (request) => call('replacementProgress', request),
+    makePdfPassword: (request) => call('makePdfPassword', request),
+    sealPdfPassword: (request) => call('sealPdfPassword', request),
+    checkPdfPassword: (request) => call('checkPdfPassword', request),
+    showPdfPassword: (request) => call('showPdfPassword', request),
+    openWebmailAccount: (request) => call('openWebmailAccount', request),
+    resetWebmailPassword: (request) => call('resetWebmailPassword', request),
+    showWebmailPassword: (request) => call('showWebmailPassword', request),
+    sealToken: (request) => call('sealToken', request),
+    openToken: (request) => call('openToken', request),
+    signOrder: (request) => call('signOrder', request),
+    close,
+  };
+}

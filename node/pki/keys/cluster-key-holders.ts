@@ -1,0 +1,24 @@
+/** Which gateways may know the cluster key, and what each is given it by. */
+
+import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
+import type { KeyHomeState } from '#domain/cluster/key-home.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { ClusterKeyHolder } from './cluster-key-port.ts';
+
+export const tokenKeyOf = ({ tokens }: KeyHomeState, node: string): Uint8Array | undefined => {
+  const told = tokens.find((one) => one.node === node);
+  return told && fromBase64Url(told.wrappingKey);
+};
+
+/** All members but the witness, which reads no mail. */
+export const clusterKeyHolders = (
+  members: readonly Pick<ClusterMemberState, 'node' | 'nodeKey' | 'role'>[],
+  home: KeyHomeState,
+): ClusterKeyHolder[] =>
+  members
+    .filter(({ role }) => role !== 'witness')
+    .map(({ node, nodeKey }) => ({
+      node,
+      nodeKey: fromBase64Url(nodeKey),
+      tokenKey: tokenKeyOf(home, node),
+    }));

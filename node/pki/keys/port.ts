@@ -1,0 +1,248 @@
+/**
+ * What other processes may ask of the `keys` process: operations with private keys, never a private key.
+ *
+ * A key is named by `keyId`: the caller chooses it at random and names it in the place of its first event, the stream
+ * `key/<keyId>`. Every method rejects with an Error whose `code` is one of
+ * `no-such-key`, `wrong-key-type`, `wrong-password`, `malformed`, `unavailable`, `key-stays`.
+ * A failed decryption is not an error: it yields random bytes of the expected length (implicit rejection).
+ * Whether a key is sealed in the log or lives in a hardware security module shows in `unavailable` and in its export alone: such a
+ * key is never given out (`key-stays`).
+ */
+import type { BoxSecret } from '#node/storage/spool/sealed-box.ts';
+import type { ClusterKeyPort } from './cluster-key-port.ts';
+import type { PasswordsPort } from './passwords-port.ts';
+import type { SealedSecret, SecretPlace } from './secret-shapes.ts';
+
+/** Algorithms of keys that Sealgate generates; imported keys may be of other sizes. */
+export type KeyAlgorithm =
+  | { readonly type: 'rsa'; readonly bits: 2048 | 3072 | 4096 }
+  | { readonly type: 'ec'; readonly curve: 'P-256' | 'P-384' | 'P-521' }
+  | { readonly type: 'ed25519' }
+  | { readonly type: 'x25519' }
+  | { readonly type: 'ml-kem-768' | 'ml-kem-1024' | 'ml-dsa-65' | 'ml-dsa-87' };
+
+export type HashName = 'sha1' | 'sha224' | 'sha256' | 'sha384' | 'sha512';
+
+export type SignatureScheme =
+  | { readonly scheme: 'rsa-pkcs1'; readonly hash: HashName }
+  | { readonly scheme: 'rsa-pss'; readonly hash: HashName; readonly saltBytes: number }
+  | { readonly scheme: 'ecdsa'; readonly hash: HashName } // DER-encoded (r, s)
+  | { readonly scheme: 'ed25519' }
+  | { readonly scheme: 'ml-dsa'; readonly set: 44 | 65 | 87 }; // Pure, with an empty context (RFC 9882 §3.1)
+
+/** Signs with one key; a software key, or one in an HSM, the caller cannot tell. `tbs` is the message, not its digest. */
+export type Signer = (scheme: SignatureScheme, tbs: Uint8Array) => Promise<Uint8Array>;
+
+export type KeyTransport =
+  | { readonly scheme: 'rsa-pkcs1' }
+  | {
+      readonly scheme: 'rsa-oaep';
+      readonly hash: HashName;
+      readonly mgfHash: HashName;
+      readonly label?: Uint8Array;
+    };
+
+export interface GeneratedKey {
+  readonly keyId: string;
+  /** SubjectPublicKeyInfo, DER. */
+  readonly publicKey: Uint8Array;
+  readonly secret: SealedSecret;
+}
+
+/** What the key record of a new key holds. */
+export interface MadeInHsm {
+  readonly keyId: string;
+  /** SubjectPublicKeyInfo, DER. */
+  readonly publicKey: Uint8Array;
+  /** The gateway that reaches it, and by which PKCS#11 URI. */
+  readonly gateway: string;
+  readonly uri: string;
+}
+
+export type HandleProof =
+  /** By this PKCS#11 URI it has made a signature that fits the recorded public key. */
+  | { readonly kind: 'proved'; readonly uri: string }
+  /** There is no module, or it has no key of that name, or another one. */
+  | { readonly kind: 'lacking' }
+  /** It has a key of that name, and does not sign with it. It may open mail all the same. */
+  | { readonly kind: 'unproved' };
+
+interface CountedOperations {
+  readonly operations: number;
+  readonly failed: number;
+}
+
+/** Operations with keys in hardware security modules since this process began. */
+export interface ResidentUse {
+  /** Of this gateway, that others were asked for. */
+  readonly forwarded: CountedOperations;
+  /** What other gateways asked of this one. */
+  readonly asked: readonly (CountedOperations & { readonly gateway: string })[];
+}
+
+/** An OpenPGP key as generated or imported: the public part armoured-free, and one sealed secret for all its packets. */
+export interface GeneratedOpenPgpKey {
+  readonly keyId: string;
+  /** Binary transferable public key. */
+  readonly publicKey: Uint8Array;
+  /** Hex, lower case, primary key. */
+  readonly fingerprint: string;
+  /** Of the primary key and the subkeys whose secret is there: a smartcard or an offline primary key leaves some out. */
+  readonly secretParts: readonly string[];
+  readonly secret: SealedSecret;
+}
+
+export interface OpenPgpSessionKey {
+  /** openpgp.js's name of the cipher; null when the encrypted data packet itself names it (SEIPDv2). */
+  readonly algorithm: string | null;
+  readonly key: Uint8Array;
+}
+
+/** The cluster's own authorities: of gateways among each other, of the engine's members, of the engine's clients. */
+export type NodeAuthorityName = 'gateway' | 'peer' | 'client';
+
+/** What a PKCS#12 file holds, without its secrets. */
+export interface Pkcs12Listing {
+  /** In the order that `keyIndex` counts. */
+  readonly keys: readonly {
+    /** For people only; empty when the file names none. */
+    readonly friendlyName: string;
+    /** DER; null when the file has none for this key. */
+    readonly certificate: Uint8Array | null;
+    /** SubjectPublicKeyInfo, DER; null for a key that cannot be used here. */
+    readonly publicKey: Uint8Array | null;
+    /** Why it cannot be used. */
+    readonly problem: string | null;
+  }[];
+  /** DER, all of the file. */
+  readonly certificates: readonly Uint8Array[];
+}
+
+export interface KeysPort extends ClusterKeyPort, PasswordsPort {
+  /** Makes a key pair; it is usable at once, and for good when the event that carries `secret` is in the log. */
+  generate(request: { algorithm: KeyAlgorithm; subject: string; place: SecretPlace }): Promise<GeneratedKey>;
+  /** The same in a hardware security module, where it stays. `wrong-key-type`: the module cannot make such a key. */
+  generateInHsm(request: { algorithm: KeyAlgorithm; place: SecretPlace }): Promise<MadeInHsm>;
+  /** Whether this gateway's module has a key that lives in modules. `unavailable` while the module is away. */
+  proveHandle(request: { keyId: string }): Promise<HandleProof>;
+  residentUse(request: Record<never, never>): Promise<ResidentUse>;
+  generateOpenPgp(request: {
+    userId: { name: string; address?: string };
+    algorithm: 'curve25519' | 'rsa3072' | 'rsa4096';
+    /** Without a subkey to encrypt to. */
+    certifiesOnly?: boolean;
+    subject: string;
+    place: SecretPlace;
+    /** 0 = never ends. */
+    expiresInSeconds: number;
+  }): Promise<GeneratedOpenPgpKey>;
+  /**
+   * Seals an imported private key: DER, or PEM as OpenSSL writes it, which a password may protect. Checks that it is a key
+   * at all.
+   */
+  importPrivateKey(request: {
+    pkcs8: Uint8Array;
+    password?: string;
+    subject: string;
+    place: SecretPlace;
+  }): Promise<GeneratedKey>;
+  importOpenPgp(request: {
+    /** Transferable secret key, binary or armoured. */
+    secretKey: Uint8Array;
+    passphrase: string;
+    subject: string;
+    place: SecretPlace;
+  }): Promise<GeneratedOpenPgpKey>;
+  /**
+   * An OpenPGP key with one more subkey to encrypt to, for partners the same key: all its secrets are sealed anew, once for
+   * each of `destinations`. `no-such-key` when the secret of the primary key is not here.
+   */
+  extendOpenPgp(request: {
+    keyId: string;
+    destinations: readonly { readonly subject: string; readonly place: SecretPlace }[];
+  }): Promise<{
+    /** Packets to append to the public key: the subkey, and the signature that binds it. */
+    readonly subkey: Uint8Array;
+    readonly secrets: readonly SealedSecret[];
+  }>;
+  /** `wrong-password` as below. */
+  listPkcs12(request: { p12: Uint8Array; password: string }): Promise<Pkcs12Listing>;
+  /**
+   * `code: wrong-password` when `p12` cannot be opened; certificates are DER, the key's own first where the file has it.
+   * A file may hold several keys (`keyCount`): one for each call, `keyIndex` from 0.
+   */
+  importPkcs12(request: {
+    p12: Uint8Array;
+    password: string;
+    keyIndex?: number;
+    subject: string;
+    place: SecretPlace;
+  }): Promise<GeneratedKey & { certificates: Uint8Array[]; keyCount: number }>;
+  /** PKCS#12 under a password (AES-256, PBKDF2); for the operator's export. */
+  exportPkcs12(request: {
+    /** Each with its certificates, the present one first; DER. */
+    keys: readonly { keyId: string; certificates: readonly Uint8Array[]; friendlyName: string }[];
+    authorities: readonly Uint8Array[];
+    password: string;
+  }): Promise<Uint8Array>;
+  /** Transferable secret key, binary, locked with the passphrase; for the operator's export. `publicKey`: as it is now. */
+  exportOpenPgp(request: { keyId: string; publicKey: Uint8Array; passphrase: string }): Promise<Uint8Array>;
+  /**
+   * Puts a key that was erased here back into the memory of this process, for `forMs` at most: the one in `p12` that the log
+   * knows as `keyId`. Errors: `wrong-password`; `malformed` when the file does not hold it.
+   */
+  lendKey(request: { keyId: string; p12: Uint8Array; password: string; forMs: number }): Promise<void>;
+  /** Erases the private keys of an authority for good, on all gateways. Elsewhere they may be in memory for ten minutes. */
+  eraseAuthorityKeys(request: { authorityId: string; keyId: string }): Promise<void>;
+  /** Erases the data key of a person or partner for good, on all gateways, and with it all that it seals; forgets `keyIds`. */
+  eraseDataKey(request: { subject: string; keyIds: readonly string[] }): Promise<void>;
+  sign(request: { keyId: string; scheme: SignatureScheme; tbs: Uint8Array }): Promise<Uint8Array>;
+  /** RSA key transport; always `lengthBytes` octets, random when the padding was wrong. */
+  unwrapRsa(request: {
+    keyId: string;
+    transport: KeyTransport;
+    ciphertext: Uint8Array;
+    lengthBytes: number;
+  }): Promise<Uint8Array>;
+  /** ECDH / X25519 raw shared secret with the peer's SubjectPublicKeyInfo. */
+  deriveSharedSecret(request: { keyId: string; peerPublicKey: Uint8Array }): Promise<Uint8Array>;
+  /** ML-KEM: the shared secret in this ciphertext; another one, always the same, when it was not made for this key. */
+  decapsulate(request: { keyId: string; ciphertext: Uint8Array }): Promise<Uint8Array>;
+  /**
+   * Decrypts the session key of an OpenPGP message whose PKESK packets are given; null when none is addressed to this
+   * key. A PKESK that is addressed to it by name and does not decrypt yields a random session key.
+   */
+  openPgpSessionKey(request: {
+    keyId: string;
+    /** The PKESK packets in front of the message, as they stand. */
+    pkesk: Uint8Array;
+  }): Promise<OpenPgpSessionKey | null>;
+  /**
+   * The signature value of an OpenPGP signature packet (RFC 9580 §5.2.3), in its wire form: MPIs, or native octets for
+   * Ed25519 and Ed448. The packet around it is built by the caller, who knows the public key.
+   */
+  openPgpSign(request: {
+    keyId: string;
+    /** Of the key or subkey that signs; hex, lower case. */
+    fingerprint: string;
+    hash: HashName;
+    /** What is hashed: salt, data, signature fields and trailer (§5.2.4); or, when `prehashed`, its digest. */
+    input: Uint8Array;
+    /** Spares large data the way through the socket. Not for ECDSA: `wrong-key-type`. */
+    prehashed: boolean;
+  }): Promise<Uint8Array>;
+  /** The public half that `receive` seals spooled mails to, and opening one mail's key (sealed-file.ts). */
+  openSealedKey(request: { box: Uint8Array }): Promise<Uint8Array>;
+  /** Opens this box, and all others that its maker has sealed within the same second (sealed-box.ts). */
+  sealedKeySecret(request: { box: Uint8Array }): Promise<BoxSecret>;
+  /** MAC for our status header, HMAC-SHA-256 under a key of the cluster. */
+  mac(request: { purpose: 'status-header'; data: Uint8Array }): Promise<Uint8Array>;
+  /** SubjectPublicKeyInfo of an authority of the cluster; its key is made when it is first asked for. */
+  nodeAuthorityKey(request: { authority: NodeAuthorityName; series: number }): Promise<Uint8Array>;
+  signAsNodeAuthority(request: {
+    authority: NodeAuthorityName;
+    series: number;
+    scheme: SignatureScheme;
+    tbs: Uint8Array;
+  }): Promise<Uint8Array>;
+}

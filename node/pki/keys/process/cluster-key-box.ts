@@ -1,0 +1,114 @@
+/**
+ * The box in which a gateway gets the cluster keys, sealed to its node key, the wrapping key first. Inside:
+ *
+ *   32 octets                       one key, as the first versions made it
+ *   2 | u8 count | count × 32       octets only: every version reads this
+ *   3 | u8 count | each: 1 | 32 octets, or 2 | id (16) | u16 length | the key, wrapped for the gateway's token
+ */
+import type { KeyObject } from 'node:crypto';
+import type { ClusterKeyHolder } from '#node/pki/keys/cluster-key-port.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import { openWithPrivateKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { TOKEN_KEY_ID_BYTES, type TokenKey, type TokenKeys } from './token-keys.ts';
+import { CLUSTER_KEY_BYTES, OctetKey } from './wrapping.ts';
+
+const OCTETS_ONLY = 2;
+const MIXED = 3;
+const ENTRY = { octets: 1, token: 2 } as const;
+export const CLUSTER_KEYS_MAX = 16; // Values are wrapped anew with each replacement; older keys open what a slow gateway wrapped.
+
+export type SomeClusterKey = OctetKey | TokenKey;
+
+/** `giver`: the gateway that does it. */
+export async function sealClusterKeys(
+  holder: ClusterKeyHolder,
+  keys: readonly SomeClusterKey[],
+  giver: string,
+): Promise<Buffer> {
+  if (keys.length === 0 || keys.length > CLUSTER_KEYS_MAX)
+    throw new RangeError(`${keys.length} cluster keys`);
+  const plain = keys.every((key) => key instanceof OctetKey);
+  const parts: Uint8Array[] = [Buffer.from([plain ? OCTETS_ONLY : MIXED, keys.length])];
+  for (const key of keys) {
+    if (key instanceof OctetKey) parts.push(...(plain ? [] : [Buffer.from([ENTRY.octets])]), key.octets);
+    else parts.push(await tokenEntry(holder, key, giver));
+  }
+  const inside = Buffer.concat(parts);
+  const box = sealToPublicKey(holder.nodeKey, inside);
+  inside.fill(0);
+  return box;
+}
+
+async function tokenEntry(
+  { node, tokenKey }: ClusterKeyHolder,
+  key: TokenKey,
+  giver: string,
+): Promise<Buffer> {
+  if (!tokenKey) throw new KeysError('unavailable', `${node} has no security module for the cluster key`);
+  const wrapped = await key.wrappedFor(tokenKey, node === giver);
+  const length = Buffer.alloc(2);
+  length.writeUInt16BE(wrapped.length);
+  return Buffer.concat([Buffer.from([ENTRY.token]), Buffer.from(key.id, 'hex'), length, wrapped]);
+}
+
+/** `node`: whose box it is, for messages. `tokens`: null where the settings name no security module. */
+export function openClusterKeys(
+  node: string,
+  nodeKey: KeyObject,
+  tokens: TokenKeys | null,
+  sealed: Uint8Array,
+): SomeClusterKey[] {
+  let inside: Buffer;
+  try {
+    inside = openWithPrivateKey(nodeKey, sealed);
+  } catch {
+    throw new KeysError('unavailable', `the cluster key of ${node} is not sealed to this gateway's node key`);
+  }
+  if (inside.length === CLUSTER_KEY_BYTES) return [new OctetKey(inside)];
+  const [form, count = 0] = inside;
+  const reader = new BoxReader(node, inside.subarray(2));
+  const keys = Array.from({ length: count }, () => {
+    if (form === OCTETS_ONLY) return new OctetKey(reader.take(CLUSTER_KEY_BYTES));
+    if (form === MIXED) return readEntry(reader, node, tokens);
+    return reader.fail();
+  });
+  return keys.length > 0 && reader.isAtEnd ? keys : reader.fail();
+}
+
+function readEntry(reader: BoxReader, node: string, tokens: TokenKeys | null): SomeClusterKey {
+  const [kind] = reader.take(1);
+  if (kind === ENTRY.octets) return new OctetKey(reader.take(CLUSTER_KEY_BYTES));
+  if (kind !== ENTRY.token) return reader.fail();
+  const id = reader.take(TOKEN_KEY_ID_BYTES).toString('hex');
+  const wrapped = reader.take(reader.take(2).readUInt16BE());
+  if (tokens) return tokens.key(id, wrapped);
+  throw new KeysError(
+    'unavailable',
+    `the cluster key lives in a security module, and the settings of ${node} name none (hsm in sealgate.yaml)`,
+  );
+}
+
+class BoxReader {
+  readonly #node: string;
+  #left: Buffer;
+
+  constructor(node: string, octets: Buffer) {
+    this.#node = node;
+    this.#left = octets;
+  }
+
+  get isAtEnd(): boolean {
+    return this.#left.length === 0;
+  }
+
+  take(length: number): Buffer {
+    if (this.#left.length < length) this.fail();
+    const taken = this.#left.subarray(0, length);
+    this.#left = this.#left.subarray(length);
+    return taken;
+  }
+
+  fail(): never {
+    throw new KeysError('unavailable', `the cluster key of ${this.#node} is of an unknown form`);
+  }
+}

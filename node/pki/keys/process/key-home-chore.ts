@@ -1,0 +1,186 @@
+/**
+ * Carries out what the log says of the place of the cluster key (domain/cluster/key-home.ts): moves it, gives it to gateways
+ * that have come since, and takes the secrets that a move has begun.
+ *
+ * One gateway moves; another one goes on when it is lost. What cannot be done now is done at a later look.
+ */
+import { randomBytes } from 'node:crypto';
+import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
+import {
+  isSameToken,
+  KEY_HOME_STREAM,
+  type KeyHomeState,
+  type KeyMove,
+  keyHomeDecider,
+  secretSeries,
+} from '#domain/cluster/key-home.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { clusterKeyHolders, tokenKeyOf } from '#node/pki/keys/cluster-key-holders.ts';
+import type { ClusterKeyHolder } from '#node/pki/keys/cluster-key-port.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { type ClusterKey, clusterKeyName, forgetReplaced } from './cluster-key.ts';
+import type { KeyReplacing } from './key-replacing.ts';
+import type { OwnToken } from './own-token.ts';
+
+const LOOK_MS = 2000;
+const WISH_BYTES = 16; // Of no meaning: the vault takes no value again that was erased.
+const JOB = 'key-replacement'; // The same lock as for a key that a removed gateway knows.
+
+/** Stands in the vault while the token of a gateway lacks the cluster key. */
+const wantedName = (node: string): string => `cluster-key-wanted/${node}`;
+
+export interface KeyHomePorts {
+  readonly node: string;
+  /** Raw X25519. */
+  readonly nodeKey: Uint8Array;
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'vault'>;
+  readonly token: OwnToken;
+  readonly clusterKey: ClusterKey;
+  readonly replacing: KeyReplacing;
+  readonly log: Log;
+  leads(job: string): Promise<boolean>;
+  /** Another series of the cluster's own secrets was begun. */
+  takeSecrets(series: number): Promise<void>;
+}
+
+interface Gateways {
+  readonly holders: readonly ClusterKeyHolder[];
+  /** How many were removed from the cluster. */
+  readonly removals: number;
+}
+
+export class KeyHomeChore {
+  readonly #ports: KeyHomePorts;
+  #timer: NodeJS.Timeout | null = null;
+  #running: Promise<void> = Promise.resolve();
+  #closed = false;
+  /** How many moves this process has followed to their end. */
+  #movesTaken = 0;
+  #problem = '';
+
+  constructor(ports: KeyHomePorts) {
+    this.#ports = ports;
+  }
+
+  /** Why the last look did not get through; empty: it did. */
+  get problem(): string {
+    return this.#problem;
+  }
+
+  start(): void {
+    const tick = (): void => {
+      this.#running = this.look().then(() => {
+        if (!this.#closed) this.#timer = setTimeout(tick, LOOK_MS);
+      });
+    };
+    tick();
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    if (this.#timer) clearTimeout(this.#timer);
+    await this.#running;
+  }
+
+  async look(): Promise<void> {
+    try {
+      const state = await this.#ports.token.tell();
+      if (state.home === 'token' || state.move) await this.#settle();
+      if (state.move) await this.#move(state, state.move);
+      else if (state.moves > this.#movesTaken) await this.#take(state);
+      if (!state.move && state.home === 'token') await this.#give(state);
+      this.#tell('');
+    } catch (error) {
+      if (typeof (error as { code?: unknown }).code !== 'string') throw error;
+      if (!this.#closed) this.#tell((error as Error).message);
+    }
+  }
+
+  /** The same trouble is said once. */
+  #tell(problem: string): void {
+    if (problem === this.#problem) return;
+    this.#problem = problem;
+    if (problem !== '') this.#ports.log.warn({ problem }, 'the cluster key is not yet where the log says');
+  }
+
+  async #move(state: KeyHomeState, { number, to }: KeyMove): Promise<void> {
+    const { node, ledger, replacing, log, leads } = this.#ports;
+    if (!(await leads(JOB))) return;
+    const { holders, removals } = await this.#gateways(state);
+    // The move was begun by what was told then: a token may have been swapped since.
+    const unfit = state.tokens.find(
+      (told) => told.lacks?.to === 'seal' && holders.some((holder) => holder.node === told.node),
+    );
+    if (to === 'token' && unfit)
+      throw new KeysError(
+        'unavailable',
+        `a token lacks ${unfit.lacks?.mechanism}, and cannot hold the cluster key: sealgate hsm move-in --dry-run`,
+      );
+    const series = secretSeries(state, removals);
+    const wrapped = await replacing.run({ replacement: `move-${number}`, series, holders, moveTo: to });
+    const at = Date.now();
+    const begun = (await ledger.readStream(KEY_HOME_STREAM)).findLast(
+      ({ kind }) => kind === 'ClusterKeyMoveBegun',
+    );
+    const meta = {
+      requestId: `key-move|${number}`,
+      actor: `node/${node}`,
+      reason: begun?.reason ?? '',
+      atMs: at,
+    };
+    await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, { type: 'EndKeyMove', number, at }, meta);
+    log.info({ to, wrapped }, 'the cluster key was moved');
+  }
+
+  /** After a move: mails are sealed to new keys, and what the database keeps of the old ones goes. */
+  async #take(state: KeyHomeState): Promise<void> {
+    const { node, ledger, clusterKey, takeSecrets } = this.#ports;
+    const { removals } = await this.#gateways(state);
+    await clusterKey.refresh();
+    await takeSecrets(secretSeries(state, removals));
+    await forgetReplaced(ledger.vault, node);
+    this.#movesTaken = state.moves;
+  }
+
+  async #settle(): Promise<void> {
+    const { node, ledger, clusterKey, token } = this.#ports;
+    const isThere = await clusterKey.settle();
+    token.noteClusterKey(isThere);
+    if (isThere) return;
+    await ledger.vault.put(wantedName(node), randomBytes(WISH_BYTES), { onlyIfAbsent: true });
+    throw new KeysError(
+      'unavailable',
+      'the security module has not got the cluster key; another gateway gives it when its token trusts this one: sealgate hsm move-in --dry-run',
+    );
+  }
+
+  /** To gateways that have come since, and to those whose token was replaced. */
+  async #give(state: KeyHomeState): Promise<void> {
+    const { node, ledger, clusterKey, log } = this.#ports;
+    const { holders } = await this.#gateways(state);
+    const own = state.tokens.find((told) => told.node === node);
+    if (!own) return;
+    const sharing = state.tokens.filter((told) => told !== own && isSameToken(own, told));
+    const allowed = [...own.trusts, ...sharing.map((told) => told.node)];
+    for (const holder of holders.filter((one) => allowed.includes(one.node))) {
+      const name = clusterKeyName(holder.node);
+      const isWanted = (await ledger.vault.get(wantedName(holder.node))) !== null;
+      if (!isWanted && (await ledger.vault.get(name))) continue;
+      await clusterKey.refresh();
+      await clusterKey.give([holder], clusterKey.keys);
+      if (isWanted) await ledger.vault.delete(wantedName(holder.node));
+      log.info({ gateway: holder.node }, 'a gateway was given the cluster key for its security module');
+    }
+  }
+
+  async #gateways(state: KeyHomeState): Promise<Gateways> {
+    const { node, nodeKey, ledger } = this.#ports;
+    const cluster = foldStream(clusterDecider, await ledger.readStream(CLUSTER_STREAM));
+    return cluster.status === 'single'
+      ? { holders: [{ node, nodeKey, tokenKey: tokenKeyOf(state, node) }], removals: 0 }
+      : { holders: clusterKeyHolders(cluster.members, state), removals: cluster.removed.length };
+  }
+}

@@ -1,0 +1,203 @@
+/**
+ * KeysPort inside the `keys` process: each method on the opened keys. Requests are already checked (serve.ts).
+ */
+import type { KeyObject } from 'node:crypto';
+import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import type { GeneratedKey, GeneratedOpenPgpKey, KeysPort } from '#node/pki/keys/port.ts';
+import type { SecretPlace } from '#node/pki/keys/secret-shapes.ts';
+import type { VaultPort } from '#node/storage/ledger/port.ts';
+import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { authorityKeys } from './authority-keys.ts';
+import type { ClusterKey } from './cluster-key.ts';
+import type { ClusterSecrets } from './cluster-secrets.ts';
+import type { KeyReplacing } from './key-replacing.ts';
+import { checkedPrivateKey, makeKey } from './make-key.ts';
+import type { NodeAuthorities } from './node-authorities.ts';
+import { keyIdOf, type OpenedKey, type OpenedKeys } from './opened-keys.ts';
+import {
+  importOpenPgpKey,
+  keyObjectOf,
+  lockedOpenPgpKey,
+  makeOpenPgpKey,
+  sessionKeyOf,
+  signatureValue,
+} from './openpgp-at-need.ts';
+import { extendedOpenPgpKey } from './openpgp-extend.ts';
+import type { MadeOpenPgpKey } from './openpgp-make.ts';
+import { openPackets } from './openpgp-packet.ts';
+import { pdfMailboxName } from './pdf-mailboxes.ts';
+import type { PdfPasswords } from './pdf-passwords.ts';
+import { keyFromPkcs12, keysToPkcs12, listPkcs12 } from './pkcs12-files.ts';
+import {
+  decapsulateWith,
+  keyOfType,
+  refuseSha1,
+  sharedSecretWith,
+  signWith,
+  softwareKey,
+} from './private-operations.ts';
+import { type ResidentKeys, residentKey } from './resident-keys.ts';
+import type { SealedTokens } from './sealed-tokens.ts';
+import { macBy } from './status-key.ts';
+import type { WebmailKeys } from './webmail-keys.ts';
+
+interface Destination {
+  readonly subject: string;
+  readonly place: SecretPlace;
+}
+
+/** What the gateway is in its cluster. */
+export interface Membership {
+  readonly clusterKey: ClusterKey;
+  readonly replacing: KeyReplacing;
+  readonly authorities: NodeAuthorities;
+  readonly vault: VaultPort;
+  readonly nodeKey: KeyObject;
+}
+
+export interface KeysParts {
+  readonly keys: OpenedKeys;
+  readonly resident: ResidentKeys;
+  readonly cluster: ClusterSecrets;
+  /** Of the status MAC, in place of the cluster's; null: none is shared. */
+  readonly statusKey: Buffer | null;
+  /** Tells the processes that seal mails which key is the newest. */
+  publishSealingKeys(): void;
+  keyHomeProblem(): string;
+  readonly membership: Membership;
+  readonly passwords: PdfPasswords;
+  readonly tokens: SealedTokens;
+  readonly webmail: WebmailKeys;
+}
+
+export function privateKeys(parts: KeysParts): KeysPort {
+  const { keys, resident, cluster, statusKey, membership, passwords, tokens, webmail } = parts;
+  const { clusterKey, replacing, authorities, vault } = membership;
+
+  async function sealKey(
+    made: { pkcs8: Buffer; publicKey: Uint8Array },
+    { subject, place }: Destination,
+  ): Promise<GeneratedKey> {
+    const secret = await keys.seal('pkcs8', made.pkcs8, subject, place);
+    return { keyId: keyIdOf(place), publicKey: made.publicKey, secret };
+  }
+
+  async function sealOpenPgp(
+    { secretKey, ...made }: MadeOpenPgpKey,
+    { subject, place }: Destination,
+  ): Promise<GeneratedOpenPgpKey> {
+    const secret = await keys.seal('openpgp', secretKey, subject, place);
+    return { keyId: keyIdOf(place), ...made, secret };
+  }
+
+  return {
+    generate: async (request) => sealKey(await makeKey(request.algorithm), request),
+    async generateInHsm({ algorithm, place }) {
+      const keyId = keyIdOf(place);
+      await keys.refuseKnown(keyId);
+      const made = await resident.generate(keyId, algorithm);
+      keys.holdResident(residentKey(keyId, made.publicKey, { [made.gateway]: made.uri }));
+      return made;
+    },
+    async proveHandle({ keyId }) {
+      const key = await keys.get(keyId);
+      if (key.form !== 'resident') return { kind: 'lacking' };
+      return resident.prove({ ...key, residence: await keys.residenceOf(keyId) }); // As it is now, not as it was opened.
+    },
+    residentUse: async () => resident.useSoFar(),
+    generateOpenPgp: async (request) => sealOpenPgp(await makeOpenPgpKey(request), request),
+    importPrivateKey: async (request) => sealKey(checkedPrivateKey(request.pkcs8, request.password), request),
+    importOpenPgp: async (request) =>
+      sealOpenPgp(await importOpenPgpKey(request.secretKey, request.passphrase), request),
+    async extendOpenPgp({ keyId, destinations }) {
+      const { secretKey, subkey } = await extendedOpenPgpKey(openPgpOf(await keys.get(keyId)));
+      const secrets = [];
+      for (const { subject, place } of destinations)
+        secrets.push(await keys.seal('openpgp', Uint8Array.from(secretKey), subject, place));
+      secretKey.fill(0);
+      return { subkey, secrets };
+    },
+    listPkcs12: async ({ p12, password }) => listPkcs12(p12, password),
+    importPkcs12: async ({ p12, password, keyIndex = 0, ...destination }) => {
+      const { certificates, keyCount, ...made } = keyFromPkcs12(p12, password, keyIndex);
+      return { ...(await sealKey(made, destination)), certificates, keyCount };
+    },
+    async exportPkcs12({ keys: wanted, ...request }) {
+      const opened = [];
+      for (const { keyId, ...entry } of wanted)
+        opened.push({ ...entry, key: keyOfType(softwareKey(await keys.get(keyId))) });
+      return keysToPkcs12({ ...request, keys: opened });
+    },
+    exportOpenPgp: async ({ keyId, publicKey, passphrase }) =>
+      lockedOpenPgpKey(openPgpOf(await keys.get(keyId)), publicKey, passphrase),
+    ...authorityKeys(keys, vault),
+    async eraseDataKey({ subject, keyIds }) {
+      await vault.delete(`data-key/${subject}`);
+      for (const keyId of keyIds) keys.forget(keyId);
+    },
+    async sign({ keyId, scheme, tbs }) {
+      const key = await keys.get(keyId);
+      if (key.form !== 'resident') return signWith(key, scheme, tbs);
+      refuseSha1(scheme);
+      return resident.use(key, { do: 'sign', keyId, scheme, tbs });
+    },
+    async unwrapRsa(request) {
+      const { keyId, transport, ciphertext, lengthBytes } = request;
+      const key = await keys.get(keyId);
+      if (key.form === 'resident') return resident.use(key, { do: 'unwrapRsa', ...request });
+      return unwrapRsa(keyOfType(key, 'rsa'), transport, ciphertext, lengthBytes);
+    },
+    async deriveSharedSecret(request) {
+      const key = await keys.get(request.keyId);
+      if (key.form === 'resident') return resident.use(key, { do: 'deriveSharedSecret', ...request });
+      return sharedSecretWith(key, request.peerPublicKey);
+    },
+    decapsulate: async ({ keyId, ciphertext }) =>
+      decapsulateWith(softwareKey(await keys.get(keyId)), ciphertext),
+    openPgpSessionKey: async ({ keyId, pkesk }) => sessionKeyOf(openPgpOf(await keys.get(keyId)), pkesk),
+    openPgpSign: async (request) => {
+      const key = openPgpOf(await keys.get(request.keyId));
+      const packet = openPackets(key).find((p) => p.getFingerprint() === request.fingerprint);
+      const signer = packet && (await keyObjectOf(packet));
+      if (!signer) throw new KeysError('no-such-key', 'no signing key of this fingerprint in the key');
+      return signatureValue(packet.algorithm, signer, request);
+    },
+    openSealedKey: ({ box }) => cluster.spool.openBox(box),
+    sealedKeySecret: ({ box }) => cluster.spool.secretOf(box),
+    mac: async ({ data }) => (statusKey ? macBy(statusKey, data) : cluster.statusMac(data)),
+    nodeKey: async () => rawPublicKey(membership.nodeKey),
+    async giveClusterKey(holder) {
+      await clusterKey.refresh();
+      await clusterKey.give([holder], clusterKey.keys);
+    },
+    nodeAuthorityKey: ({ authority, series }) => authorities.publicKey(authority, series),
+    signAsNodeAuthority: ({ authority, series, scheme, tbs }) =>
+      authorities.sign(authority, series, scheme, tbs),
+    replaceClusterKey: async (request) => ({ wrapped: await replacing.run({ ...request, moveTo: null }) }),
+    async refreshSecrets({ series }) {
+      await cluster.refresh(series);
+      parts.publishSealingKeys();
+    },
+    keyHomeProblem: async () => parts.keyHomeProblem(),
+    replacementProgress: async () => replacing.progress,
+    makePdfPassword: ({ form, bits, subject, place }) => passwords.make(form, bits, subject, place),
+    sealPdfPassword: ({ password, subject, place }) => passwords.seal(password, subject, place),
+    checkPdfPassword: ({ stream, version, password }) => passwords.check(stream, version, password),
+    pdfMailboxName: ({ stream, version }) => pdfMailboxName(webmail, stream, version),
+    showPdfPassword: ({ stream, showing }) => passwords.show(stream, showing),
+    openWebmailAccount: ({ address, form, bits, place }) => webmail.open(address, form, bits, place),
+    resetWebmailPassword: ({ stream, opened, form, bits, place }) =>
+      webmail.reset(stream, opened, form, bits, place),
+    showWebmailPassword: ({ stream, version }) => webmail.show(stream, version),
+    sealToken: ({ purpose, data }) => tokens.seal(purpose, data),
+    openToken: ({ purpose, token }) => tokens.open(purpose, token),
+    signOrder: ({ data }) => tokens.signOrder(data),
+  };
+}
+
+function openPgpOf(key: OpenedKey): Extract<OpenedKey, { form: 'openpgp' }>['key'] {
+  const opened = softwareKey(key);
+  if (opened.form !== 'openpgp') throw new KeysError('wrong-key-type', 'not an OpenPGP key');
+  return opened.key;
+}

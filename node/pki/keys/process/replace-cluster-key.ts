@@ -1,0 +1,156 @@
+/**
+ * Replaces the cluster key: after a gateway was removed, so that nothing that is wrapped from then on opens with what that
+ * gateway knows; or to move it into the security modules of the gateways, or out of them. Values of before are wrapped anew.
+ *
+ *   spread   every gateway gets the new key beside the one that wraps
+ *   switch   the new one wraps, on every gateway; the old ones still open
+ *   begin    what was known of the cluster's own secrets: another series, wrapped by the new key
+ *   wrap     each value anew, where it stands as it was read: what was erased meanwhile stays erased
+ *   drop     only of a move: every gateway loses the older keys
+ *   done
+ *
+ * The phase lies in the vault as `key-replacement`. Asked again for the same replacement it goes on, on any gateway; one
+ * that broke off while it was spread begins anew, since nothing is wrapped with its key yet.
+ */
+import { z } from 'zod';
+import type { KeyHome } from '#domain/cluster/key-home.ts';
+import type { ClusterKeyHolder } from '#node/pki/keys/cluster-key-port.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import type { VaultPort } from '#node/storage/ledger/port.ts';
+import type { ClusterKey } from './cluster-key.ts';
+import { CLUSTER_KEYS_MAX, type SomeClusterKey } from './cluster-key-box.ts';
+
+const STATE = 'key-replacement';
+/** What is wrapped under the cluster key. */
+const WRAPPED = [
+  ...['data-key/', 'spool-key', 'mac-key/', 'node-ca/', 'token-key/', 'order-key', 'webmail-names'],
+];
+
+const stateSchema = z.strictObject({
+  v: z.literal(1),
+  replacement: z.string(),
+  phase: z.enum(['switch', 'wrap', 'drop', 'done']),
+  keyId: z.string(),
+});
+type State = z.infer<typeof stateSchema>;
+
+export interface ReplacementPorts {
+  readonly vault: Pick<VaultPort, 'get' | 'put' | 'replace' | 'delete' | 'names'>;
+  readonly clusterKey: ClusterKey;
+  /** Begins another series of the secrets that every gateway knows. Done again it is the same. */
+  beginSecrets(): Promise<void>;
+  /** Told after each value that was wrapped anew. */
+  onProgress(done: number, of: number): void;
+}
+
+/**
+ * `holders`: every gateway that may know the new key. `moveTo`: where it shall lie; null: where it does. The number of values
+ * wrapped anew by this call.
+ */
+export async function replaceClusterKey(
+  ports: ReplacementPorts,
+  replacement: string,
+  holders: readonly ClusterKeyHolder[],
+  moveTo: KeyHome | null = null,
+): Promise<number> {
+  await ports.clusterKey.refresh();
+  let state = await readState(ports, replacement);
+  if (!state) state = await spread(ports, replacement, holders, moveTo ?? ports.clusterKey.home);
+  if (state.phase === 'switch') state = await switchTo(ports, state, holders);
+  let wrapped = 0;
+  if (state.phase === 'wrap') {
+    await ports.beginSecrets();
+    wrapped = await wrapAnew(ports);
+    state = await writeState(ports, { ...state, phase: moveTo ? 'drop' : 'done' });
+  }
+  if (state.phase === 'drop') {
+    await dropOlder(ports, state, holders);
+    await writeState(ports, { ...state, phase: 'done' });
+  }
+  return wrapped;
+}
+
+async function readState({ vault }: ReplacementPorts, replacement: string): Promise<State | null> {
+  const found = await vault.get(STATE);
+  if (!found) return null;
+  const state = stateSchema.safeParse(JSON.parse(Buffer.from(found).toString('utf8')));
+  if (!state.success) throw new KeysError('unavailable', 'the state of the key replacement cannot be read');
+  return state.data.replacement === replacement ? state.data : null;
+}
+
+async function writeState({ vault }: ReplacementPorts, state: State): Promise<State> {
+  await vault.put(STATE, Buffer.from(JSON.stringify(state)));
+  return state;
+}
+
+async function spread(
+  ports: ReplacementPorts,
+  replacement: string,
+  holders: readonly ClusterKeyHolder[],
+  home: KeyHome,
+): Promise<State> {
+  // With the holders: one that was removed since the last attempt may know the key of that.
+  const purpose = JSON.stringify([replacement, home, ...holders.map(({ node }) => node)]);
+  const fresh = await ports.clusterKey.make(home, purpose);
+  const [wrapping, ...older] = ports.clusterKey.keys.filter(({ id }) => id !== fresh.id);
+  const keys = [wrapping!, fresh, ...older].slice(0, CLUSTER_KEYS_MAX);
+  await giveAll(ports, keys, holders);
+  return writeState(ports, { v: 1, replacement, phase: 'switch', keyId: fresh.id });
+}
+
+async function switchTo(
+  ports: ReplacementPorts,
+  state: State,
+  holders: readonly ClusterKeyHolder[],
+): Promise<State> {
+  const { keys } = ports.clusterKey;
+  const fresh = keys.find(({ id }) => id === state.keyId);
+  if (!fresh) throw new KeysError('unavailable', 'the new cluster key has not come here yet');
+  await giveAll(ports, [fresh, ...keys.filter((key) => key !== fresh)], holders);
+  return writeState(ports, { ...state, phase: 'wrap' });
+}
+
+async function giveAll(
+  { clusterKey }: ReplacementPorts,
+  keys: readonly SomeClusterKey[],
+  holders: readonly ClusterKeyHolder[],
+): Promise<void> {
+  await clusterKey.give(holders, keys);
+  await clusterKey.refresh();
+}
+
+/** What was moved is nowhere else any more: neither in a box, nor in what the database keeps of older ones. */
+async function dropOlder(
+  ports: ReplacementPorts,
+  state: State,
+  holders: readonly ClusterKeyHolder[],
+): Promise<void> {
+  const { clusterKey } = ports;
+  const [wrapping] = clusterKey.keys;
+  if (wrapping?.id !== state.keyId)
+    throw new KeysError('unavailable', 'the new cluster key does not wrap here yet');
+  await clusterKey.give(holders, [wrapping]);
+  // What a slow gateway has wrapped with an older key until now: this process still has that.
+  await wrapAnew(ports);
+  await clusterKey.refresh();
+}
+
+/** Until a look finds nothing that another key has wrapped. */
+async function wrapAnew({ vault, clusterKey, onProgress }: ReplacementPorts): Promise<number> {
+  let wrapped = 0;
+  for (;;) {
+    const names = (await Promise.all(WRAPPED.map((prefix) => vault.names(prefix)))).flat();
+    let old = 0;
+    for (const [i, name] of names.entries()) {
+      const value = await vault.get(name);
+      if (!value || clusterKey.isCurrent(name, value)) continue;
+      old += 1;
+      const secret = await clusterKey.unwrap(name, value);
+      const replaced = await vault.replace(name, value, await clusterKey.wrap(name, secret));
+      secret.fill(0);
+      if (replaced) wrapped += 1;
+      onProgress(i + 1, names.length);
+    }
+    if (old === 0) return wrapped;
+  }
+}

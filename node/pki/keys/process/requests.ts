@@ -1,0 +1,199 @@
+/** Shapes of the requests to the `keys` process: everything that comes over the socket is checked against them first. */
+
+import { z } from 'zod';
+import { PASSWORD_FORMS } from '#domain/partners/pdf/password-form.ts';
+import { ACCOUNT_OPENED, PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
+import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
+import type { DecisionKeysPort } from '#node/pki/keys/decisions-port.ts';
+import { algorithm, hash, scheme, transport } from '#node/pki/keys/operation-shapes.ts';
+import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { ForGatewaysPort } from '#node/pki/keys/resident-port.ts';
+
+const octets = z.instanceof(Uint8Array);
+const keyId = z.string().regex(/^[0-9A-Za-z._-]{1,128}$/);
+/** No `|`: it separates the parts of the additional data. */
+const subject = z.string().regex(/^(person|authority|partner|connection|import)\/[^|\p{Cc}]{1,400}$/u);
+const place = z.strictObject({
+  stream: z.string().regex(/^key\/[0-9A-Za-z._-]{1,128}$/),
+  version: z.number().int().positive(),
+  kind: z.string().regex(/^[A-Za-z]{1,64}$/),
+});
+const pdfStream = z.string().regex(/^pdf-pair\/[^\p{Cc}]{1,600}$/u);
+const pdfSubject = z.string().regex(/^partner\/[^\p{Cc}]{1,400}$/u);
+const version = z.number().int().positive();
+const pdfPlace = z.strictObject({ stream: pdfStream, version, kind: z.literal('PdfPasswordSet') });
+const webmailStream = z.string().regex(/^webmail-account\/[^\p{Cc}]{3,400}$/u);
+const webmailPlace = z.strictObject({
+  stream: webmailStream,
+  version,
+  kind: z.enum([ACCOUNT_OPENED, PASSWORD_RESET]),
+});
+const newPassword = { form: z.enum(PASSWORD_FORMS), bits: z.number().int().min(80).max(256) };
+const PASSWORD_CHARS_MAX = 1000; // A guess from outside; what is kept is shorter.
+const pdfPassword = z.string().min(1).max(PASSWORD_CHARS_MAX);
+const tokenPurpose = z.enum([
+  'pdf-reply',
+  'pdf-invitation',
+  'pdf-session',
+  'sign-in-secret',
+  'sign-in-ticket',
+  'server-password',
+]);
+/** Most tokens stand in a link; that of a webhook holds CA certificates. */
+const tokenBytesMax = (purpose: string): number => (purpose === 'server-password' ? 20_000 : 4096);
+const ORDER_BYTES_MAX = 65_536;
+
+const SESSION_KEY_BYTES_MAX = 64;
+const LIFETIME_SECONDS_MAX = 100 * 366 * 86_400;
+
+const OWNERS_MAX = 1000; // Addresses of ours in one key.
+
+const LENT_MS_MAX = 3_600_000; // As long as it takes to make an authority and to sign lists.
+
+const nodeId = z.string().regex(/^[a-z0-9-]{3,80}$/);
+const nodeKey = octets.refine((key) => key.length === 32);
+/** SubjectPublicKeyInfo of an RSA key. */
+const tokenKey = octets.refine((key) => key.length <= 2048).optional();
+const authority = z.enum(['gateway', 'peer', 'client']);
+const series = z.number().int().positive();
+
+const sign = { keyId, scheme, tbs: octets };
+const unwrapRsa = {
+  keyId,
+  transport,
+  ciphertext: octets,
+  lengthBytes: z.number().int().min(1).max(SESSION_KEY_BYTES_MAX),
+};
+const deriveSharedSecret = { keyId, peerPublicKey: octets };
+
+export const REQUESTS = {
+  generate: z.strictObject({ algorithm, subject, place }),
+  generateInHsm: z.strictObject({ algorithm, place }),
+  proveHandle: z.strictObject({ keyId }),
+  residentUse: z.strictObject({}),
+  generateOpenPgp: z.strictObject({
+    userId: z.strictObject({ name: z.string().max(200), address: z.string().min(3).max(320).optional() }),
+    algorithm: z.enum(['curve25519', 'rsa3072', 'rsa4096']),
+    certifiesOnly: z.boolean().optional(),
+    subject,
+    place,
+    expiresInSeconds: z.number().int().min(0).max(LIFETIME_SECONDS_MAX),
+  }),
+  importPrivateKey: z.strictObject({ pkcs8: octets, password: z.string().optional(), subject, place }),
+  importOpenPgp: z.strictObject({ secretKey: octets, passphrase: z.string(), subject, place }),
+  extendOpenPgp: z.strictObject({
+    keyId,
+    destinations: z.array(z.strictObject({ subject, place })).min(1).max(OWNERS_MAX),
+  }),
+  listPkcs12: z.strictObject({ p12: octets, password: z.string() }),
+  importPkcs12: z.strictObject({
+    p12: octets,
+    password: z.string(),
+    keyIndex: z.number().int().min(0).max(1000).optional(),
+    subject,
+    place,
+  }),
+  exportPkcs12: z.strictObject({
+    keys: z
+      .array(
+        z.strictObject({ keyId, certificates: z.array(octets).max(100), friendlyName: z.string().max(400) }),
+      )
+      .min(1)
+      .max(KEYS_MAX),
+    authorities: z.array(octets).max(100),
+    password: z.string().min(1),
+  }),
+  exportOpenPgp: z.strictObject({ keyId, publicKey: octets, passphrase: z.string().min(1) }),
+  lendKey: z.strictObject({
+    keyId,
+    p12: octets,
+    password: z.string(),
+    forMs: z.number().int().positive().max(LENT_MS_MAX),
+  }),
+  eraseAuthorityKeys: z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), keyId }),
+  eraseDataKey: z.strictObject({
+    subject: subject.regex(/^(person|partner|import)\//),
+    keyIds: z.array(keyId),
+  }),
+  sign: z.strictObject(sign),
+  unwrapRsa: z.strictObject(unwrapRsa),
+  deriveSharedSecret: z.strictObject(deriveSharedSecret),
+  decapsulate: z.strictObject({ keyId, ciphertext: octets }),
+  openPgpSessionKey: z.strictObject({ keyId, pkesk: octets }),
+  openPgpSign: z.strictObject({
+    keyId,
+    fingerprint: z.string().regex(/^[0-9a-f]{40}([0-9a-f]{24})?$/),
+    hash,
+    input: octets,
+    prehashed: z.boolean(),
+  }),
+  openSealedKey: z.strictObject({ box: octets }),
+  sealedKeySecret: z.strictObject({ box: octets }),
+  mac: z.strictObject({ purpose: z.literal('status-header'), data: octets }),
+  nodeKey: z.strictObject({}),
+  giveClusterKey: z.strictObject({ node: nodeId, nodeKey, tokenKey }),
+  nodeAuthorityKey: z.strictObject({ authority, series }),
+  signAsNodeAuthority: z.strictObject({ authority, series, scheme, tbs: octets }),
+  replaceClusterKey: z.strictObject({
+    replacement: z.string().regex(/^[0-9a-z-]{1,80}$/),
+    series,
+    holders: z
+      .array(z.strictObject({ node: nodeId, nodeKey, tokenKey }))
+      .min(1)
+      .max(1000),
+  }),
+  refreshSecrets: z.strictObject({ series }),
+  keyHomeProblem: z.strictObject({}),
+  replacementProgress: z.strictObject({}),
+  makePdfPassword: z.strictObject({ ...newPassword, subject: pdfSubject, place: pdfPlace }),
+  sealPdfPassword: z.strictObject({ password: pdfPassword, subject: pdfSubject, place: pdfPlace }),
+  checkPdfPassword: z.strictObject({ stream: pdfStream, version, password: pdfPassword }),
+  pdfMailboxName: z.strictObject({ stream: pdfStream, version }),
+  showPdfPassword: z.strictObject({ stream: pdfStream, showing: version }),
+  openWebmailAccount: z.strictObject({
+    address: z.string().min(3).max(320),
+    ...newPassword,
+    place: webmailPlace,
+  }),
+  showWebmailPassword: z.strictObject({ stream: webmailStream, version }),
+  resetWebmailPassword: z.strictObject({
+    stream: webmailStream,
+    opened: version,
+    ...newPassword,
+    place: webmailPlace,
+  }),
+  sealToken: z
+    .strictObject({ purpose: tokenPurpose, data: octets })
+    .refine(({ purpose, data }) => data.length <= tokenBytesMax(purpose)),
+  openToken: z
+    .strictObject({ purpose: tokenPurpose, token: z.string() })
+    .refine(({ purpose, token }) => token.length <= tokenBytesMax(purpose) * 2),
+  signOrder: z.strictObject({ data: octets.refine((data) => data.length <= ORDER_BYTES_MAX) }),
+} satisfies Record<keyof KeysPort, z.ZodType>;
+
+/** Those of the socket that only `protect` may use. */
+export const PDF_REQUESTS = {
+  pdfPassword: z.strictObject({ stream: pdfStream, version }),
+  pdfMailbox: z.strictObject({ stream: pdfStream, version }),
+  webmailPassword: z.strictObject({ stream: webmailStream, version }),
+  webmailNameKey: z.strictObject({}),
+} satisfies Record<keyof PdfKeysPort, z.ZodType>;
+
+/** Those of the socket that only `web` may use. */
+export const DECISION_REQUESTS = {
+  openRecords: z.strictObject({ box: octets }),
+} satisfies Record<keyof DecisionKeysPort, z.ZodType>;
+
+/** What `peer` brings from other gateways. */
+export const GATEWAY_REQUESTS = {
+  operateFor: z.strictObject({
+    gateway: nodeId,
+    operation: z.discriminatedUnion('do', [
+      z.strictObject({ do: z.literal('sign'), ...sign }),
+      z.strictObject({ do: z.literal('unwrapRsa'), ...unwrapRsa }),
+      z.strictObject({ do: z.literal('deriveSharedSecret'), ...deriveSharedSecret }),
+      z.strictObject({ do: z.literal('generate'), keyId, algorithm }),
+    ]),
+  }),
+} satisfies Record<keyof ForGatewaysPort, z.ZodType>;

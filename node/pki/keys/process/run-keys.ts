@@ -1,0 +1,156 @@
+/**
+ * Brings the `keys` process up over a ledger: node key, cluster key, the cluster's own secrets, then the socket.
+ */
+import { existsSync } from 'node:fs';
+import type { HsmPort } from '#node/pki/hsm/port.ts';
+import type { DecisionKeysPort } from '#node/pki/keys/decisions-port.ts';
+import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { askGateways } from './ask-gateways.ts';
+import { ClusterKey } from './cluster-key.ts';
+import { ClusterSecrets } from './cluster-secrets.ts';
+import { KeyHomeChore } from './key-home-chore.ts';
+import { KeyReplacing } from './key-replacing.ts';
+import { NodeAuthorities } from './node-authorities.ts';
+import { loadNodeKey } from './node-key.ts';
+import { OpenedKeys } from './opened-keys.ts';
+import { OwnToken } from './own-token.ts';
+import { PdfMailboxes } from './pdf-mailboxes.ts';
+import { PdfPasswords } from './pdf-passwords.ts';
+import { privateKeys } from './private-keys.ts';
+import { DECISION_REQUESTS, GATEWAY_REQUESTS, PDF_REQUESTS, REQUESTS } from './requests.ts';
+import { ResidentKeys, type ResidentParts } from './resident-keys.ts';
+import { SealedTokens } from './sealed-tokens.ts';
+import { serveKeys } from './serve.ts';
+import { readStatusKey } from './status-key.ts';
+import { TokenKeys } from './token-keys.ts';
+import { VaultKeys } from './vault-keys.ts';
+import { WebmailKeys } from './webmail-keys.ts';
+
+/** What the `keys` process needs of the ledger. */
+export type KeysLedger = Pick<LedgerPort, 'identity' | 'readStream' | 'vault'>;
+
+const DECISIONS_RETRY_MS = 5000;
+
+/** The security module of this gateway, and what it takes to tell others of it and to move the cluster key. */
+export interface KeysToken {
+  readonly hsm: HsmPort;
+  readonly append: LedgerPort['append'];
+  leads(job: string): Promise<boolean>;
+}
+
+/** `statusKeyFile`: of the settings. `hsm`, `token`: null where this gateway has no security module. */
+export async function runKeys(
+  layout: Layout,
+  ledger: KeysLedger,
+  log: Log,
+  statusKeyFile?: string,
+  hsm: ResidentParts['hsm'] = null,
+  token: KeysToken | null = null,
+): Promise<RunningProcess> {
+  const statusKey = statusKeyFile === undefined ? null : readStatusKey(statusKeyFile);
+  const nodeKey = loadNodeKey(layout.keys);
+  const { node } = await ledger.identity();
+  const isMember = existsSync(layout.clusterFile);
+  const { vault } = ledger;
+  const tokens = token && new TokenKeys(token.hsm);
+  const ownToken =
+    token && new OwnToken({ node, hsm: token.hsm, ledger: { ...ledger, append: token.append } });
+  // First of all: the others give a new gateway the cluster key only when they know its token.
+  await ownToken
+    ?.tell()
+    .catch((error: Error) => log.warn({ problem: error.message }, 'cannot tell the token'));
+  const clusterKey = await ClusterKey.load({ vault, node, nodeKey, tokens }, !isMember);
+  const vaultKeys = new VaultKeys(ledger.vault, clusterKey);
+  const cluster = new ClusterSecrets(vaultKeys);
+  const load = async (): Promise<void> => {
+    await cluster.load();
+    cluster.publish(layout);
+  };
+  // Without its security module it serves what needs no cluster key, and the rest when the module is back.
+  await load().catch((error: Error) => {
+    if (clusterKey.home !== 'token') throw error;
+    log.warn({ problem: error.message }, 'what needs the cluster key waits for the security module');
+  });
+  const replacing = new KeyReplacing({ vault, clusterKey, cluster });
+  const passwords = new PdfPasswords(ledger, vaultKeys);
+  const webmail = new WebmailKeys(ledger, vaultKeys);
+  const mailboxes = new PdfMailboxes(passwords, vaultKeys, webmail);
+  const openedKeys = new OpenedKeys(ledger, vaultKeys);
+  const gateways = askGateways(layout);
+  const resident = new ResidentKeys({ node, hsm, ask: gateways.ask });
+  const chore =
+    token &&
+    ownToken &&
+    new KeyHomeChore({
+      ...{ node, nodeKey: rawPublicKey(nodeKey), token: ownToken, clusterKey, replacing, log },
+      ledger: { ...ledger, append: token.append },
+      leads: (job) => token.leads(job),
+      async takeSecrets(series) {
+        await cluster.refresh(series);
+        cluster.publish(layout);
+      },
+    });
+  const keys = privateKeys({
+    keys: openedKeys,
+    resident,
+    cluster,
+    statusKey,
+    publishSealingKeys: () => cluster.publish(layout),
+    keyHomeProblem: () => chore?.problem ?? '',
+    membership: { clusterKey, replacing, authorities: new NodeAuthorities(vaultKeys), vault, nodeKey },
+    passwords,
+    tokens: new SealedTokens(vaultKeys),
+    webmail,
+  });
+  const forProtect: PdfKeysPort = {
+    pdfPassword: async ({ stream, version }) => (await passwords.open(stream, version)).password,
+    pdfMailbox: ({ stream, version }) => mailboxes.mailbox(stream, version),
+    webmailPassword: ({ stream, version }) => webmail.password(stream, version),
+    webmailNameKey: () => webmail.nameKey(),
+  };
+  const forWeb: DecisionKeysPort = { openRecords: ({ box }) => cluster.decisions.openBox(box) };
+  const forGateways = resident.forGateways((keyId) => openedKeys.residenceOf(keyId));
+  const servers = [
+    await serveKeys(layout.keysGatewaysSocket, forGateways, GATEWAY_REQUESTS, log),
+    await serveKeys(layout.keysDecisionsSocket, forWeb, DECISION_REQUESTS, log),
+    await serveKeys(layout.keysPdfSocket, forProtect, PDF_REQUESTS, log),
+    await serveKeys(layout.keysSocket, keys, REQUESTS, log),
+  ];
+  const stopTrying = untilDone(async () => {
+    await load();
+    await cluster.beginDecisions();
+    cluster.publish(layout);
+  });
+  chore?.start();
+  return {
+    async stop() {
+      await Promise.all([stopTrying(), chore?.close()]);
+      await Promise.all(servers.map((server) => server.close()));
+      gateways.close();
+      clusterKey.close();
+    },
+  };
+}
+
+/** Tries again while the log takes no changes; gives the function that ends it. */
+function untilDone(attempt: () => Promise<void>): () => Promise<void> {
+  let stopped = false;
+  let timer: NodeJS.Timeout | null = null;
+  let running = Promise.resolve();
+  const turn = (): void => {
+    running = attempt().catch(() => {
+      if (!stopped) timer = setTimeout(turn, DECISIONS_RETRY_MS);
+    });
+  };
+  turn();
+  return async () => {
+    stopped = true;
+    await running;
+    if (timer) clearTimeout(timer);
+  };
+}

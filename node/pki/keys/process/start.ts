@@ -1,0 +1,28 @@
+/**
+ * The `keys` process: the only one that holds private keys. It signs and unwraps on request and gives no key out. What a
+ * hardware security module holds it has done there, by the `hsm` process.
+ *
+ * It reads nothing from outside, listens on a Unix socket only, and should run with RLIMIT_CORE 0 and its own user.
+ * Fails to start, with a clear error, when the node key does not open the cluster key.
+ */
+import { hsmClient } from '#node/pki/hsm/client.ts';
+import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { clusterClient } from '#node/storage/ledger/cluster-client.ts';
+import { runKeys } from './run-keys.ts';
+
+export const start: StartProcess = async ({ settings, layout, log }) => {
+  const ledger = ledgerClient(layout.ledgerSocket);
+  const cluster = clusterClient(layout.ledgerSocket);
+  const hsm = settings.hsm ? hsmClient(layout) : null;
+  const token = hsm && { hsm, append: ledger.append, leads: cluster.leads };
+  const running = await runKeys(layout, ledger, log, settings.statusKeyFile, hsm, token);
+  return {
+    async stop() {
+      await running.stop();
+      hsm?.close();
+      cluster.close();
+      ledger.close();
+    },
+  };
+};

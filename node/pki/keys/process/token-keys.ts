@@ -1,0 +1,183 @@
+/**
+ * Cluster keys that live in a security module: it wraps and opens, and no process ever has them.
+ *
+ * Layout of what one has wrapped: version (2) | id of the key (16) | what the token made of it. Opened values are kept for
+ * KEPT_MS_MAX, so that a mail seldom waits for the token; an erased one is gone from the vault, where everybody looks first.
+ * `unavailable` while the token is away: what needs it waits.
+ */
+import { randomBytes } from 'node:crypto';
+import type { HsmPort } from '#node/pki/hsm/port.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import type { WrappingKey } from './wrapping.ts';
+
+const VERSION = 2;
+export const TOKEN_KEY_ID_BYTES = 16;
+const KEPT_MS_MAX = 10 * 60_000;
+const KEPT_MAX = 5_000;
+
+export type TokenPort = Pick<
+  HsmPort,
+  | 'wrappingKey'
+  | 'isTrusted'
+  | 'makeSealingKey'
+  | 'seal'
+  | 'open'
+  | 'sealingKeys'
+  | 'wrapSealingKey'
+  | 'takeSealingKey'
+>;
+
+interface Kept {
+  readonly secret: Promise<Buffer | null>;
+  readonly sinceMs: number;
+}
+
+export class TokenKeys {
+  readonly #hsm: TokenPort;
+  readonly #now: () => number;
+  /** In the order of their opening. */
+  readonly #opened = new Map<string, Kept>();
+
+  constructor(hsm: TokenPort, now: () => number = () => performance.now()) {
+    this.#hsm = hsm;
+    this.#now = now;
+  }
+
+  async make(): Promise<TokenKey> {
+    const id = randomBytes(TOKEN_KEY_ID_BYTES).toString('hex');
+    await this.asking((hsm) => hsm.makeSealingKey({ id }));
+    return new TokenKey(this, id, new Uint8Array());
+  }
+
+  /** `wrapped`: for this token; empty when the key was made in it. */
+  key(id: string, wrapped: Uint8Array): TokenKey {
+    return new TokenKey(this, id, wrapped);
+  }
+
+  /** What the token answers; every refusal but those in `expected` is `unavailable`. */
+  async asking<T>(ask: (hsm: TokenPort) => Promise<T>, expected: readonly string[] = []): Promise<T> {
+    try {
+      return await ask(this.#hsm);
+    } catch (error) {
+      if (expected.includes((error as { code?: string }).code ?? '')) throw error;
+      throw new KeysError('unavailable', `the security module: ${(error as Error).message}`);
+    }
+  }
+
+  /** A copy of what `open` gave for this value. */
+  async kept(name: string, wrapped: Uint8Array, open: () => Promise<Buffer | null>): Promise<Buffer | null> {
+    const place = `${name}\n${Buffer.from(wrapped).toString('base64')}`;
+    let found = this.#opened.get(place);
+    if (!found || this.#now() - found.sinceMs >= KEPT_MS_MAX) {
+      this.#drop(place);
+      const fresh = { secret: open(), sinceMs: this.#now() };
+      this.#opened.set(place, fresh);
+      fresh.secret.catch(() => {
+        if (this.#opened.get(place) === fresh) this.#opened.delete(place);
+      });
+      for (const [oldest, { sinceMs }] of this.#opened) {
+        if (this.#opened.size <= KEPT_MAX && this.#now() - sinceMs < KEPT_MS_MAX) break;
+        this.#drop(oldest);
+      }
+      found = fresh;
+    }
+    const secret = await found.secret;
+    return secret && Buffer.from(secret);
+  }
+
+  forget(): void {
+    for (const place of [...this.#opened.keys()]) this.#drop(place);
+  }
+
+  #drop(place: string): void {
+    this.#opened.delete(place);
+  }
+}
+
+export class TokenKey implements WrappingKey {
+  readonly id: string;
+  readonly #keys: TokenKeys;
+  readonly #wrapped: Uint8Array;
+
+  constructor(keys: TokenKeys, id: string, wrapped: Uint8Array) {
+    this.#keys = keys;
+    this.id = id;
+    this.#wrapped = wrapped;
+  }
+
+  async wrap(name: string, secret: Uint8Array): Promise<Buffer> {
+    const sealed = await this.#use((hsm) => hsm.seal({ id: this.id, name, secret }));
+    return Buffer.concat([Buffer.from([VERSION]), Buffer.from(this.id, 'hex'), sealed]);
+  }
+
+  async unwrap(name: string, wrapped: Uint8Array): Promise<Buffer | null> {
+    if (!this.hasWrapped(name, wrapped)) return null;
+    return this.#keys.kept(name, wrapped, async () => {
+      const sealed = wrapped.subarray(1 + TOKEN_KEY_ID_BYTES);
+      try {
+        return Buffer.from(await this.#use((hsm) => hsm.open({ id: this.id, name, sealed }), ['malformed']));
+      } catch (error) {
+        if ((error as { code?: string }).code === 'malformed') return null;
+        throw error;
+      }
+    });
+  }
+
+  hasWrapped(_name: string, wrapped: Uint8Array): boolean {
+    const id = Buffer.from(wrapped.subarray(1, 1 + TOKEN_KEY_ID_BYTES)).toString('hex');
+    return wrapped[0] === VERSION && id === this.id;
+  }
+
+  forget(): void {
+    this.#keys.forget();
+  }
+
+  /** It came wrapped, and may be in the token by now. */
+  get isWrapped(): boolean {
+    return this.#wrapped.length > 0;
+  }
+
+  /** Puts it into the token, if it came wrapped for that. False: the token has not got it, and it must be given again. */
+  async isHere(): Promise<boolean> {
+    const there = await this.#keys.asking((hsm) => hsm.sealingKeys({}));
+    if (there.includes(this.id)) return true;
+    if (!this.isWrapped) return false;
+    try {
+      await this.#keys.asking(
+        (hsm) => hsm.takeSealingKey({ id: this.id, wrapped: this.#wrapped }),
+        ['malformed'],
+      );
+      return true;
+    } catch (error) {
+      if ((error as { code?: string }).code === 'malformed') return false; // For a token that was there before.
+      throw error;
+    }
+  }
+
+  /**
+   * For the token whose wrapping key is given; empty for this one, which has it. Another gateway with the same wrapping key uses this
+   * very token, or a copy of it that lacks newer keys: for a copy the security officer has marked that key as trusted.
+   */
+  async wrappedFor(tokenKey: Uint8Array, isOwn: boolean): Promise<Uint8Array> {
+    const own = await this.#keys.asking((hsm) => hsm.wrappingKey({}));
+    const isCopy = async () =>
+      !isOwn && (await this.#keys.asking((hsm) => hsm.isTrusted({ publicKey: own })));
+    if (Buffer.compare(own, tokenKey) === 0 && !(await isCopy())) {
+      if (await this.isHere()) return new Uint8Array();
+      throw new KeysError('unavailable', 'the security module has not got the cluster key');
+    }
+    return this.#use((hsm) => hsm.wrapSealingKey({ id: this.id, forKey: tokenKey }));
+  }
+
+  /** A key that another token has made comes into this one when it is first used. */
+  async #use<T>(ask: (hsm: TokenPort) => Promise<T>, expected: readonly string[] = []): Promise<T> {
+    const isGiven = this.isWrapped;
+    try {
+      return await this.#keys.asking(ask, isGiven ? [...expected, 'no-such-key'] : expected);
+    } catch (error) {
+      if (!isGiven || (error as { code?: string }).code !== 'no-such-key') throw error;
+      await this.#keys.asking((hsm) => hsm.takeSealingKey({ id: this.id, wrapped: this.#wrapped }));
+      return this.#keys.asking(ask, expected);
+    }
+  }
+}

@@ -1,0 +1,146 @@
+/**
+ * Keys and first passwords of webmail accounts inside the `keys` process. The private key of an account is used here for one
+ * thing: to lock it with another password.
+ */
+import { createHmac, randomBytes } from 'node:crypto';
+import { z } from 'zod';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
+import { octetsFor, type PasswordForm, passwordOf } from '#domain/partners/pdf/password-form.ts';
+import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
+import { PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
+import { type RecordedSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
+import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import type { OpenedWebmailAccount, ResetWebmailPassword } from '#node/pki/keys/passwords-port.ts';
+import type { SecretPlace } from '#node/pki/keys/secret-shapes.ts';
+import { fewAtOnce } from '#node/platform/runtime/few-at-once.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
+import { openSecret, type SecretForm, sealSecret } from './sealed-secret.ts';
+import type { VaultKeys } from './vault-keys.ts';
+
+const NAME_BYTES = 16;
+const SHOWN_WITHIN_MS = 120_000; // An operator looks at once.
+const LOCKS_AT_ONCE = 2; // 64 MiB each, and half of the threads that signatures need, too.
+
+const recordedSecret = z.strictObject({
+  v: z.literal(1),
+  subject: z.string(),
+  nonce: z.base64url(),
+  ciphertext: z.base64url(),
+});
+const recorded = z.object({ password: recordedSecret, key: recordedSecret.optional() });
+
+export class WebmailKeys {
+  readonly #ledger: Pick<LedgerPort, 'readStream'>;
+  readonly #vaultKeys: VaultKeys;
+  readonly #inTurn = fewAtOnce(LOCKS_AT_ONCE);
+
+  constructor(ledger: Pick<LedgerPort, 'readStream'>, vaultKeys: VaultKeys) {
+    this.#ledger = ledger;
+    this.#vaultKeys = vaultKeys;
+  }
+
+  /** What the webmail servers name accounts with: who has it can find out whether an address has one. */
+  nameKey(): Promise<Buffer> {
+    return this.#vaultKeys.secret('webmail-names', () => randomBytes(32));
+  }
+
+  async open(
+    address: string,
+    form: PasswordForm,
+    bits: number,
+    place: SecretPlace,
+  ): Promise<OpenedWebmailAccount> {
+    const { privateKey, publicKey } = newBoxKey();
+    const nameKey = await this.nameKey();
+    const name = accountName(nameKey, address);
+    nameKey.fill(0);
+    const subject = `partner/${addressKey(address)}`;
+    const key = await this.#seal(subject, place, 'pkcs8', privateKey);
+    return { name, publicKey, key, ...(await this.#password(subject, place, form, bits, privateKey)) };
+  }
+
+  /** `opened`: version of the event that carries the account's key. */
+  async reset(
+    stream: string,
+    opened: number,
+    form: PasswordForm,
+    bits: number,
+    place: SecretPlace,
+  ): Promise<ResetWebmailPassword> {
+    const { sealed, secret } = await this.#open(stream, opened, 'key', 'pkcs8');
+    return this.#password(sealed.subject, place, form, bits, secret);
+  }
+
+  /** That the event `version` carries. */
+  async password(stream: string, version: number): Promise<string> {
+    const { secret } = await this.#open(stream, version, 'password', 'password');
+    const password = secret.toString('utf8');
+    secret.fill(0);
+    return password;
+  }
+
+  /** As `password`, for an operator: the event that resets it says who wants it and why, just now. */
+  async show(stream: string, version: number): Promise<string> {
+    const event = (await this.#ledger.readStream(stream)).find((one) => one.version === version);
+    const isNow = event && Math.abs(Date.now() - event.atMs) <= SHOWN_WITHIN_MS;
+    if (!isNow || event.kind !== PASSWORD_RESET || event.reason === '')
+      throw new KeysError('malformed', 'no recorded reason of this moment');
+    return this.password(stream, version);
+  }
+
+  /** A new one, sealed, and the private key locked with it; zeroes `privateKey`. */
+  async #password(
+    subject: string,
+    place: SecretPlace,
+    form: PasswordForm,
+    bits: number,
+    privateKey: Buffer,
+  ): Promise<ResetWebmailPassword> {
+    const password = passwordOf(form, randomBytes(octetsFor(form, bits)));
+    const lock: PasswordLock = await this.#inTurn(() => lockWithPassword(password, privateKey, true));
+    privateKey.fill(0);
+    return { lock, password: await this.#seal(subject, place, 'password', Buffer.from(password, 'utf8')) };
+  }
+
+  async #seal(subject: string, place: SecretPlace, form: SecretForm, secret: Uint8Array) {
+    const dataKey = await this.#vaultKeys.dataKeyFor(subject);
+    try {
+      return sealSecret(dataKey, subject, place, form, secret);
+    } finally {
+      dataKey.fill(0);
+    }
+  }
+
+  async #open(
+    stream: string,
+    version: number,
+    field: 'key' | 'password',
+    wanted: SecretForm,
+  ): Promise<{ sealed: RecordedSecret; secret: Buffer }> {
+    const event = (await this.#ledger.readStream(stream)).find((one) => one.version === version);
+    const payload = event && recorded.safeParse(parseCanonicalJson(event.payload));
+    const sealed = payload?.data?.[field];
+    if (!event || !sealed)
+      throw new KeysError('no-such-key', `event ${version} of ${stream} has no ${field}`);
+    const dataKey = await this.#vaultKeys.existingDataKey(sealed.subject);
+    try {
+      const place = { stream, version, kind: event.kind };
+      const { form, secret } = openSecret(dataKey, secretOfRecord(sealed), place);
+      if (form !== wanted) throw new KeysError('wrong-key-type', `not a ${field}`);
+      return { sealed, secret };
+    } finally {
+      dataKey.fill(0);
+    }
+  }
+}
+
+/** What the webmail servers know an account by: the address cannot be read from it. */
+function accountName(nameKey: Uint8Array, address: string): string {
+  return createHmac('sha256', nameKey)
+    .update(addressKey(address))
+    .digest('hex')
+    .slice(0, 2 * NAME_BYTES);
+}

@@ -1,0 +1,119 @@
+/**
+ * What the log says about authorities: our own with their revocations, and the CA certificates of others.
+ *
+ * Only that is kept of the log; a house with a hundred thousand partners has some hundred authorities.
+ */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { linesOfCrl } from '#domain/pki/certificates/authority.ts';
+import {
+  type Certificate,
+  type CertificateEvent,
+  certificateDecider,
+  type RevocationReason,
+} from '#domain/pki/certificates/certificate.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
+import { readCrl } from '#node/formats/crypto/x509/crl.ts';
+import { listVerdict, type SignedList, signedList } from '#node/formats/crypto/x509/list-verdict.ts';
+import { type CertificateId, certificateIdOf } from '#node/formats/crypto/x509/ocsp-certificate-id.ts';
+import { listOf } from '#node/pki/ca/own-list.ts';
+import { AuthoritiesProjection } from '#projections/authorities.ts';
+import { type RecordedEvent, streamId } from '#projections/recorded-event.ts';
+import type { CertificateStatus } from './port.ts';
+
+interface OwnAuthority {
+  readonly list: SignedList | null;
+  /** By serial; newer than the list, which comes after them. */
+  readonly revoked: ReadonlyMap<string, { readonly atMs: number; readonly reason: RevocationReason }>;
+}
+
+export class KnownAuthorities {
+  readonly #authorities = new AuthoritiesProjection();
+  /** CA certificates of others by fingerprint. */
+  readonly #others = new Map<string, Certificate>();
+  #own: ReadonlyMap<string, OwnAuthority> | null = null;
+  #pool: CertificatePool | null = null;
+  /** By what OCSP calls them; filled for each hash when it is first asked for. */
+  readonly #named = new Map<string, Map<string, X509Certificate>>();
+
+  /** True when it changed something here. */
+  apply(event: RecordedEvent): boolean {
+    const before = this.#authorities.revision;
+    this.#authorities.apply(event);
+    const isChanged = this.#authorities.revision !== before || this.#applyToOthers(event);
+    if (isChanged) {
+      this.#own = this.#pool = null;
+      this.#named.clear();
+    }
+    return isChanged;
+  }
+
+  #applyToOthers(event: RecordedEvent): boolean {
+    const sha256 = streamId(event, 'certificate');
+    if (sha256 === null) return false;
+    const before = this.#others.get(sha256);
+    if (!before && event.kind !== 'CertificateImported') return false;
+    const change = decodeEvent<CertificateEvent>(certificateDecider, event);
+    if (change.type === 'CertificateImported' && !change.usages.includes('ca')) return false;
+    this.#others.set(sha256, certificateDecider.evolve(before ?? certificateDecider.zero, change));
+    return true;
+  }
+
+  /** Null when no authority of ours issued it. */
+  statusOf(certificate: X509Certificate, issuer: X509Certificate, nowMs: number): CertificateStatus | null {
+    this.#own ??= this.#readOwn();
+    const own = this.#own.get(issuer.publicKeySha256);
+    if (!own) return null;
+    const revoked = own.revoked.get(certificate.serial);
+    if (revoked) return { kind: 'revoked', ...revoked };
+    const said = listVerdict(own.list ? [own.list] : [], certificate, nowMs);
+    if (said.kind !== 'unknown') return said;
+    return { kind: 'unknown', why: 'our own authority has no current revocation list', nobodySays: false };
+  }
+
+  /** Trust anchors, our own authorities, and those of others that nobody distrusts: who may have signed a list. */
+  get pool(): CertificatePool {
+    if (this.#pool) return this.#pool;
+    const pool = new CertificatePool();
+    const add = (der: string): void => pool.add(readCertificate(fromBase64Url(der)));
+    for (const { facts } of this.#authorities.anchors()) add(facts.der);
+    for (const { facts } of this.#authorities.authorities()) add(facts.der);
+    for (const one of this.#others.values()) {
+      if (one.status === 'known' && one.trust !== 'distrusted') add(one.facts.der);
+    }
+    this.#pool = pool;
+    return pool;
+  }
+
+  /** The authority that an OCSP question names; null: it is not known here. */
+  issuerOf(id: CertificateId): { readonly certificate: X509Certificate; readonly isOwn: boolean } | null {
+    const nameOf = ({ issuerName, issuerKey }: CertificateId): string =>
+      Buffer.concat([issuerName, issuerKey]).toString('latin1');
+    let named = this.#named.get(id.hash);
+    if (!named) {
+      // As the issuer of its certificates, a CA is named by its subject.
+      const nameFor = (one: X509Certificate): string =>
+        nameOf(certificateIdOf({ issuer: one.subject, serialOctets: one.serialOctets }, one, id.hash));
+      named = new Map([...this.pool.all()].map((one) => [nameFor(one), one]));
+      this.#named.set(id.hash, named);
+    }
+    const certificate = named.get(nameOf(id));
+    this.#own ??= this.#readOwn();
+    return certificate ? { certificate, isOwn: this.#own.has(certificate.publicKeySha256) } : null;
+  }
+
+  #readOwn(): ReadonlyMap<string, OwnAuthority> {
+    const own = new Map<string, OwnAuthority>();
+    for (const authority of this.#authorities.authorities()) {
+      const certificate = readCertificate(fromBase64Url(authority.facts.der));
+      const octets = listOf(authority);
+      const list = octets && signedList(readCrl(octets), certificate);
+      const lines = linesOfCrl(authority, 0).map(
+        ({ serial, revokedAt, reason }) => [serial, { atMs: revokedAt, reason }] as const,
+      );
+      own.set(certificate.publicKeySha256, { list, revoked: new Map(lines) });
+    }
+    return own;
+  }
+}

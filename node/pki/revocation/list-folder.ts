@@ -1,0 +1,87 @@
+/**
+ * Fetched revocation lists on disk. After a restart, or when memory was needed for others, they serve while the servers of
+ * authorities are away. One file for each address, and one with its HTTP validators;
+ * what was fetched longest ago goes first. OCSP responses that report a revocation are kept here too.
+ */
+
+import { createHash } from 'node:crypto';
+import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { GetRequest } from '#node/platform/fetch/port.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+
+const BYTES_MAX = 512 * 1024 * 1024;
+
+export interface StoredList {
+  readonly octets: Uint8Array;
+  readonly fetchedAtMs: number;
+  readonly validators?: GetRequest['validators'];
+}
+
+/** Never rejects: a list that cannot be kept is fetched again. */
+export interface ListFolder {
+  read(url: string): Promise<StoredList | null>;
+  write(url: string, octets: Uint8Array, validators?: StoredList['validators']): Promise<void>;
+}
+
+/** `onFault`: it cannot be written; the disk is full, for example. */
+export function listFolder(
+  folder: string,
+  onFault: (error: Error) => void,
+  bytesMax = BYTES_MAX,
+): ListFolder & { readonly written: () => Promise<void> } {
+  const pathOf = (url: string): string =>
+    join(folder, `${createHash('sha256').update(url).digest('hex')}.crl`);
+
+  async function makeRoom(): Promise<void> {
+    const names = await readdir(folder);
+    const files = await Promise.all(
+      names.map(async (name) => {
+        const path = join(folder, name);
+        const { size, mtimeMs } = await stat(path);
+        return { path, size, mtimeMs };
+      }),
+    );
+    files.sort((a, b) => b.mtimeMs - a.mtimeMs);
+    let total = 0;
+    for (const { path, size } of files) {
+      total += size;
+      if (total > bytesMax) await rm(path, { force: true });
+    }
+  }
+
+  async function store(
+    path: string,
+    octets: Uint8Array,
+    validators: StoredList['validators'],
+  ): Promise<void> {
+    await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
+    await writeFile(`${path}.tmp`, octets, { mode: FILE_MODE });
+    await rm(`${path}.json`, { force: true }); // Validators must never describe another edition.
+    await rename(`${path}.tmp`, path);
+    if (validators) await writeFile(`${path}.json`, JSON.stringify(validators), { mode: FILE_MODE });
+    await makeRoom();
+  }
+
+  let last = Promise.resolve(); // One after the other: room is made by what is there.
+  return {
+    /** Resolves when nothing is being written. */
+    written: () => last,
+    async read(url) {
+      const path = pathOf(url);
+      try {
+        const octets = await readFile(path);
+        const validators = await readFile(`${path}.json`, 'utf8')
+          .then((text) => JSON.parse(text) as StoredList['validators'])
+          .catch(() => undefined);
+        return { octets, validators, fetchedAtMs: (await stat(path)).mtimeMs };
+      } catch {
+        return null;
+      }
+    },
+    write(url, octets, validators) {
+      last = last.then(() => store(pathOf(url), octets, validators)).catch(onFault);
+      return last;
+    },
+  };
+}

@@ -1,0 +1,66 @@
+/**
+ * OCSP by HTTP for programs of the own network, by POST and GET. Plain HTTP, since answers are signed and a program that checks TLS certificates must not need TLS for it.
+ */
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { OcspAnswer } from './answer-ocsp.ts';
+import { ocspHeaders, questionInPath, REQUEST_BYTES_MAX } from './ocsp-http.ts';
+
+const REQUEST_MS = 10_000;
+const CONNECTIONS_MAX = 200;
+
+type Answer = (request: Uint8Array) => Promise<OcspAnswer>;
+
+export async function ocspListener(
+  { address, port }: { readonly address: string; readonly port: number },
+  answer: Answer,
+  log: Log,
+): Promise<{ close(): Promise<void> }> {
+  const server = createServer({ requestTimeout: REQUEST_MS }, (request, response) => {
+    respond(request, response, answer).catch((error: Error) => {
+      log.error({ error: error.message }, 'OCSP question not answered');
+      if (!response.headersSent) response.writeHead(500);
+      response.end();
+    });
+  });
+  server.maxConnections = CONNECTIONS_MAX;
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject);
+    server.listen(port, address, resolve);
+  });
+  return {
+    async close() {
+      const closed = new Promise((resolve) => server.close(resolve));
+      server.closeAllConnections();
+      await closed;
+    },
+  };
+}
+
+async function respond(request: IncomingMessage, response: ServerResponse, answer: Answer): Promise<void> {
+  const question = await questionIn(request);
+  if (typeof question === 'number') {
+    response
+      .writeHead(question, { ...(question === 405 && { allow: 'GET, POST' }), connection: 'close' })
+      .end();
+    return;
+  }
+  const said = await answer(question);
+  const headers = ocspHeaders(said, request.method ?? '', Date.now());
+  response.writeHead(200, { ...headers, 'content-length': said.response.length });
+  response.end(said.response);
+}
+
+/** The question, or the status for a request that is none. */
+async function questionIn(request: IncomingMessage): Promise<Uint8Array | number> {
+  if (request.method === 'GET') return questionInPath(request.url ?? '') ?? 400;
+  if (request.method !== 'POST') return 405;
+  const pieces: Buffer[] = [];
+  let size = 0;
+  for await (const piece of request as AsyncIterable<Buffer>) {
+    size += piece.length;
+    if (size > REQUEST_BYTES_MAX) return 413;
+    pieces.push(piece);
+  }
+  return Buffer.concat(pieces);
+}

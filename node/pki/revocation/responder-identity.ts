@@ -1,0 +1,53 @@
+/**
+ * With what this process signs OCSP answers: a key of its own, and a certificate for it by each of our authorities
+ * (node/pki/ca/responder-certificates.ts). Asked for when there is a first question; most gateways never get one.
+ */
+import { createPrivateKey } from 'node:crypto';
+import { setTimeout as wait } from 'node:timers/promises';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import type { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
+import type { OcspSigner } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
+import { certificatesIn, followCertificate } from '#node/pki/tls/certificate-folder.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+
+const FIRST_WAIT_MS = 5_000; // `protect` looks for requests every second.
+
+export interface ResponderIdentity {
+  /** By the authority itself where it has certified us, else by any of ours: who asks has to trust that one then. */
+  signerFor(issuer: X509Certificate): Promise<OcspSigner | null>;
+  stop(): void;
+}
+
+/** `authorities`: where the issuers of those certificates are. */
+export function responderIdentity(
+  folder: string,
+  authorities: { readonly pool: CertificatePool },
+  log: Log,
+): ResponderIdentity {
+  let signers: readonly OcspSigner[] = [];
+  let stop: (() => void) | null = null;
+  const first = Promise.withResolvers<void>();
+
+  function start(): () => void {
+    return followCertificate(folder, log, ({ cert, key }) => {
+      const privateKey = createPrivateKey(key);
+      signers = certificatesIn(cert).map((der) => {
+        const certificate = readCertificate(der);
+        const issuers = authorities.pool.issuersOf(certificate).filter((one) => certificate.isSignedBy(one));
+        return { key: privateKey, certificate, chain: issuers.filter(({ isSelfIssued }) => !isSelfIssued) };
+      });
+      first.resolve();
+    });
+  }
+
+  return {
+    async signerFor(issuer) {
+      stop ??= start();
+      if (signers.length === 0) {
+        await Promise.race([first.promise, wait(FIRST_WAIT_MS, undefined, { ref: false })]);
+      }
+      return signers.find(({ certificate }) => certificate.isSignedBy(issuer)) ?? signers[0] ?? null;
+    },
+    stop: () => stop?.(),
+  };
+}

@@ -1,0 +1,84 @@
+/**
+ * The `validate` process: says whether certificates are revoked, to the other processes of the gateway and, by OCSP, to the
+ * own network. It holds no mail and no key but the one for those answers; what it fetches comes through `fetch`.
+ */
+import { EventEmitter, once } from 'node:events';
+import { fetchClient } from '#node/platform/fetch/client.ts';
+import { type IpcService, ipcServer } from '#node/platform/ipc/server.ts';
+import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { answerOcsp, type OcspAnswer } from './answer-ocsp.ts';
+import { answeringPorts } from './answering-ports.ts';
+import { fetchedIssuers } from './fetched-issuers.ts';
+import { fetchedLists } from './fetched-lists.ts';
+import { followLog } from './follow-log.ts';
+import { listFolder } from './list-folder.ts';
+import { localLists } from './local-lists.ts';
+import type { PathQuestion } from './port.ts';
+import { responderIdentity } from './responder-identity.ts';
+import { responders } from './responders.ts';
+import { validation } from './validation.ts';
+
+export const start: StartProcess = async ({ settings, layout, log }) => {
+  const ledger = ledgerClient(layout.ledgerSocket);
+  const fetch = fetchClient(layout);
+  const nowMs = (): number => Date.now();
+  const changes = new EventEmitter();
+  const followed = await followLog(ledger, () => changes.emit('change'));
+  followed.done.catch((error: Error) => {
+    log.fatal({ error: error.message }, 'the log cannot be followed');
+    process.exit(1); // The supervisor starts it again.
+  });
+  const { knowledge } = followed;
+  const { authorities } = knowledge;
+  const folder = listFolder(layout.fetchedLists, (error) =>
+    log.warn({ error: error.message }, 'a revocation list is not kept on disk'),
+  );
+  const sources = { lists: fetchedLists(fetch, folder, nowMs), responders: responders(fetch, nowMs, folder) };
+  const local = localLists(settings.validate.listsFolder ?? null, log, nowMs);
+  const statusPorts = { authorities, local, ...sources, nowMs };
+  const port = validation(statusPorts, fetchedIssuers(fetch, nowMs));
+  const identity = responderIdentity(layout.responder, authorities, log);
+  const answering = answeringPorts(ledger, knowledge, identity, statusPorts);
+  const answer = (request: Uint8Array, asker: 'inside' | 'stranger'): Promise<OcspAnswer> =>
+    answerOcsp(answering, request, asker);
+
+  const onFault: IpcService['onFault'] = (error, method) =>
+    log.error({ method, error: (error as Error).message }, 'validate fault');
+  const server = await ipcServer(layout.validateSocket, {
+    calls: {
+      statusOf: (question: PathQuestion) => port.statusOf(question),
+      issuersOf: (question: { certificate: Uint8Array }) => port.issuersOf(question),
+    },
+    streams: {
+      /** An item at once, and whenever an earlier answer may not count any more. */
+      changes: async (_: null, push, signal) => {
+        for (;;) {
+          const next = once(changes, 'change', { signal });
+          next.catch(() => {}); // Who asked has gone.
+          await push(null);
+          await next;
+        }
+      },
+    },
+    onFault,
+  });
+  const forStrangers = await ipcServer(layout.ocspSocket, {
+    calls: { answer: ({ request }: { request: Uint8Array }) => answer(request, 'stranger') },
+    onFault,
+  });
+  const { ocsp } = settings.validate;
+  // Loaded only where it is wanted: HTTP alone takes five megabytes.
+  const { ocspListener } = ocsp ? await import('./ocsp-listener.ts') : { ocspListener: null };
+  const listener = ocsp && (await ocspListener?.(ocsp, (request) => answer(request, 'inside'), log));
+  return {
+    async stop() {
+      await Promise.all([server.close(), forStrangers.close(), listener?.close()]);
+      identity.stop();
+      followed.stop();
+      ledger.close();
+      fetch.close();
+      await folder.written();
+    },
+  };
+};

@@ -1,0 +1,51 @@
+/**
+ * A key and a certificate for connections in which each side knows the other by its certificate alone. Who has issued it is of no
+ * interest, and nobody has to renew it.
+ */
+import { generateKeyPairSync, type KeyObject, sign, X509Certificate } from 'node:crypto';
+import {
+  issueNodeAuthority,
+  issueNodeCertificate,
+} from '#node/formats/crypto/x509/issue-node-certificate.ts';
+import type { Signer } from '#node/pki/keys/port.ts';
+
+const VALIDITY_DAYS = 36_500;
+
+/** PEM. */
+export interface TlsIdentity {
+  readonly certificate: string;
+  readonly key: string;
+  /** SHA-256 of the certificate, hex. */
+  readonly fingerprint: string;
+}
+
+const signerOf =
+  (key: KeyObject): Signer =>
+  async (_scheme, tbs) =>
+    sign('sha256', tbs, { key, dsaEncoding: 'der' });
+
+export async function makeTlsIdentity(name: string, atMs: number): Promise<TlsIdentity> {
+  const spkiOf = (key: KeyObject): Buffer => key.export({ type: 'spki', format: 'der' });
+  const root = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const own = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const common = { validityDays: VALIDITY_DAYS, atMs };
+  const authority = { commonName: name, publicKey: spkiOf(root.publicKey), ...common };
+  const issuer = await issueNodeAuthority(authority, signerOf(root.privateKey));
+  const certificate = await issueNodeCertificate(
+    {
+      issuer,
+      commonName: name,
+      hosts: [],
+      uris: [],
+      usages: ['server', 'client'],
+      publicKey: spkiOf(own.publicKey),
+      ...common,
+    },
+    signerOf(root.privateKey),
+  );
+  return {
+    certificate: new X509Certificate(certificate.der).toString(),
+    key: own.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    fingerprint: certificate.sha256,
+  };
+}

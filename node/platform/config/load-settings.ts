@@ -1,0 +1,106 @@
+/**
+ * Reads `sealgate.yaml`. An unknown or wrong key is an error that names its line; nothing is guessed.
+ *
+ * Without a file the gateway runs as a try-out in `data/`: everything on the loopback, all mail that leaves goes to the
+ * local mailbox page.
+ */
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { valueProblem } from '#domain/kernel/text/value-problem.ts';
+import { withoutIgnored } from './ignored-entries.ts';
+import { openToStrangers } from './never-inside.ts';
+import { TextFileError } from './read-text-file.ts';
+import { readYaml } from './read-yaml.ts';
+import { type IgnoredSetting, type Settings, settingsSchema } from './settings.ts';
+import { SettingsError } from './settings-error.ts';
+import { withFilesFrom } from './settings-files.ts';
+import { SETTINGS_FILE } from './settings-path.ts';
+import { readWrittenText } from './written-text.ts';
+
+/** The promise of the try-out: whatever the file says, everything that leaves ends in the mailbox of this machine. */
+function keptHere(settings: Settings): Settings {
+  const mailbox = { domain: '*', host: '127.0.0.1', port: settings.mailboxPort, tls: 'none' as const };
+  return { ...settings, send: { ...settings.send, routes: [mailbox] } };
+}
+
+/** Text of a settings file → settings; `name` is for messages. */
+function parseSettings(text: string, name: string): Settings {
+  const yaml = readYaml(text, { isLenient: true });
+  if ('problems' in yaml)
+    throw new SettingsError(
+      yaml.problems.map(({ line, message }) => `${name}:${line}: ${message}`).join('\n'),
+    );
+  const parsed = settingsSchema.safeParse(yaml.value ?? {});
+  if (parsed.success) {
+    const open = openToStrangers(parsed.data);
+    if (open) {
+      const path = ['receive', 'listeners', open.index, 'peers'];
+      throw new SettingsError(`${name}:${yaml.lineOf(path)}: ${path.join('.')}: ${open.problem}`);
+    }
+    const ignored: IgnoredSetting[] = [];
+    const settings = withoutIgnored(
+      parsed.data,
+      (path) => valueAt(yaml.value, path),
+      (path, problem) => {
+        ignored.push({ place: `${name}:${yaml.lineOf(path)}: ${path.join('.')}`, problem });
+      },
+    );
+    const warnings = yaml.warnings.map(({ line, key, message }) => ({
+      place: `${name}:${line}`,
+      problem: `${key}: ${message}`,
+    }));
+    return { ...settings, ignored, warnings };
+  }
+  const messages = parsed.error.issues.map((issue) => {
+    const unknown = issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : [];
+    const line = yaml.lineOf([...issue.path, ...unknown]);
+    const problem = valueProblem(issue, valueAt(yaml.value, issue.path));
+    return `${name}:${line}: ${issue.path.join('.') || '(top)'}: ${problem}`;
+  });
+  throw new SettingsError(messages.join('\n'));
+}
+
+export function valueAt(value: unknown, path: readonly PropertyKey[]): unknown {
+  return path.reduce((part, step) => (part as Record<PropertyKey, unknown> | undefined)?.[step], value);
+}
+
+/** `file` given = it must exist. Relative paths inside count from the file's folder. */
+export function loadSettings(file: string | undefined, dataDir: string | undefined): Settings {
+  const path = resolve(file ?? SETTINGS_FILE);
+  if (!existsSync(path)) {
+    if (file) throw new SettingsError(`${file}: there is no such file`);
+    const settings = keptHere(settingsSchema.parse({ tryOut: true }));
+    return { ...settings, data: resolve(dataDir ?? settings.data) };
+  }
+  const name = file ?? SETTINGS_FILE;
+  return settingsOfText(readSettingsText(path, name), path, name, dataDir);
+}
+
+/** What a start makes of this text when it stands in the file at `path`. */
+export function settingsOfText(
+  { text, lossIn }: ReturnType<typeof readWrittenText>,
+  path: string,
+  name: string,
+  dataDir: string | undefined,
+): Settings {
+  const read = parseSettings(text, name);
+  const { ignored = [] } = read;
+  const settings = withFilesFrom(join(path, '..'), settingsSchema, read);
+  const loss = lossIn(read);
+  const whole = {
+    ...settings,
+    ignored: loss === null ? ignored : [...ignored, loss],
+    file: path,
+    data: dataDir ? resolve(dataDir) : resolve(path, '..', read.data),
+  };
+  return settings.tryOut ? keptHere(whole) : whole;
+}
+
+export function readSettingsText(path: string, name: string): ReturnType<typeof readWrittenText> {
+  try {
+    return readWrittenText(path, name);
+  } catch (error) {
+    if (error instanceof TextFileError) throw new SettingsError(error.message);
+    throw error;
+  }
+}

@@ -1,0 +1,52 @@
+/** How outgoing HTTP leaves this machine: the forward proxy of `fetch.proxy`. */
+import { z } from 'zod';
+import { canonicalDomain } from '#domain/formats/address/address.ts';
+import { filePath } from './setting-schemas.ts';
+import { isRange, rangeList } from './written-settings.ts';
+
+/** `*.example.org` and `.example.org` → `example.org`. Null: not a domain name. */
+export const exceptedDomain = (text: string): string | null =>
+  /^[\d.]+$/.test(text) ? null : canonicalDomain(text.replace(/^\*?\./, ''));
+
+function isProxyUrl(text: string): boolean {
+  const url = URL.parse(text);
+  return url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`;
+}
+
+export const proxySettings = z
+  .strictObject({
+    url: z
+      .string()
+      .refine(
+        isProxyUrl,
+        'an address such as http://proxy.example.org:3128; credentials go in user and passwordFile',
+      ),
+    /** For Basic authentication (RFC 7617). */
+    user: z
+      .string()
+      .regex(/^[^:]+$/, 'a user name without a colon')
+      .optional(),
+    passwordFile: filePath.optional(),
+    /** A resolver (RFC 8484), reached through the proxy, for names that this machine cannot resolve. */
+    dnsOverHttps: z.url({ protocol: /^https$/, error: 'an address that begins with https://' }).optional(),
+    /** Reached directly: domains with their subdomains, addresses and ranges. */
+    except: z
+      .preprocess(
+        rangeList,
+        z.array(
+          z
+            .string()
+            .refine(
+              (text) => isRange(text) || exceptedDomain(text) !== null,
+              'a domain, an IP address or a range',
+            ),
+        ),
+      )
+      .default([]),
+  })
+  .refine(({ user, passwordFile }) => (user === undefined) === (passwordFile === undefined), {
+    path: ['user'],
+    error: 'user and passwordFile are needed together',
+  });
+
+export type ProxySettings = z.infer<typeof proxySettings>;

@@ -1,0 +1,183 @@
+/** YAML that people write by hand: its value with the line of each part, or what is wrong in words that name the cause. */
+import {
+  type Alias,
+  type Document,
+  isMap,
+  isNode,
+  isPair,
+  isSeq,
+  LineCounter,
+  parseDocument,
+  visit,
+  type YAMLParseError,
+} from 'yaml';
+import { ambiguousNumber, implausibleNumber, parseQuantity } from '#domain/kernel/text/quantity.ts';
+
+export interface YamlProblem {
+  /** 1-based. */
+  readonly line: number;
+  readonly message: string;
+}
+
+/** A number that was probably meant differently. */
+interface YamlWarning extends YamlProblem {
+  /** The key that it belongs to. */
+  readonly key: string;
+}
+
+interface ReadOptions {
+  /** Ambiguous numbers are warnings instead of problems: for a file that a gateway may already be running with. */
+  readonly isLenient?: boolean;
+  /** `50MB` stays text. */
+  readonly keepsUnits?: boolean;
+}
+
+type ReadYaml =
+  | {
+      readonly value: unknown;
+      readonly warnings: readonly YamlWarning[];
+      /** Where a part begins, or the nearest thing above it that is there. */
+      lineOf(path: readonly PropertyKey[]): number;
+    }
+  | { readonly problems: readonly YamlProblem[] };
+
+const ALIASES_MAX = 100; // Anchors may repeat a list, not blow the file up.
+
+const TIMER_KEY = /(?:Timeout|Every)Ms$/;
+/** Node.js fires a timer of more than 24.8 days after 1 ms, and the SMTP client doubles one of its timeouts. */
+const TIMER_MS_MAX = 12 * 86_400_000;
+
+/** Spaces copied from a web page are letters to YAML: before a name, and behind its colon. */
+const HARD_INDENT = /^[ \u00a0]*\u00a0[ \u00a0]*/gm;
+const HARD_BEHIND_COLON = /(?<=^[ -]*[\w.]+:)\u00a0+/gm;
+
+/** The text as its writer meant it. */
+export function yamlSource(text: string): string {
+  // YAML 1.2 §5.4: a carriage return alone ends a line, too.
+  const lined = text.replace(/\r\n?/g, '\n');
+  return lined.replace(HARD_INDENT, (spaces) => ' '.repeat(spaces.length)).replace(HARD_BEHIND_COLON, ' ');
+}
+
+export function readYaml(text: string, options: ReadOptions = {}): ReadYaml {
+  const source = yamlSource(text);
+  const lines = new LineCounter();
+  const document = parseDocument(source, { lineCounter: lines, uniqueKeys: true });
+  const lineAt = (offset: number): number => lines.linePos(offset).line;
+  if (document.errors.length > 0) {
+    const found = document.errors.map((error) => {
+      const line = lineAt(error.pos[0]);
+      const [here = '', below = ''] = source.split('\n').slice(line - 1, line + 1);
+      return { line, message: /^ *\t/.test(below) ? NO_TABS_BELOW : causeOf(error, here) };
+    });
+    // One slip often has several errors in its line; the first names it.
+    return { problems: found.filter((p, i) => found.findIndex((first) => first.line === p.line) === i) };
+  }
+  const stars = withoutAnchor(document).map((alias) => ({
+    line: lineAt(alias.range?.[0] ?? 0),
+    message: QUOTES_FOR(`*${alias.source}`),
+  }));
+  if (stars.length > 0) return { problems: stars };
+  const { ambiguous, implausible } = readNumbers(document, lineAt, options);
+  if (ambiguous.length > 0 && !options.isLenient) return { problems: ambiguous };
+  try {
+    const value: unknown = document.toJS({ maxAliasCount: ALIASES_MAX });
+    const warnings = [...ambiguous, ...implausible].sort((a, b) => a.line - b.line);
+    return { value, warnings, lineOf: (path) => lineAt(offsetOf(document, path)) };
+  } catch (error) {
+    return { problems: [{ line: 1, message: (error as Error).message }] };
+  }
+}
+
+/** Replaces sizes and durations with their numbers, and finds numbers that are likely to be misread. */
+function readNumbers(
+  document: Document,
+  lineAt: (offset: number) => number,
+  { keepsUnits }: ReadOptions,
+): Record<'ambiguous' | 'implausible', YamlWarning[]> {
+  const found = { ambiguous: [] as YamlWarning[], implausible: [] as YamlWarning[] };
+  visit(document, {
+    Scalar(role, node, path) {
+      if (role === 'key') return;
+      const key = String(path.findLast(isPair)?.key ?? '');
+      const line = lineAt(node.range?.[0] ?? 0);
+      if (typeof node.value === 'string' && !keepsUnits)
+        node.value = parseQuantity(key, node.value.replace(/\s+/g, ' ')) ?? node.value;
+      else if (typeof node.value === 'number') {
+        const ambiguity = ambiguousNumber(node.source ?? '');
+        const message = ambiguity ?? implausibleNumber(key, node.value);
+        if (message !== null) found[ambiguity ? 'ambiguous' : 'implausible'].push({ line, key, message });
+      }
+      if (TIMER_KEY.test(key) && typeof node.value === 'number' && node.value > TIMER_MS_MAX)
+        found.implausible.push({
+          line,
+          key,
+          message: 'too long for a timer, which may expire at once: use 12d at most',
+        });
+    },
+  });
+  return found;
+}
+
+const NO_TABS_BELOW = 'the line below begins with a tab: use spaces';
+const QUOTES_FOR = (value: string): string => `what begins with ${value[0]} must stand in quotes: "${value}"`;
+
+/** The library's errors name the rule of the grammar that was broken; these name what was written. */
+function causeOf({ code, message }: YAMLParseError, line: string): string {
+  const value = /:\s+([^\s,\]}]+)/.exec(line)?.[1] ?? line.trim().replace(/^-\s+/, '');
+  switch (code) {
+    case 'BAD_ALIAS':
+      return QUOTES_FOR('*');
+    case 'BAD_SCALAR_START':
+      return QUOTES_FOR(/[@`%][^\s,\]}]*/.exec(line)?.[0] ?? value);
+    case 'TAB_AS_INDENT':
+      return 'a tab cannot indent a line: use spaces';
+    case 'DUPLICATE_KEY':
+      return 'this key stands twice; keys must be unique';
+    case 'MULTIPLE_DOCS':
+      return 'a second document begins here: remove the line ---';
+    case 'BAD_DQ_ESCAPE':
+      return 'in double quotes \\ begins a special character: write \\\\, or use single quotes';
+    case 'MISSING_CHAR':
+      return 'a quote or bracket before this line is not closed';
+    case 'BAD_INDENT':
+      return message.startsWith('Flow')
+        ? 'a bracket [ or { before this line is not closed'
+        : 'this line is indented otherwise than those it belongs to';
+    case 'BLOCK_AS_IMPLICIT_KEY':
+      return /:\s+\S.*:(?:\s|$)/.test(line)
+        ? 'two colons in one line: put the value in quotes, or begin a line of its own below, indented'
+        : 'the line below is indented too far';
+    case 'MULTILINE_IMPLICIT_KEY':
+      return 'a colon and a space are missing between a name and its value';
+    default:
+      return message.split(/ at line \d+|\n/)[0] ?? '';
+  }
+}
+
+/** `domain: *.example.org` is an alias to YAML. */
+function withoutAnchor(document: Document): Alias[] {
+  const found: Alias[] = [];
+  visit(document, {
+    Alias(_key, alias) {
+      if (alias.resolve(document) === undefined) found.push(alias);
+    },
+  });
+  return found;
+}
+
+function offsetOf(document: Document, path: readonly PropertyKey[]): number {
+  let node: unknown = document.contents;
+  let offset = 0;
+  for (const step of path) {
+    if (isMap(node)) {
+      const pair = node.items.find((item) => String(item.key) === String(step));
+      if (!pair) break;
+      if (isNode(pair.key) && pair.key.range) offset = pair.key.range[0];
+      node = pair.value;
+    } else if (isSeq(node)) {
+      node = node.items[Number(step)];
+      if (isNode(node) && node.range) offset = node.range[0];
+    } else break;
+  }
+  return offset;
+}

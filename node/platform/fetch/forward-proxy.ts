@@ -1,0 +1,102 @@
+/**
+ * Speaks to a forward proxy: a tunnel by CONNECT for HTTPS (RFC 9110 §9.3.6), the absolute form for HTTP (RFC 9112 §3.2.2).
+ *
+ * Errors: whatever the proxy itself says or suffers is a `ProxyError`, so that it is never taken for the server's response.
+ */
+import { once } from 'node:events';
+import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
+import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
+import { Silence } from './bounded.ts';
+import type { ProxyChoice } from './proxy-guard.ts';
+import { type TlsTrust, tlsOptions } from './trust-options.ts';
+
+const AUTHENTICATION_REQUIRED = 407;
+
+export class ProxyError extends Error {
+  /** `ENOTFOUND`: the server's name does not exist. `EUNRESOLVED`: nobody can tell whether it does. */
+  readonly code: 'EPROXY' | 'ENOTFOUND' | 'EUNRESOLVED';
+  constructor(message: string, code: ProxyError['code'] = 'EPROXY') {
+    super(message);
+    this.code = code;
+  }
+}
+
+export interface ProxyUse extends Pick<ProxyChoice, 'unresolved'> {
+  readonly proxy: ProxySettings;
+  /** For a proxy that is reached by HTTPS. */
+  readonly trust: TlsTrust;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly silenceMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** The file is read for each request, so that a new password needs no restart. */
+export function proxyCredentials({ user, passwordFile }: ProxySettings): Record<string, string> {
+  if (passwordFile === undefined) return {};
+  try {
+    const pair = Buffer.from(`${user}:${readPasswordFile(passwordFile)}`);
+    return { 'proxy-authorization': `Basic ${pair.toString('base64')}` };
+  } catch (error) {
+    throw new ProxyError(`fetch.proxy.passwordFile cannot be read: ${(error as Error).message}`);
+  }
+}
+
+/** The proxy is the administrator's choice: the address guard does not apply to it. */
+export async function connectToProxy({ proxy, trust, silenceMs, signal }: ProxyUse): Promise<Socket> {
+  const url = new URL(proxy.url);
+  const isSecure = url.protocol === 'https:';
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  const port = Number(url.port || (isSecure ? 443 : 80));
+  const socket = isSecure ? connectTls({ port, ...tlsOptions(host, trust) }) : connect({ host, port });
+  const giveUp = (): void => void socket.destroy(new Silence(silenceMs));
+  socket.setTimeout(silenceMs, giveUp);
+  try {
+    await once(socket, isSecure ? 'secureConnect' : 'connect', { signal });
+    return socket.off('timeout', giveUp);
+  } catch (error) {
+    socket.destroy();
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw new ProxyError(`the proxy ${url.host} cannot be reached (${code ?? message})`);
+  }
+}
+
+/** Resolves with a connection to the server of `url`, on which TLS can begin. */
+export async function openTunnel(url: URL, use: ProxyUse): Promise<Socket> {
+  const socket = await connectToProxy(use);
+  const target = `${url.hostname}:${url.port || 443}`;
+  try {
+    const request = httpRequest({
+      method: 'CONNECT',
+      path: target,
+      headers: { ...use.headers, host: target, connection: 'keep-alive' },
+      createConnection: () => socket,
+      signal: use.signal,
+    });
+    const giveUp = (): void => void socket.destroy(new Silence(use.silenceMs));
+    socket.once('timeout', giveUp);
+    const [response] = (await once(request.end(), 'connect')) as [IncomingMessage];
+    const status = response.statusCode ?? 0;
+    if (status >= 200 && status < 300) return socket.off('timeout', giveUp).setTimeout(0);
+    throw refusalOf(url, status, use);
+  } catch (error) {
+    socket.destroy();
+    if (error instanceof ProxyError || error instanceof Silence) throw error;
+    throw new ProxyError(`the proxy opened no connection to ${target}: ${(error as Error).message}`);
+  }
+}
+
+/** Without a tunnel, the proxy's own responses arrive like the server's. */
+export const isFromProxy = ({ statusCode = 0, headers }: IncomingMessage): boolean =>
+  statusCode === AUTHENTICATION_REQUIRED || (statusCode >= 400 && 'x-squid-error' in headers);
+
+export function refusalOf(url: URL, status: number, { unresolved }: ProxyUse): ProxyError {
+  if (status === AUTHENTICATION_REQUIRED)
+    return new ProxyError('the proxy requires a valid user and password (status 407); check fetch.proxy');
+  if (status < 500) return new ProxyError(`the proxy denies access to ${url.host} (status ${status})`);
+  // Proxies answer alike for a name that does not exist, a resolver that fails and a server that is down.
+  if (unresolved === 'absent') return new ProxyError(`there is no host ${url.hostname}`, 'ENOTFOUND');
+  return new ProxyError(`the proxy cannot reach ${url.host} (status ${status})`, unresolved && 'EUNRESOLVED');
+}

@@ -1,0 +1,153 @@
+/**
+ * The one HTTP client for servers outside the gateway. Each request has a connection of its own, and every hop of a redirect
+ * passes the address guard.
+ *
+ * Errors: rejects with `Refused` for an address that was not tried, with `Silence` or `ProxyError`, or with the error of the network or of TLS.
+ * See:    docs/adr/0021-one-http-client.md
+ */
+import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
+import { readAuthorityFile } from '#node/platform/config/read-text-file.ts';
+import { VERSION } from '#node/platform/runtime/version.ts';
+import { Silence } from './bounded.ts';
+import { addressesByHttps, DNS_MESSAGE } from './dns-over-https.ts';
+import { connectToProxy, isFromProxy, openTunnel, proxyCredentials, refusalOf } from './forward-proxy.ts';
+import { lookupAmong, type MayConnect, Refused, refuseUnless } from './guarded-lookup.ts';
+import { type Hop, nextHop, REDIRECTS_MAX } from './http-redirect.ts';
+import type { Redirects } from './port.ts';
+import { chooseProxy, type Names, systemNames } from './proxy-guard.ts';
+import { tlsOptions } from './trust-options.ts';
+
+const USER_AGENT = { 'user-agent': `Sealgate/${VERSION}` };
+
+export interface HttpRequest extends Hop {
+  readonly redirects: Redirects;
+  /** PEM: the CAs that the server's certificate must be from, instead of the built-in ones. */
+  readonly trust?: string | undefined;
+  /** PEM: without `trust`, CAs that count in addition to the built-in ones. */
+  readonly alsoTrust?: string | undefined;
+  /** How long the connection may carry nothing, also while the body is read. */
+  readonly silenceMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** As the section `fetch` of the settings has it. */
+export interface HttpSettings {
+  readonly proxy?: ProxySettings | undefined;
+  readonly tlsCaFile?: string | undefined;
+  /** What resolves names in front of a proxy. Absent: the system. */
+  readonly names?: Names;
+}
+
+interface HttpRoute extends HttpSettings {
+  readonly may: MayConnect;
+}
+
+/** Resolves with the last response as soon as its header has arrived. The caller reads or destroys it. */
+export async function sendHttp(request: HttpRequest, route: HttpRoute): Promise<IncomingMessage> {
+  let hop: Hop = request;
+  for (let count = 0; count <= REDIRECTS_MAX; count++) {
+    const response = await sendOnce({ ...request, ...hop }, route).catch((error: NodeJS.ErrnoException) => {
+      // The host that the caller named exists.
+      if (count > 0 && (error.code === 'ENOTFOUND' || error.code === 'EUNRESOLVED'))
+        throw new Error(`redirect to unknown host ${hop.url.host}`);
+      throw error;
+    });
+    try {
+      const next = nextHop(hop, response.statusCode ?? 0, response.headers.location, request.redirects);
+      if (next === null) return response;
+      hop = next;
+    } catch (error) {
+      response.destroy();
+      throw error;
+    }
+    response.destroy();
+  }
+  throw new Error(`more than ${REDIRECTS_MAX} redirects`);
+}
+
+async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<IncomingMessage> {
+  const { url, identity, silenceMs, signal } = request;
+  const { may, proxy, tlsCaFile } = route;
+  const isSecure = url.protocol === 'https:';
+  if (!isSecure && url.protocol !== 'http:') throw new Refused(`scheme ${url.protocol}`);
+  if (url.username || url.password) throw new Refused('credentials in the address');
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  refuseUnless(host, may);
+  const also =
+    tlsCaFile && (isSecure || proxy?.url.startsWith('https:')) ? [readAuthorityFile(tlsCaFile)] : [];
+  const trust = {
+    only: request.trust,
+    also: request.alsoTrust ? [...also, request.alsoTrust] : also,
+    identity,
+  };
+  const { isDirect = true, ...choice } = proxy
+    ? await chooseProxy(host, proxy.except, may, namesOf(route, request))
+    : {};
+  signal.throwIfAborted();
+  if (!proxy || isDirect) {
+    const to = { host, port: Number(url.port || (isSecure ? 443 : 80)), lookup: lookupAmong(may) };
+    return sendOn(isSecure ? connectTls({ ...to, ...tlsOptions(host, trust) }) : connect(to), request);
+  }
+  const headers = { ...USER_AGENT, ...proxyCredentials(proxy) };
+  const use = { ...choice, proxy, trust: { also }, headers, silenceMs, signal };
+  if (isSecure) {
+    const tls = tlsOptions(host, trust);
+    const socket = connectTls({ ...tls, socket: await openTunnel(url, use) });
+    return sendOn(socket, request).catch((error: Error) => {
+      throw Object.assign(error, { isProxied: true });
+    });
+  }
+  // A cache must check its copy with the server: a stale CRL would hide a revocation.
+  const proxied = { ...request, headers: { ...request.headers, ...headers, 'cache-control': 'max-age=0' } };
+  const response = await sendOn(await connectToProxy(use), proxied, url.origin);
+  if (!isFromProxy(response)) return response;
+  response.destroy();
+  throw refusalOf(url, response.statusCode ?? 0, use);
+}
+
+function namesOf(route: HttpRoute, { silenceMs, signal }: HttpRequest): Names {
+  const { proxy, names = systemNames } = route;
+  if (proxy?.dnsOverHttps === undefined) return names;
+  const headers = { 'content-type': DNS_MESSAGE, accept: DNS_MESSAGE };
+  const query = {
+    url: new URL(proxy.dnsOverHttps),
+    method: 'POST',
+    headers,
+    redirects: 'none',
+    silenceMs,
+    signal,
+  } as const;
+  // Like the proxy, the resolver is the administrator's choice.
+  const toResolver = { ...route, may: () => true, proxy: { ...proxy, dnsOverHttps: undefined } };
+  const post = (body: Buffer): Promise<IncomingMessage> => sendOnce({ ...query, body }, toResolver);
+  return { ...names, outsideAddressesOf: (host) => addressesByHttps(host, post) };
+}
+
+/** `origin`: for a proxy, which needs the whole URL. */
+function sendOn(socket: Socket, wanted: HttpRequest, origin = ''): Promise<IncomingMessage> {
+  const { url, method, headers, body, silenceMs, signal } = wanted;
+  socket.on('error', () => {}); // The request reports it, once it has the socket.
+  return new Promise<IncomingMessage>((resolve, reject) => {
+    let response: IncomingMessage | undefined;
+    const request = httpRequest({
+      method,
+      path: `${origin}${url.pathname}${url.search}`,
+      headers: { host: url.host, accept: '*/*', ...headers, ...USER_AGENT },
+      createConnection: () => socket,
+      signal,
+    });
+    request.on('response', (arrived) => {
+      response = arrived;
+      resolve(arrived);
+    });
+    socket.setTimeout(silenceMs, () => (response ?? request).destroy(new Silence(silenceMs)));
+    request.on('error', reject).end(body);
+    request.on('close', () => reject(new Error('the connection ended without a response')));
+  }).catch((error: Error) => {
+    socket.destroy();
+    throw error;
+  });
+}

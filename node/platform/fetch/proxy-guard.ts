@@ -1,0 +1,72 @@
+/**
+ * The address guard in front of a forward proxy, and the choice between the proxy and a direct connection.
+ *
+ * The proxy picks the address, so all addresses of a name must pass. A name that this machine cannot resolve is looked up through the
+ * proxy where a resolver is set for that; otherwise it is judged by its form.
+ */
+import { lookup, resolveNs } from 'node:dns/promises';
+import { isIP } from 'node:net';
+import { exceptedDomain } from '#node/platform/config/proxy-settings.ts';
+import { isRange } from '#node/platform/config/written-settings.ts';
+import { allowedRanges } from './address-guard.ts';
+import { type MayConnect, Refused } from './guarded-lookup.ts';
+
+/** A single label, a special-use name (RFC 6761, 6762, 8375) or one that private networks use (RFC 6762, appendix G). */
+const INTERNAL_NAME =
+  /^[^.]*$|\.(?:localhost|localdomain|local|internal|intranet|private|corp|home|lan|arpa)$/;
+const LOOKUP_MS = 2000; // Behind a firewall that drops DNS, the system resolver takes longer than a whole request may.
+
+export interface Names {
+  addressesOf(host: string): Promise<readonly string[]>;
+  nameServersOf(domain: string): Promise<readonly string[]>;
+  /** Empty: the name has no address. */
+  outsideAddressesOf?(host: string): Promise<readonly string[]>;
+}
+
+export const systemNames: Names = {
+  addressesOf: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
+  nameServersOf: resolveNs,
+};
+
+export interface ProxyChoice {
+  readonly isDirect: boolean;
+  /** This machine found no address: `absent` if the name does not exist on the Internet, `unknown` if it cannot tell. */
+  readonly unresolved?: 'absent' | 'unknown';
+}
+
+/** `host`: without brackets; an address has passed `may` already. Throws `Refused`. */
+export async function chooseProxy(
+  host: string,
+  except: readonly string[],
+  may: MayConnect,
+  names: Names,
+): Promise<ProxyChoice> {
+  const name = host.replace(/\.+$/, '');
+  const domains = except.flatMap((entry) => (isRange(entry) ? [] : (exceptedDomain(entry) ?? [])));
+  if (domains.some((domain) => `.${name}`.endsWith(`.${domain}`))) return { isDirect: true };
+  let found = isIP(host) ? [host] : await briefly(names.addressesOf(host));
+  if (typeof found === 'string' && INTERNAL_NAME.test(name)) throw new Refused(`${host} is an internal name`);
+  if (typeof found === 'string' && names.outsideAddressesOf) found = await names.outsideAddressesOf(name);
+  if (found.length === 0) throw Object.assign(new Error(`there is no host ${host}`), { code: 'ENOTFOUND' });
+  if (typeof found === 'string') {
+    // A resolver that is cut off from the Internet denies every name, also that of the top-level domain.
+    const top = name.slice(name.lastIndexOf('.') + 1);
+    const isAbsent = found === 'ENOTFOUND' && typeof (await briefly(names.nameServersOf(top))) !== 'string';
+    return { isDirect: false, unresolved: isAbsent ? 'absent' : 'unknown' };
+  }
+  const ranges = allowedRanges(except.filter(isRange));
+  if (found.some((address) => ranges?.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4')))
+    return { isDirect: true };
+  if (!found.every(may)) throw new Refused(`${host} resolves to a private address`);
+  return { isDirect: false };
+}
+
+/** The records, or the error code. */
+function briefly(records: Promise<readonly string[]>): Promise<readonly string[] | string> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, LOOKUP_MS, 'ETIMEOUT');
+    records
+      .then(resolve, (error: NodeJS.ErrnoException) => resolve(error.code ?? 'EFAIL'))
+      .finally(() => clearTimeout(timer));
+  });
+}

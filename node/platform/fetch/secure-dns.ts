@@ -1,0 +1,97 @@
+/**
+ * DNS as a resolver sees it that validates by DNSSEC: what there is, and whether the whole way to it is signed
+ * (RFC 7672 §2.1). Its word counts as much as the way to it: it belongs on this machine or in the own network.
+ *
+ * Errors: `DnsFault`; a name or a record that is not there is an answer, not a fault.
+ */
+import { resolve } from 'node:dns/promises';
+import { AUTHENTIC_DATA, CHECKING_DISABLED, type Packet } from 'dns-packet';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { writtenHost } from '#node/platform/config/written-settings.ts';
+import type { Resolver } from './dns-question.ts';
+import type { SecureAnswer, SecureType } from './port.ts';
+import { resolverLines } from './resolver-line.ts';
+
+const ANSWER_MS_MAX = 20_000; // A resolver that starts cold asks a dozen servers; the mail waits for it.
+const ALIASES_MAX = 10;
+
+export type SecureDns = (name: string, type: SecureType) => Promise<SecureAnswer>;
+
+export class DnsFault extends Error {
+  readonly code = 'EDNSSEC';
+  /** The message, which others may wrap. */
+  readonly detail: string;
+  constructor(detail: string) {
+    super(detail);
+    this.detail = detail;
+  }
+}
+
+const DNS_PORT = 53;
+
+/** Null: DANE is not wanted, or no resolver is named that validates. */
+export function secureDnsOf({ send, fetch }: Settings): SecureDns | null {
+  const named = send.resolver ?? fetch.resolver ?? 'none';
+  const resolver = named === 'none' ? null : writtenHost(named);
+  return resolver && secureDns({ host: resolver.host, port: resolver.port ?? DNS_PORT });
+}
+
+/** By the system's resolver: nothing counts as signed. */
+export const insecureDns: SecureDns = async (name, type) => {
+  const end = await resolve(name, type).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOTFOUND' || error.code === 'ENODATA') return [];
+    throw new DnsFault(`DNS fails for ${name}: ${error.code ?? error.message}`);
+  });
+  return { records: end as unknown[], isSecure: false, owner: folded(name) };
+};
+
+export function secureDns(resolver: Resolver): SecureDns {
+  const lines = resolverLines(resolver);
+  const ask = (name: string, type: SecureType, flags: number): Promise<Packet> =>
+    lines({ name, type, flags }, ANSWER_MS_MAX);
+
+  return async (name, type) => {
+    let packet: Packet;
+    try {
+      packet = await ask(name, type, AUTHENTIC_DATA);
+    } catch (error) {
+      throw new DnsFault(`the resolver does not answer about ${name}: ${(error as Error).message}`);
+    }
+    const rcode = rcodeOf(packet);
+    if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') {
+      // What the resolver gives only to those who do not want it checked is there, and wrongly signed.
+      const unchecked = await ask(name, type, CHECKING_DISABLED).catch(() => null);
+      const isBogus = unchecked !== null && ['NOERROR', 'NXDOMAIN'].includes(rcodeOf(unchecked));
+      throw new DnsFault(
+        isBogus ? `the DNSSEC signatures of ${name} are not valid` : `DNS fails for ${name}: ${rcode}`,
+      );
+    }
+    return answerIn(packet, name, type);
+  };
+}
+
+const rcodeOf = (packet: Packet): string => (packet as { rcode?: string }).rcode ?? 'NOERROR';
+
+const folded = (name: string): string => name.toLowerCase().replace(/\.$/, '');
+
+function answerIn(packet: Packet, name: string, type: SecureType): SecureAnswer {
+  const answers = (packet.answers ?? []) as { name: string; type: string; data: unknown }[];
+  let owner = folded(name);
+  for (let n = 0; type !== 'CNAME' && n < ALIASES_MAX; n++) {
+    const alias = answers.find((one) => one.type === 'CNAME' && folded(one.name) === owner);
+    if (alias === undefined) break;
+    owner = folded(String(alias.data));
+  }
+  const records = answers
+    .filter((one) => one.type === type && folded(one.name) === owner)
+    .map(({ data }) => (type === 'MX' ? mailExchanger(data) : type === 'TXT' ? texts(data) : data));
+  return { records, isSecure: ((packet.flags ?? 0) & AUTHENTIC_DATA) !== 0, owner };
+}
+
+function mailExchanger(data: unknown): { exchange: string; priority: number } {
+  const { exchange, preference } = data as { exchange: string; preference?: number };
+  return { exchange: exchange.replace(/\.$/, ''), priority: preference ?? 0 };
+}
+
+const texts = (data: unknown): string[] =>
+  [data].flat().map((text) => Buffer.from(text as Buffer).toString());

@@ -1,0 +1,164 @@
+/**
+ * The `fetch` process: the only one that opens connections to addresses which strangers chose. It holds nothing.
+ */
+import { z } from 'zod';
+import { writtenHost } from '#node/platform/config/written-settings.ts';
+import { ipcServer } from '#node/platform/ipc/server.ts';
+import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import { allowedRanges } from './address-guard.ts';
+import { changeDirectory } from './change-directory.ts';
+import { getFromDirectory, searchDirectory } from './directory.ts';
+import { askDns, askSystemForText, TXT } from './dns-question.ts';
+import { dnsRecords } from './dns-records.ts';
+import { guardedExchange, guardedGet, guardedPost } from './guarded-request.ts';
+import { type DnsEnd, type ExchangeEnd, REDIRECTS, type SecureEnd } from './port.ts';
+import { retryHolds } from './retry-holds.ts';
+import { insecureDns, secureDnsOf } from './secure-dns.ts';
+
+const DNS_PORT = 53;
+const TRANSFER_MS_MAX = 3_600_000; // A CRL of 50 MB at 14 kB/s.
+const BODY_BYTES_MAX = 65_536; // Orders, and requests for certificates.
+const ENTRIES_MAX = 200_000; // Everybody in a large company, for a list of people.
+
+const CHANGES_MAX = 1000; // Entries that are changed by one request.
+
+const limits = z.strictObject({
+  timeoutMs: z.number().int().positive().max(TRANSFER_MS_MAX),
+  silenceMs: z.number().int().positive().max(TRANSFER_MS_MAX).optional(),
+  bytesMax: z
+    .number()
+    .int()
+    .positive()
+    .max(64 * 1024 * 1024), // The largest public CRLs are below 50 MB.
+});
+const url = z.string().max(2048); // Longer ones are not found in real certificates.
+const pem = z
+  .string()
+  .max(1024 * 1024)
+  .optional();
+
+const urlRequest = limits.extend({
+  url,
+  redirects: z.enum(REDIRECTS).optional(),
+  trust: pem,
+  alsoTrust: pem,
+});
+
+const validator = z.string().max(1000).optional();
+const getRequest = urlRequest.extend({
+  validators: z.strictObject({ etag: validator, lastModified: validator }).optional(),
+});
+
+const body = z.instanceof(Uint8Array).refine((octets) => octets.length <= BODY_BYTES_MAX);
+const headers = z.record(
+  z.string().regex(/^[a-z][a-z0-9-]{0,60}$/),
+  z
+    .string()
+    .max(4000)
+    .regex(/^[\x20-\x7e]*$/),
+);
+
+const postRequest = urlRequest.extend({ body, headers });
+
+const exchangeRequest = urlRequest.extend({
+  method: z.enum(['GET', 'HEAD', 'POST']),
+  headers,
+  body: body.optional(),
+  holdsOff: z.boolean().optional(),
+  identity: z.strictObject({ certificate: pem.unwrap(), key: pem.unwrap() }).optional(),
+});
+
+const directoryServer = limits.extend({
+  server: url.regex(/^ldaps?:\/\/[^/?#]+$/),
+  startTls: z.boolean().optional(),
+  trust: pem,
+  user: z.strictObject({ dn: z.string().max(1000), password: z.string().max(1000) }).optional(),
+});
+
+const directoryRequest = directoryServer.extend({
+  base: z.string().max(1000),
+  scope: z.enum(['base', 'one', 'sub']),
+  filter: z.string().max(4000),
+  attributes: z.array(z.string().max(100)).max(200),
+  entriesMax: z.number().int().positive().max(ENTRIES_MAX),
+  inPages: z.boolean().optional(),
+  follow: z.array(z.string().max(300)).max(100).optional(),
+});
+
+const octets = z.array(z.instanceof(Uint8Array)).max(100);
+const changesRequest = directoryServer.extend({
+  changes: z
+    .array(
+      z.strictObject({
+        dn: z.string().max(2000),
+        values: z
+          .array(z.strictObject({ attribute: z.string().max(100), add: octets, remove: octets }))
+          .max(10),
+      }),
+    )
+    .max(CHANGES_MAX),
+});
+
+const dnsRequest = z.strictObject({
+  name: z.string().max(253),
+  type: z.number().int().min(1).max(65_535),
+  timeoutMs: z.number().int().positive().max(60_000),
+});
+
+const recordsRequest = dnsRequest.extend({
+  type: z.enum(['A', 'AAAA', 'MX', 'TXT', 'PTR', 'CNAME']),
+  fresh: z.boolean().optional(),
+});
+
+const secureRequest = z.strictObject({
+  name: z.string().max(253),
+  type: z.enum(['MX', 'A', 'AAAA', 'TLSA', 'CNAME', 'TXT']),
+});
+
+export const start: StartProcess = async ({ settings, layout, log }) => {
+  const also = allowedRanges(settings.fetch.allowPrivate);
+  const resolver = writtenHost(settings.fetch.resolver ?? '');
+  const records = dnsRecords(resolver && { host: resolver.host, port: resolver.port ?? DNS_PORT });
+  const dns = secureDnsOf(settings) ?? insecureDns;
+  const heldOff = retryHolds(Date.now);
+  const variable = Object.keys(process.env).find((name) => /^https?_proxy$/i.test(name));
+  if (variable && !settings.fetch.proxy)
+    log.info({ variable }, 'proxy variable ignored: set fetch.proxy in sealgate.yaml to use a proxy');
+  const server = await ipcServer(layout.fetchSocket, {
+    calls: {
+      get: (params: unknown) => {
+        const request = getRequest.parse(params);
+        return /^ldaps?:/i.test(request.url)
+          ? getFromDirectory(request, also)
+          : guardedGet(request, also, settings.fetch);
+      },
+      post: (params: unknown) => {
+        const request = postRequest.parse(params);
+        return heldOff(request.url, () => guardedPost(request, also, settings.fetch));
+      },
+      exchange: (params: unknown) => {
+        const request = exchangeRequest.parse(params);
+        const send = (): Promise<ExchangeEnd> => guardedExchange(request, also, settings.fetch);
+        return request.holdsOff ? heldOff(request.url, send) : send();
+      },
+      searchDirectory: (params: unknown) => searchDirectory(directoryRequest.parse(params), also),
+      changeDirectory: (params: unknown) => changeDirectory(changesRequest.parse(params), also),
+      dnsRecords: (params: unknown) => records(recordsRequest.parse(params)),
+      secureRecords: async (params: unknown): Promise<SecureEnd> => {
+        const { name, type } = secureRequest.parse(params);
+        return dns(name, type).then(
+          (answer) => ({ kind: 'ok', ...answer }),
+          (error: Error) => ({ kind: 'failed', detail: error.message }),
+        );
+      },
+      askDns: async (params: unknown): Promise<DnsEnd> => {
+        const request = dnsRequest.parse(params);
+        if (resolver) return askDns(request, { host: resolver.host, port: resolver.port ?? DNS_PORT });
+        if (request.type === TXT) return askSystemForText(request);
+        return { kind: 'refused', detail: 'no resolver that validates is set (fetch.resolver)' };
+      },
+    },
+    onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'fetch fault'),
+  });
+  return { stop: () => server.close() };
+};

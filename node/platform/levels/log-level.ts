@@ -1,0 +1,46 @@
+/** Another log level for a while: a file that `web` writes. Each process goes back by itself, also when `web` is gone. */
+import { join } from 'node:path';
+import { z } from 'zod';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { toldFile } from '#node/platform/files/told-file.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+
+const LOOK_MS = 1000;
+
+export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
+
+const schema = z.object({ level: z.enum(LOG_LEVELS), untilMs: z.number() });
+export type SetLogLevel = z.infer<typeof schema>;
+
+const fileOf = ({ levels }: Layout): string => join(levels, 'log.json');
+const parse = (text: string): SetLogLevel => schema.parse(JSON.parse(text));
+const holding = (set: SetLogLevel | null, nowMs: number): SetLogLevel | null =>
+  set !== null && nowMs < set.untilMs ? set : null;
+
+/** Null: the usual level again. */
+export function writeLogLevel(layout: Layout, set: SetLogLevel | null): void {
+  writeDurable(fileOf(layout), JSON.stringify(set ?? { level: 'info', untilMs: 0 }));
+}
+
+/** Null: the usual level holds. */
+export function readLogLevel(layout: Layout, nowMs: number): SetLogLevel | null {
+  const text = readTextIfThere(fileOf(layout));
+  return holding(text === null ? null : parse(text), nowMs);
+}
+
+/** For as long as the process runs. */
+export function followLogLevel({ layout, log }: Pick<ProcessContext, 'layout' | 'log'>): void {
+  if (process.permission?.has('fs.read', fileOf(layout)) === false) return;
+  const usual = log.level;
+  const told = toldFile(fileOf(layout), parse, log);
+  const look = (): void => {
+    const level = holding(told(), Date.now())?.level ?? usual;
+    if (level === log.level) return;
+    log.level = level;
+    log.info({ to: level }, 'log level changed');
+  };
+  look();
+  setInterval(look, LOOK_MS).unref();
+}

@@ -1,0 +1,40 @@
+/** The run level of this gateway: a file that `web` writes and that `receive`, `protect` and `send` obey. Without it mail runs. */
+import { join } from 'node:path';
+import { z } from 'zod';
+import { RUN_LEVELS, type RunLevel } from '#domain/admin/system/machine-acts.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { toldFile } from '#node/platform/files/told-file.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+
+const schema = z.object({
+  level: z.enum(RUN_LEVELS),
+  sinceMs: z.number(),
+  actor: z.string(),
+  reason: z.string(),
+});
+export type SetRunLevel = z.infer<typeof schema>;
+
+const fileOf = ({ levels }: Layout): string => join(levels, 'run.json');
+const parse = (text: string): SetRunLevel => schema.parse(JSON.parse(text));
+
+export const writeRunLevel = (layout: Layout, set: SetRunLevel): void =>
+  writeDurable(fileOf(layout), JSON.stringify(set));
+
+/** Null: it was never set. */
+export function readRunLevel(layout: Layout): SetRunLevel | null {
+  const text = readTextIfThere(fileOf(layout));
+  return text === null ? null : parse(text);
+}
+
+/** Cheap enough to be asked for each mail; a change counts within a second. */
+export function followRunLevel(layout: Layout, log: Log): () => RunLevel {
+  const path = fileOf(layout);
+  if (process.permission?.has('fs.read', path) === false) {
+    log.warn({ path }, 'this unit may not read the run level, and does not obey it: add --allow-fs-read');
+    return () => 'running';
+  }
+  const told = toldFile(path, parse, log);
+  return () => told()?.level ?? 'running';
+}

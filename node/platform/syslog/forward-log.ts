@@ -1,0 +1,74 @@
+/**
+ * The supervisor copies its own log lines and those of its processes to the syslog server of the settings. No other process connects
+ * to that server for its log, or has to read a file for it.
+ */
+
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { syslogAddress } from '#node/platform/config/syslog-address.ts';
+import { SHOWN_MODE } from '#node/platform/files/modes.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { copyLogLine, copyLogLines, severityOf, writeLogLine } from '#node/platform/runtime/log.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { openSyslog } from './syslog-link.ts';
+import { type SyslogSender, syslogSender } from './syslog-sender.ts';
+
+const LINE_CHARS_MAX = 65_536; // A process that never ends its line must not fill the supervisor.
+
+/** One for the process, as its standard error is. */
+let forwarding: { readonly of: string; readonly sender: SyslogSender | null } | null = null;
+
+const problemFile = (layout: Layout): string => join(layout.root, 'syslog-problem');
+
+/** For the alarm; null: the server takes the lines. */
+export const syslogProblem = (layout: Layout): string | null => readTextIfThere(problemFile(layout));
+
+/** Follows these settings from now on. True: the lines of a process that starts now have to come through `passLines`. */
+export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
+  const of = JSON.stringify([settings.logs, settings.hostname]);
+  if (forwarding?.of === of) return forwarding.sender !== null;
+  void forwarding?.sender?.close();
+  const address = syslogAddress(settings.logs.syslog ?? '');
+  const note = (problem: string | null): void => {
+    try {
+      if (problem === null) rmSync(problemFile(layout), { force: true });
+      else writeFileSync(problemFile(layout), problem, { mode: SHOWN_MODE });
+    } catch (error) {
+      log.error({ error: (error as Error).message }, 'state of syslog not written');
+    }
+  };
+  const onState = (problem: string | null): void => {
+    if (forwarding?.of !== of) return;
+    note(problem);
+    if (problem !== null) log.warn({ problem }, 'the syslog server takes no lines');
+  };
+  note(null);
+  const sender = address && syslogSender(() => openSyslog(address, settings), onState);
+  forwarding = { of, sender };
+  copyLogLines((line) =>
+    sender?.take({ severity: severityOf(line), atMs: Date.now(), kind: 'log', text: line.trimEnd() }),
+  );
+  return sender !== null;
+}
+
+/** What a process writes goes on as if the supervisor had written it. */
+export function passLines(stderr: Readable): void {
+  let rest = '';
+  stderr.setEncoding('utf8').on('data', (piece: string) => {
+    const lines = (rest + piece).split('\n');
+    rest = (lines.pop() ?? '').slice(0, LINE_CHARS_MAX);
+    for (const line of lines) if (line !== '') writeLogLine(`${line}\n`);
+  });
+  stderr.on('end', () => rest !== '' && writeLogLine(`${rest}\n`));
+}
+
+/** Of a process that is a service, and writes to the journal itself. */
+export function passLine(line: string): void {
+  copyLogLine(line.replaceAll(/\n(?!$)/g, ' '));
+}
+
+export async function endForwarding(): Promise<void> {
+  await forwarding?.sender?.close();
+}

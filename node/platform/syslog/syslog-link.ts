@@ -1,0 +1,177 @@
+/**
+ * One connection to a syslog server. Messages are those of RFC 5424, sent by UDP (RFC 5426), or with their length in front by TCP
+ * (RFC 6587 §3.4.1) and TLS (RFC 5425). The local socket takes datagrams, which Node cannot send: `logger` of util-linux does it.
+ *
+ * Errors: all three functions reject with the system's words. Syslog has no receipts: "sent" means that the system has taken it.
+ */
+import { spawn } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { connect, isIP, type Socket } from 'node:net';
+import type { Writable } from 'node:stream';
+import { promisify } from 'node:util';
+import type { Settings } from '#node/platform/config/settings.ts';
+import type { SyslogAddress } from '#node/platform/config/syslog-address.ts';
+
+const WAIT_MS = 10_000; // A server that takes nothing for so long counts as away.
+const TEXT_BYTES_MAX = 7_600; // With its header within the 8,096 octets that rsyslog takes.
+const APP = 'sealgate';
+
+export interface SyslogMessage {
+  /** 0 to 7 (RFC 5424 §6.2.1). */
+  readonly severity: number;
+  readonly atMs: number;
+  /** MSGID. */
+  readonly kind: 'log' | 'alarm';
+  /** One line. */
+  readonly text: string;
+}
+
+export interface SyslogLink {
+  send(messages: readonly SyslogMessage[]): Promise<void>;
+  /** After all was sent. */
+  end(): Promise<void>;
+  destroy(): void;
+}
+
+type Sender = Pick<Settings, 'hostname' | 'logs'>;
+
+const facilityOf = ({ logs: { facility } }: Sender): number =>
+  facility === 'mail' ? 2 : facility === 'daemon' ? 3 : 16 + Number(facility.at(-1));
+
+const priorityOf = (sender: Sender, { severity }: SyslogMessage): string =>
+  `<${facilityOf(sender) * 8 + severity}>`;
+
+/** Cut between two characters. */
+function cut(text: string): string {
+  const { read } = new TextEncoder().encodeInto(
+    text,
+    new Uint8Array(Math.min(TEXT_BYTES_MAX, text.length * 3)),
+  );
+  return text.slice(0, read);
+}
+
+/** Without the byte order mark, which RFC 5424 §6.4 leaves to the sender: readers of JSON stumble over it. */
+function octetsOf(sender: Sender, message: SyslogMessage): Buffer {
+  const host = sender.hostname.replace(/[^\x21-\x7e]/g, '').slice(0, 255) || '-';
+  const head = `${priorityOf(sender, message)}1 ${new Date(message.atMs).toISOString()} ${host} ${APP}`;
+  return Buffer.from(`${head} - ${message.kind} - ${cut(message.text)}`);
+}
+
+export async function openSyslog(address: SyslogAddress, sender: Sender): Promise<SyslogLink> {
+  if (address.way === 'unix') return byLogger(address.path, sender);
+  const { way, host, port } = address;
+  if (way === 'udp') return byDatagrams(host, port, sender);
+  const socket = way === 'tls' ? await secureSocket(host, port, sender) : connect({ host, port });
+  const link = overStream(socket, (message) => {
+    const octets = octetsOf(sender, message);
+    return [Buffer.from(`${octets.length} `), octets];
+  });
+  socket.resume(); // A server says nothing; its end is seen only by reading.
+  await inTime(socket, once(socket, way === 'tls' ? 'secureConnect' : 'connect'));
+  socket.setKeepAlive(true, 60_000);
+  return link;
+}
+
+async function secureSocket(host: string, port: number, { logs }: Sender): Promise<Socket> {
+  const tls = await import('node:tls');
+  const ca = logs.tlsCaFile === undefined ? {} : { ca: await readFile(logs.tlsCaFile) };
+  return tls.connect({
+    host,
+    port,
+    minVersion: 'TLSv1.2',
+    ...ca,
+    ...(isIP(host) === 0 && { servername: host }),
+  });
+}
+
+async function inTime(stream: Writable, work: Promise<unknown>): Promise<void> {
+  const timer = setTimeout(() => stream.destroy(new Error('the server takes nothing')), WAIT_MS);
+  await work.finally(() => clearTimeout(timer));
+}
+
+function overStream(stream: Writable, framed: (message: SyslogMessage) => Buffer[]): SyslogLink {
+  let failure: Error | null = null;
+  stream.on('error', (error) => {
+    failure ??= error;
+  });
+  async function finished(begin: (done: (error?: Error | null) => void) => void): Promise<void> {
+    const error = await new Promise<Error | null | undefined>((resolve) => begin(resolve));
+    if (error || stream.errored) throw failure ?? stream.errored ?? error;
+  }
+  return {
+    send: (messages) =>
+      inTime(
+        stream,
+        finished((done) => stream.write(Buffer.concat(messages.flatMap(framed)), done)),
+      ),
+    end: () =>
+      inTime(
+        stream,
+        finished((done) => stream.end(done)),
+      ),
+    destroy: () => void stream.destroy(),
+  };
+}
+
+async function byDatagrams(host: string, port: number, sender: Sender): Promise<SyslogLink> {
+  const { address, family } = await lookup(host);
+  const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
+  let failure: Error | null = null;
+  // Connected, so that "port unreachable" comes back.
+  socket.on('error', (error) => {
+    failure = error;
+  });
+  socket.connect(port, address);
+  await once(socket, 'connect').catch((error: Error) => {
+    socket.close();
+    throw error;
+  });
+  const send = promisify<Buffer, number>(socket.send.bind(socket));
+  const check = async (): Promise<void> => {
+    await new Promise((resolve) => setTimeout(resolve)); // The word comes back with the next turn, from nearby.
+    if (failure) throw failure;
+  };
+  return {
+    async send(messages) {
+      for (const message of messages) await send(octetsOf(sender, message));
+      await check();
+    },
+    end: check,
+    destroy: () => void socket.close(),
+  };
+}
+
+async function byLogger(path: string, sender: Sender): Promise<SyslogLink> {
+  const options = [
+    '--socket-errors=on',
+    '--rfc5424=notq',
+    '--prio-prefix',
+    '--size',
+    '8000',
+    '--msgid',
+    'log',
+  ];
+  const child = spawn('logger', [...options, '--tag', APP, '--socket', path], {
+    stdio: ['pipe', 'ignore', 'pipe'],
+  });
+  const link = overStream(child.stdin, (message) => [
+    Buffer.from(`${priorityOf(sender, message)}${cut(message.text)}\n`),
+  ]);
+  // It complains and goes on, so its first line ends it.
+  let complaint = '';
+  child.stderr.on('data', (piece: Buffer) => {
+    complaint += piece.toString('utf8');
+    if (complaint.includes('\n')) child.kill();
+  });
+  await once(child, 'spawn');
+  const ended = new Promise((resolve) => child.once('close', resolve));
+  const told = async (error: Error): Promise<never> => {
+    child.kill('SIGKILL');
+    await ended; // Its complaint may come after its pipe has broken.
+    throw complaint === '' ? error : new Error(complaint.split('\n')[0]);
+  };
+  return { ...link, send: (messages) => link.send(messages).catch(told), destroy: () => void child.kill() };
+}

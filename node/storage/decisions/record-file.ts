@@ -1,0 +1,118 @@
+/**
+ * Files with records of decisions: sealed to a key that only `web` has opened, and readable while they still grow.
+ *
+ * Layout: magic `SGD1` | box length u16 | box | pieces. The box is the file's key sealed to an X25519 public key
+ * (sealed-box.ts). A piece is `u32 length | AES-256-GCM ciphertext | tag` of deflated lines, with its number as nonce: none
+ * can be moved, changed or left out in between. What a crash cut off at the end is left out.
+ *
+ * A file is named `<ms of its begin>-<random>.sgd`. Only its maker knows the key, for as long as it writes.
+ */
+import { createCipheriv, createDecipheriv, createSecretKey, randomBytes } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { deflateRaw, inflateRawSync } from 'node:zlib';
+import { sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
+
+const MAGIC = Buffer.from('SGD1');
+const HEAD_BYTES = 6;
+const LENGTH_BYTES = 4;
+const KEY_BYTES = 32;
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
+const NAME = /^(\d{13})-[0-9a-f]{8}\.sgd$/;
+const LEVEL = 1; // Half of what level 6 costs, and a tenth larger.
+
+const deflated = promisify(deflateRaw) as (bytes: Uint8Array, options: object) => Promise<Buffer>;
+
+function nonceOf(index: number): Buffer {
+  const nonce = Buffer.alloc(NONCE_BYTES);
+  nonce.writeUInt32BE(index, NONCE_BYTES - 4);
+  return nonce;
+}
+
+export const newRecordFileName = (atMs: number): string =>
+  `${String(atMs).padStart(13, '0')}-${randomBytes(4).toString('hex')}.sgd`;
+
+/** Makes the octets of one file, in order. */
+export class RecordSealer {
+  readonly #key = createSecretKey(randomBytes(KEY_BYTES));
+  #pieces = 0;
+
+  /** What the file begins with. */
+  front(recipientPublicKey: Uint8Array): Buffer {
+    const box = sealToPublicKey(recipientPublicKey, this.#key.export());
+    const head = Buffer.alloc(HEAD_BYTES);
+    MAGIC.copy(head);
+    head.writeUInt16BE(box.length, MAGIC.length);
+    return Buffer.concat([head, box]);
+  }
+
+  /** Called one after the other. */
+  async piece(lines: readonly string[]): Promise<Buffer> {
+    const plain = await deflated(Buffer.from(lines.join('\n')), { level: LEVEL });
+    const cipher = createCipheriv('aes-256-gcm', this.#key, nonceOf(this.#pieces++));
+    const length = Buffer.alloc(LENGTH_BYTES);
+    length.writeUInt32BE(plain.length + TAG_BYTES);
+    return Buffer.concat([length, cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
+  }
+}
+
+export interface RecordFile {
+  readonly path: string;
+  /** No record in it is older. */
+  readonly beginsMs: number;
+}
+
+/** Oldest first; none where there is no folder. */
+export function recordFilesIn(folder: string): RecordFile[] {
+  return namesIn(folder)
+    .sort()
+    .flatMap((name) => {
+      const begins = NAME.exec(name)?.[1];
+      return begins === undefined ? [] : [{ path: join(folder, name), beginsMs: Number(begins) }];
+    });
+}
+
+function namesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    throw error;
+  }
+}
+
+/** The lines of a file, oldest first; none when it has gone meanwhile. `openBox` gives the file's key. */
+export async function linesOfRecords(
+  path: string,
+  openBox: (box: Uint8Array) => Promise<Uint8Array>,
+): Promise<string[]> {
+  let octets: Buffer;
+  try {
+    octets = readFileSync(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    throw error;
+  }
+  if (octets.length < HEAD_BYTES || !octets.subarray(0, MAGIC.length).equals(MAGIC)) return [];
+  const start = HEAD_BYTES + octets.readUInt16BE(MAGIC.length);
+  if (octets.length <= start) return [];
+  const key = createSecretKey(await openBox(octets.subarray(HEAD_BYTES, start)));
+  const lines: string[] = [];
+  let at = start;
+  for (let index = 0; at + LENGTH_BYTES <= octets.length; index += 1) {
+    const sizeBytes = octets.readUInt32BE(at);
+    const end = at + LENGTH_BYTES + sizeBytes;
+    // Being written, or cut off by a crash, which may leave zeros.
+    if (end > octets.length || sizeBytes < TAG_BYTES) break;
+    const piece = octets.subarray(at + LENGTH_BYTES, end);
+    const decipher = createDecipheriv('aes-256-gcm', key, nonceOf(index), { authTagLength: TAG_BYTES });
+    decipher.setAuthTag(piece.subarray(piece.length - TAG_BYTES));
+    const packed = decipher.update(piece.subarray(0, piece.length - TAG_BYTES));
+    decipher.final(); // Throws when it was changed.
+    for (const line of inflateRawSync(packed).toString('utf8').split('\n')) lines.push(line);
+    at = end;
+  }
+  return lines;
+}

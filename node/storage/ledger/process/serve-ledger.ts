@@ -1,0 +1,161 @@
+/**
+ * The event log and the vault for the other processes of this gateway: LedgerPort behind a Unix socket.
+ *
+ * Events go in pieces of PIECE_EVENTS or PIECE_BYTES, whichever comes first.
+ */
+
+import type { StoredEvent } from '#consensus/event-log.ts';
+import type { LocalLog } from '#consensus/local-log.ts';
+import { encodeRecordList } from '#consensus/record-list.ts';
+import type { IpcService } from '#node/platform/ipc/server.ts';
+import { collectGarbage } from '#node/platform/runtime/collect-garbage.ts';
+import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
+import type { OpenedLedger } from '#node/storage/ledger/log/opened-ledger.ts';
+import {
+  type LedgerCalls,
+  type LedgerStreams,
+  PIECE_BYTES,
+  PIECE_EVENTS,
+  type SentEvents,
+  type SentPiece,
+} from '#node/storage/ledger/wire.ts';
+import { clusterCalls, pushViews } from './serve-cluster.ts';
+
+const LARGE_BYTES = 8 * 1024 * 1024; // Of a snapshot: two copies of it stay behind.
+const SENT_MS = 1000;
+const CHECKPOINTS_MAX = 1000; // Of one answer, about 300 octets each.
+
+type Push = (piece: SentPiece) => Promise<void>;
+
+/** Strangers can cause the question, so one is under way at a time. Who comes meanwhile shares the next: no answer is too old. */
+function shared<T>(ask: () => Promise<T>): () => Promise<T> {
+  let last: Promise<unknown> = Promise.resolve();
+  let next: Promise<T> | null = null;
+  return () => {
+    if (next !== null) return next;
+    next = last.then(() => {
+      next = null;
+      return ask();
+    });
+    last = next.catch(() => {});
+    return next;
+  };
+}
+
+export function ledgerService(
+  { log, append, cluster, administration, signers }: OpenedLedger,
+  identity: LedgerIdentity,
+  onFault: IpcService['onFault'],
+): IpcService {
+  const { clusterId, node, publicKey } = identity;
+  const quorumHead = shared(() => log.head('quorum'));
+  return {
+    calls: {
+      append: ({ batch, expect }: LedgerCalls['append']) => append(batch, expect),
+      read: (asked: LedgerCalls['read']) => readPiece(log, asked),
+      head: (level: LedgerCalls['head']) => (level === 'quorum' ? quorumHead() : log.head('local')),
+      status: () => log.status(),
+      identity: () => ({ clusterId, node, publicKey }),
+      signers: () => ({ ...signers(), [node]: publicKey }),
+      checkpoints: ({ from, limit }: LedgerCalls['checkpoints']) =>
+        log.checkpoints.list(from, Math.min(limit, CHECKPOINTS_MAX)),
+      signExport: () => log.signExport(),
+      saveSnapshot: ({ name, at, data }: LedgerCalls['saveSnapshot']) => log.snapshots.save(name, at, data),
+      loadSnapshot: async ({ name }: LedgerCalls['loadSnapshot']) => {
+        const snapshot = await log.snapshots.load(name);
+        if (snapshot && snapshot.data.length > LARGE_BYTES) setTimeout(collectGarbage, SENT_MS).unref();
+        return snapshot;
+      },
+      vaultGet: ({ name }: LedgerCalls['vaultGet']) => log.vault.get(name),
+      vaultPut: ({ name, value, onlyIfAbsent }: LedgerCalls['vaultPut']) =>
+        log.vault.put(name, value, { onlyIfAbsent }),
+      vaultDelete: ({ name }: LedgerCalls['vaultDelete']) => log.vault.delete(name),
+      vaultReplace: ({ name, from, to }: LedgerCalls['vaultReplace']) => log.vault.replace(name, from, to),
+      vaultNames: ({ prefix }: LedgerCalls['vaultNames']) => log.vault.names(prefix),
+      ...clusterCalls(cluster, administration),
+    },
+    streams: {
+      subscribe: (asked: LedgerStreams['subscribe'], push, signal) => pushTail(log, asked, push, signal),
+      readStream: (asked: LedgerStreams['readStream'], push) => pushStream(log, asked, push),
+      async copy(_: LedgerStreams['copy'], push) {
+        for await (const piece of log.copy()) await push(piece);
+      },
+      'cluster.follow': (_: LedgerStreams['cluster.follow'], push, signal) =>
+        pushViews(cluster, push, signal),
+    },
+    onFault,
+  };
+}
+
+/** Gathers events into pieces. */
+class Piece {
+  events: StoredEvent[] = [];
+  #bytes = 0;
+  readonly #asRecords: boolean;
+
+  constructor(asRecords = false) {
+    this.#asRecords = asRecords;
+  }
+
+  /** True when the piece is full. */
+  add(event: StoredEvent): boolean {
+    this.events.push(event);
+    this.#bytes += event.payload.length;
+    return this.events.length >= PIECE_EVENTS || this.#bytes >= PIECE_BYTES;
+  }
+
+  take(): SentEvents {
+    const sent = this.#asRecords ? encodeRecordList(this.events) : this.events;
+    this.events = [];
+    this.#bytes = 0;
+    return sent;
+  }
+}
+
+/** The first events of [from, from + limit): fewer when they are large, none only at the end of the log. */
+async function readPiece(
+  log: LocalLog,
+  { from, limit, asRecords }: LedgerCalls['read'],
+): Promise<SentEvents> {
+  const piece = new Piece(asRecords);
+  if (limit <= 0) return piece.take();
+  for await (const event of log.read(from, from + BigInt(limit) - 1n)) if (piece.add(event)) break;
+  return piece.take();
+}
+
+async function pushStream(
+  log: LocalLog,
+  { stream, asRecords }: LedgerStreams['readStream'],
+  push: Push,
+): Promise<void> {
+  const piece = new Piece(asRecords);
+  for await (const event of log.readStream(stream)) {
+    if (piece.add(event)) await push({ events: piece.take(), caughtUp: false });
+  }
+  if (piece.events.length > 0) await push({ events: piece.take(), caughtUp: true });
+}
+
+const LONG_TAIL_EVENTS = 5_000n; // So many leave a hundred megabytes that nobody would collect.
+
+async function pushTail(
+  log: LocalLog,
+  { from, asRecords }: LedgerStreams['subscribe'],
+  push: Push,
+  signal: AbortSignal,
+): Promise<void> {
+  const piece = new Piece(asRecords);
+  if (from > log.status().localHead) await push({ events: piece.take(), caughtUp: true });
+  let behind = log.status().localHead - from > LONG_TAIL_EVENTS;
+  const subscription = log.subscribe(from, async (event) => {
+    const full = piece.add(event);
+    const caughtUp = event.position === log.status().localHead;
+    if (full || caughtUp) await push({ events: piece.take(), caughtUp });
+    if (!caughtUp || !behind) return;
+    behind = false;
+    collectGarbage();
+  });
+  const stop = (): void => subscription.stop();
+  signal.addEventListener('abort', stop, { once: true });
+  if (signal.aborted) stop();
+  await subscription.done;
+}

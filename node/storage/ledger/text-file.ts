@@ -1,0 +1,148 @@
+/**
+ * Long texts of read models in a file: 100,000 partners' certificates take 150 MB, of which a mail wants one or two; the system
+ * keeps in memory what is read often.
+ *
+ * `protect` writes the file and says in each snapshot how much of it counts, with its hash. At the next start it goes on
+ * there, and `web` reads the same octets. What a process without that right puts lies in a file without a name, which is gone
+ * with it; so is nothing but time when the kept one is lost.
+ *
+ * Reading is synchronous: some microseconds. What cannot be written, as on a full disk, stays in memory.
+ */
+
+import { createHash, type Hash } from 'node:crypto';
+import { closeSync, mkdirSync, openSync, readSync, rmSync, unlinkSync, writeSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import type { TextStore } from '#projections/text-store.ts';
+
+const PIECE_BYTES = 64 * 1024; // Written at once; so much is in memory at least.
+const TEXT_BYTES_MAX = 2 ** 21; // Twice the largest key that is kept; a place is its offset times this plus its length.
+const READ_BYTES = 1024 * 1024;
+
+interface Piece {
+  readonly start: number;
+  readonly octets: Buffer;
+}
+
+interface SavedTexts {
+  readonly bytes: number;
+  readonly sha256: string;
+}
+
+const NOTHING: SavedTexts = { bytes: 0, sha256: createHash('sha256').digest('hex') };
+
+/** `keeps`: this process, and no other, writes the file. */
+export function textFile(path: string, { keeps }: { keeps: boolean }): TextStore {
+  const made = (): number => {
+    mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
+    const own = keeps ? path : `${path}-${process.pid}`;
+    rmSync(own, { force: true }); // Whoever reads the one before goes on with it.
+    const file = openSync(own, 'wx+', FILE_MODE);
+    if (!keeps) unlinkSync(own);
+    return file;
+  };
+  return textsIn({ made, kept: () => openSync(path, keeps ? 'r+' : 'r'), keeps });
+}
+
+interface Files {
+  /** A descriptor, empty. */
+  made(): number;
+  /** Of the one that was kept; throws when it is gone. */
+  kept(): number;
+  readonly keeps: boolean;
+}
+
+export function textsIn({ made, kept, keeps }: Files): TextStore {
+  /** Octets before `from` are in `before`, all others in `file`, at the same offset. */
+  let [before, file, from]: [number | null, number | null, number] = [null, null, 0];
+  let hash = createHash('sha256');
+  let unwritten: Piece[] = [];
+  let last: Piece = { start: 0, octets: Buffer.alloc(PIECE_BYTES) };
+  let used = 0;
+
+  function keep(piece: Piece): void {
+    if (keeps) hash.update(piece.octets);
+    write(piece);
+  }
+
+  function write({ start, octets }: Piece): void {
+    try {
+      file ??= made();
+      for (let at = 0; at < octets.length; )
+        at += writeSync(file, octets, at, octets.length - at, start + at);
+    } catch {
+      unwritten.push({ start, octets: Buffer.from(octets) });
+    }
+  }
+
+  function keepLast(): void {
+    keep({ start: last.start, octets: last.octets.subarray(0, used) });
+    last = { start: last.start + used, octets: last.octets };
+    used = 0;
+  }
+
+  return {
+    put(text) {
+      const octets = Buffer.from(text, 'base64url');
+      if (octets.length >= TEXT_BYTES_MAX) throw new RangeError(`a text of ${octets.length} octets`);
+      if (used + octets.length > PIECE_BYTES) keepLast();
+      const start = last.start + used;
+      if (octets.length > PIECE_BYTES) {
+        keep({ start, octets });
+        last = { start: start + octets.length, octets: last.octets };
+      } else {
+        last.octets.set(octets, used);
+        used += octets.length;
+      }
+      return start * TEXT_BYTES_MAX + octets.length;
+    },
+    get(place) {
+      const length = place % TEXT_BYTES_MAX;
+      const start = (place - length) / TEXT_BYTES_MAX;
+      const held =
+        start >= last.start
+          ? last
+          : unwritten.find((piece) => start >= piece.start && start < piece.start + piece.octets.length);
+      if (held) return held.octets.toString('base64url', start - held.start, start - held.start + length);
+      const octets = Buffer.allocUnsafe(length);
+      if (readSync((start < from ? before : file) ?? -1, octets, 0, length, start) !== length)
+        throw new Error('a text of a read model is cut off');
+      return octets.toString('base64url');
+    },
+    save(): SavedTexts {
+      if (!keeps) throw new Error('these texts end with the process');
+      if (used > 0) keepLast();
+      const left = unwritten; // There may be room again.
+      unwritten = [];
+      for (const piece of left) write(piece);
+      if (unwritten.length > 0) throw new Error('texts of read models are not written');
+      return { bytes: last.start, sha256: hash.copy().digest('hex') };
+    },
+    restore(saved) {
+      const { bytes, sha256 } = (saved as SavedTexts | null) ?? NOTHING;
+      for (const one of new Set([before, file])) if (one !== null) closeSync(one);
+      [before, file, from] = [null, null, bytes];
+      [unwritten, used, last] = [[], 0, { start: bytes, octets: last.octets }];
+      hash = createHash('sha256');
+      if (bytes > 0) {
+        before = kept();
+        hash = hashOf(before, bytes);
+        if (keeps) file = before;
+      }
+      if (hash.copy().digest('hex') !== sha256)
+        throw new Error('the texts of a snapshot are not there any more');
+    },
+  };
+}
+
+function hashOf(file: number, bytes: number): Hash {
+  const hash = createHash('sha256');
+  const octets = Buffer.allocUnsafe(Math.min(bytes, READ_BYTES));
+  for (let at = 0; at < bytes; ) {
+    const read = readSync(file, octets, 0, Math.min(octets.length, bytes - at), at);
+    if (read === 0) break;
+    hash.update(octets.subarray(0, read));
+    at += read;
+  }
+  return hash;
+}

@@ -1,0 +1,70 @@
+/** What the `ledger` process and its client say to each other over node/platform/ipc: names, parameters and answers in one place. */
+import type { Draft, Expect, Head, Position, StoredEvent } from '#consensus/event-log.ts';
+import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
+import type { JoinRequest } from '#node/cluster/membership/join-protocol.ts';
+import type { ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
+import type { RecoverRequest, RemoveRequest } from './cluster-administration.ts';
+import type { CommandMeta } from './execute.ts';
+
+export interface LedgerCalls {
+  append: { batch: readonly Draft[]; expect: Expect };
+  read: { from: Position; limit: number } & AsRecords;
+  head: 'quorum' | null;
+  status: null;
+  identity: null;
+  signers: null;
+  checkpoints: { from: Position; limit: number };
+  signExport: null;
+  saveSnapshot: { name: string; at: Head; data: Uint8Array };
+  loadSnapshot: { name: string };
+  vaultGet: { name: string };
+  vaultPut: { name: string; value: Uint8Array; onlyIfAbsent: boolean };
+  vaultDelete: { name: string };
+  vaultReplace: { name: string; from: Uint8Array; to: Uint8Array };
+  vaultNames: { prefix: string };
+  'cluster.view': null;
+  'cluster.claimSpool': { node: string; epoch: number };
+  'cluster.renewSpool': { epoch: number };
+  'cluster.leads': { job: string };
+  'cluster.form': { meta: CommandMeta };
+  'cluster.token': { role: GatewayRole | 'auto'; meta: CommandMeta };
+  'cluster.admit': JoinRequest;
+  'cluster.remove': { request: RemoveRequest; meta: CommandMeta };
+  'cluster.readmit': { node: string; request: ReadmitRequest };
+  'cluster.recover': { request: RecoverRequest; meta: CommandMeta };
+  'cluster.details': null;
+}
+
+export interface LedgerStreams {
+  subscribe: { from: Position } & AsRecords;
+  readStream: { stream: string } & AsRecords;
+  /** Items are `LogPiece`s. */
+  copy: null;
+  'cluster.follow': null;
+}
+
+/** `caughtUp` has a meaning in `subscribe` only. */
+export interface EventPiece {
+  readonly events: readonly StoredEvent[];
+  readonly caughtUp: boolean;
+}
+
+/**
+ * A list of records (consensus/record-list.ts) costs a third of what events cost as JSON. Processes of an earlier version, which run
+ * beside this one until they are started again, neither ask for records nor send them.
+ */
+export type SentEvents = Buffer | readonly StoredEvent[];
+
+interface AsRecords {
+  readonly asRecords?: true;
+}
+
+/** An `EventPiece` as it is sent. */
+export interface SentPiece {
+  readonly events: SentEvents;
+  readonly caughtUp: boolean;
+}
+
+/** An item of a stream is answered before the next is sent: large enough to hide that, small enough for a frame. */
+export const PIECE_EVENTS = 300;
+export const PIECE_BYTES = 4 * 1024 * 1024;

@@ -1,0 +1,100 @@
+/**
+ * What the page and the command line see of the outgoing queue: addresses, times and answers, never contents.
+ *
+ * Read from the sender's journal and the names in the queue folder; a message that the sender has not journaled yet
+ * shows as its id only, since nobody else can open it. The journal is read once, and then what was added to it: with a
+ * hundred thousand waiting mails a look costs a tenth of a second, not a whole one.
+ */
+import { readdirSync, statSync } from 'node:fs';
+import { setTimeout as wait } from 'node:timers/promises';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { queueIdOfFile } from './queue-header.ts';
+import { journalLines, journalPath, parseJournalLine, type QueuedState } from './queue-state.ts';
+
+const JOURNALED_WITHIN_MS = 1500; // The sender journals a message half a second after it has seen it.
+const POLL_MS = 100;
+
+export interface QueueListing {
+  /** Mails with at least one attempt behind them or held, oldest first. */
+  readonly deferred: readonly QueuedState[];
+  /** Ids of mails that wait for their first attempt. */
+  readonly fresh: readonly string[];
+  /** The deferred messages, and those fresh ones that the sender has journaled; oldest first. */
+  readonly described: readonly QueuedState[];
+  /** Ids of the other fresh messages. */
+  readonly undescribed: readonly string[];
+}
+
+/** What was read of a journal. */
+interface Known {
+  /** The file; it is another one after the sender has written it anew. */
+  readonly inode: number;
+  readonly states: Map<string, QueuedState>;
+  readonly gone: Set<string>;
+  readAt: number;
+}
+
+const known = new WeakMap<Layout, Known>();
+
+export function listQueue(layout: Layout): QueueListing {
+  const { states, gone } = readJournal(layout);
+  const undescribed = idsIn(layout.queueReady).filter((id) => !states.has(id) && !gone.has(id));
+  const described = [...states.values()].sort((a, b) => a.queuedAtMs - b.queuedAtMs);
+  const fresh = [...described.filter(isFresh).map(({ queueId }) => queueId), ...undescribed];
+  return { deferred: described.filter((state) => !isFresh(state)), fresh, described, undescribed };
+}
+
+const isFresh = ({ attempts, held, lastAnswer }: QueuedState): boolean =>
+  attempts === 0 && !held && lastAnswer === '';
+
+/** Waits until every message that is queued now has been journaled or has left, but briefly: the sender may be down. */
+export async function untilDescribed(layout: Layout): Promise<void> {
+  const deadlineMs = performance.now() + JOURNALED_WITHIN_MS;
+  let ids = idsIn(layout.queueReady);
+  while (performance.now() < deadlineMs) {
+    const { states, gone } = readJournal(layout);
+    ids = ids.filter((id) => !states.has(id) && !gone.has(id));
+    if (ids.length === 0) return;
+    await wait(POLL_MS);
+  }
+}
+
+/** The ids that have left the queue. The sender drops a file that comes again under one of them. */
+export const goneFromQueue = (layout: Layout): ReadonlySet<string> => readJournal(layout).gone;
+
+function readJournal(layout: Layout): Known {
+  const path = journalPath(layout);
+  const { ino: inode = 0, size = 0 } = statSync(path, { throwIfNoEntry: false }) ?? {};
+  const last = known.get(layout);
+  const isSame = last !== undefined && last.inode === inode && size >= last.readAt;
+  const now: Known = isSame ? last : { inode, states: new Map(), gone: new Set(), readAt: 0 };
+  known.set(layout, now);
+  if (size === now.readAt) return now;
+  const texts = new Map<string, string>();
+  /** One string for all mails that were told the same. */
+  const shared = (text: string): string => {
+    const first = texts.get(text) ?? text;
+    if (first === text) texts.set(text, text);
+    return first;
+  };
+  for (const { text, endsAt } of journalLines(path, now.readAt)) {
+    now.readAt = endsAt;
+    const line = parseJournalLine(text);
+    if (line === null) continue;
+    if ('gone' in line) {
+      now.states.delete(line.gone);
+      now.gone.add(line.gone);
+    } else if ('forgotten' in line) now.gone.delete(line.forgotten);
+    else now.states.set(line.queueId, { ...line, lastAnswer: shared(line.lastAnswer) });
+  }
+  return now;
+}
+
+function idsIn(folder: string): string[] {
+  try {
+    return readdirSync(folder).flatMap((name) => queueIdOfFile(name) ?? []);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []; // The sender has not started yet.
+    throw error;
+  }
+}

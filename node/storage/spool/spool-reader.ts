@@ -1,0 +1,79 @@
+/**
+ * The reading side of the spool, for `protect`: tells every sealed mail that lies in `ready`, soon after it came.
+ *
+ * `fs.watch` rings the door; a scan at the start and every SCAN_MS finds what it missed (its queue may overflow). The
+ * same mail is told again by each scan until it is under way or removed.
+ */
+
+import { mkdirSync, statSync, watch } from 'node:fs';
+import { opendir } from 'node:fs/promises';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { spoolIdOfFile } from './spool-id.ts';
+
+const SCAN_MS = 2000; // What the door bell missed waits this long at most.
+
+export interface SpooledFile {
+  readonly spoolId: string;
+  readonly path: string;
+  /** Of the file. */
+  readonly sizeBytes: number;
+  /** It was there before this process: an earlier one may have begun with it. */
+  readonly again: boolean;
+}
+
+export interface SpoolReader {
+  stop(): void;
+}
+
+/** While `isHalted`, nothing is told; nor is a mail that `isUnderWay`. */
+export function spoolReader(
+  layout: Layout,
+  onMail: (mail: SpooledFile) => void,
+  isHalted: () => boolean = () => false,
+  isUnderWay: (spoolId: string) => boolean = () => false,
+): SpoolReader {
+  const folder = layout.spoolReady;
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+  let stopped = false;
+  let timer: NodeJS.Timeout | null = null;
+
+  /** A listing or an event may be older than the end of its mail: what is gone is not told. */
+  function tell(name: string, again: boolean): void {
+    const spoolId = spoolIdOfFile(name);
+    if (spoolId === null || stopped || isUnderWay(spoolId)) return;
+    const path = `${folder}/${name}`;
+    const sizeBytes = sizeOf(path);
+    if (sizeBytes !== null) onMail({ spoolId, path, sizeBytes, again });
+  }
+
+  async function scan(first = false): Promise<void> {
+    const names: string[] = [];
+    for await (const entry of await opendir(folder)) names.push(entry.name);
+    const waits = isHalted();
+    if (!waits) for (const name of names.sort()) tell(name, first); // Oldest first: the ids begin with the time.
+    if (!stopped) timer = setTimeout(() => void scan(first && waits), SCAN_MS);
+  }
+
+  const bell = watch(folder, (_event, name) => {
+    if (name !== null && !isHalted()) tell(name, false);
+  });
+
+  void scan(true);
+  return {
+    stop() {
+      stopped = true;
+      bell.close();
+      if (timer) clearTimeout(timer);
+    },
+  };
+}
+
+/** Null: it is gone, or cannot be looked at now. */
+function sizeOf(path: string): number | null {
+  try {
+    return statSync(path, { throwIfNoEntry: false })?.size ?? null;
+  } catch {
+    return null;
+  }
+}

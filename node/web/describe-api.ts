@@ -1,6 +1,0 @@
-/** The OpenAPI document of this version, without a running gateway. */
-import { openApiDocument } from '#node/web/machines/openapi-document.ts';
-import { ADMIN_PROCEDURES } from './admin-router.ts';
-import answerSchemas from './answer-schemas.json' with { type: 'json' };
-
-export const describeApi = (): object => openApiDocument(ADMIN_PROCEDURES, answerSchemas);

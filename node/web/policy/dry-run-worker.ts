@@ -1,5 +1,0 @@
-/** The thread of one dry run: it reads a mail of anybody, and can be ended. */
-import { serveJobs } from '#node/protect/worker-jobs.ts';
-import { type Trial, tryMail } from './try-mail.ts';
-
-serveJobs<Trial>((ask) => (trial) => tryMail(trial, ask));

@@ -1,0 +1,101 @@
+/** The documented format is enough: a verifier in Python and ours say the same of a real export, and of changed ones. */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { exportLog } from '#node/admin/audit/export-log.ts';
+import { verifyExport } from '#node/admin/audit/verify-export.ts';
+import { draft } from '../../../../support/consensus/scratch-log.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { secondVerdicts, secondVerifier } from '../../../../support/node/admin/audit/second-verifier.ts';
+import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
+
+const ODD = 'é "q" \\ \t\u0001\u007f\u2028 \ufffd 😀';
+
+describe('a second verifier', () => {
+  let ledger: RunningLedger;
+  let short: string[];
+  let long: string[];
+  const fileOf = (name: string): string => join(ledger.layout.root, name);
+  async function exported(name: string): Promise<string[]> {
+    await exportLog(ledger.client(), fileOf(name));
+    return readFileSync(fileOf(name), 'utf8').split(/(?<=\n)/);
+  }
+  before(async () => {
+    ledger = await runningLedger();
+    const client = ledger.client();
+    const odd = [
+      draft('thing/1', { reason: ODD, payload: Buffer.from(ODD) }),
+      draft('thing/2', { payload: Buffer.from([0xff, 0]) }),
+    ];
+    await client.append([...odd, draft('thing/1')], 'any');
+    short = await exported('short');
+    for (let n = 0; n < 10; n++)
+      await client.append(
+        Array.from({ length: 100 }, () => draft('thing/3')),
+        'any',
+      );
+    await until(
+      async () => (await client.checkpoints(1n, 1)).length > 0,
+      60_000,
+      () => 'no checkpoint',
+    );
+    await client.append([draft('thing/1')], 'any');
+    long = await exported('long');
+  });
+  after(() => ledger.dispose());
+
+  /** Both find each wrong, in the same line. */
+  async function bothRefuse(changed: readonly (string | Buffer)[]): Promise<void> {
+    const files = changed.map((content, n) => {
+      writeFileSync(fileOf(`changed-${n}`), content);
+      return fileOf(`changed-${n}`);
+    });
+    const theirs = secondVerdicts(files);
+    for (const [n, file] of files.entries()) {
+      const { firstWrong } = await verifyExport(file);
+      assert.ok(firstWrong, `change ${n} is not noticed`);
+      assert.equal(theirs[n], firstWrong.line, `change ${n}: ${firstWrong.problem}`);
+    }
+  }
+
+  it('accepts a real export with its checkpoint, and names the same key', async () => {
+    const { keys, checkpoints } = await verifyExport(fileOf('long'));
+    assert.equal(checkpoints, 1);
+    const { code, out } = secondVerifier(fileOf('long'));
+    assert.equal(code, 0, out);
+    assert.match(out, /^OK 1004 events/);
+    assert.ok(out.includes(keys[0]!.fingerprint));
+  });
+
+  it('refuses what was dropped, swapped, added or written in another way', async () => {
+    const [header = '', one = '', two = '', three = '', end = ''] = short;
+    const at = long.findIndex((line) => line.startsWith('{"checkpoint"'));
+    const whole = short.join('');
+    await bothRefuse([
+      header + one + three + end,
+      header + two + one + three + end,
+      header + one + two + end,
+      header + one + two + three,
+      whole + end,
+      whole.slice(0, -1),
+      whole.replace('"position":"1"', '"position":"01"'),
+      whole.replace('"position":"1"', '"position": "1"'),
+      whole.replace('é', '\\u00e9'),
+      whole.replace('\ufffd', '\\ud800'),
+      whole.replaceAll('\n', '\r\n'),
+      [...long.slice(0, at), long[at]!.replace('{"checkpoint"', '{"end"')].join(''),
+    ]);
+    assert.equal(secondVerifier(fileOf('changed-0')).code, 1);
+  });
+
+  it('refuses a flipped bit wherever it is', async () => {
+    const good = Buffer.from(short.join(''));
+    const changed: Buffer[] = [];
+    for (let at = 0; at < good.length; at += 17) {
+      changed.push(Buffer.from(good));
+      changed.at(-1)![at]! ^= 1 << (at % 8);
+    }
+    await bothRefuse(changed);
+  });
+});

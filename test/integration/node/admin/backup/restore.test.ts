@@ -1,0 +1,250 @@
+/**
+ * Backups over a real log and real keys: what they hold when things change meanwhile, and what a restore refuses.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { after, before, describe, it } from 'node:test';
+import { newAgeKey, opened, sealed } from '#node/admin/backup/format/age-file.ts';
+import { headOf } from '#node/admin/backup/format/tar.ts';
+import { restoreBackup } from '#node/admin/backup/restore-backup.ts';
+import { startJob } from '#node/admin/backup/start-job.ts';
+import { writeBackup } from '#node/admin/backup/write-backup.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { loadSettings } from '#node/platform/config/load-settings.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-restore-'));
+const key = await newAgeKey();
+const LONG_NAME = join('trace', 'a'.repeat(80), `${'ü'.repeat(60)}.jsonl`);
+let stage: RealParts;
+let good: Buffer;
+
+function put(path: string, content: string | Buffer): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, content);
+}
+
+/** `meanwhile` sees each piece of the tar stream before it is written. */
+function backup(
+  meanwhile: (piece: Buffer) => unknown = () => {},
+  settings = stage.parts.settings,
+): Promise<Buffer> {
+  const order = { settings, name: 'test', madeAtMs: Date.now() };
+  const octets = sealed([key.publicKey], async (write) => {
+    await writeBackup(order, async (piece) => {
+      await meanwhile(Buffer.from(piece));
+      await write(piece);
+    });
+  });
+  return buffer(octets);
+}
+
+const plainOf = (file: Buffer): Promise<Buffer> => buffer(opened(Readable.from([file]), [key.privateKey]));
+const sealedOf = (tar: Buffer): Promise<Buffer> => buffer(sealed([key.publicKey], (write) => write(tar)));
+
+function restore(
+  file: Buffer,
+  { privateKey = key.privateKey, signer = null as string | null, withMail = true } = {},
+) {
+  const layout = layoutOf(mkdtempSync(join(folder, 'data-')));
+  const order = { source: Readable.from([file]), privateKeys: [privateKey], signer };
+  return {
+    layout,
+    done: restoreBackup(order, { layout, settingsFile: join(folder, 'sealgate.yaml'), withMail }),
+  };
+}
+
+async function refused(expected: RegExp, ...given: Parameters<typeof restore>): Promise<void> {
+  const { layout, done } = restore(...given);
+  await assert.rejects(done, expected);
+  assert.deepEqual(readdirSync(layout.root), ['owners']);
+}
+
+before(async () => {
+  stage = await realParts();
+  await certificatesPort(stage.parts).createKeys(
+    { address: 'alice@example.org', technology: 'smime' },
+    stage.by('cli'),
+  );
+  put(join(stage.parts.layout.root, LONG_NAME), 'a line of a trace\n');
+  put(join(stage.parts.layout.spoolHold, 'held.sgf'), randomBytes(300_000));
+  good = await backup();
+});
+after(async () => {
+  await stage?.stop();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+describe('a backup', () => {
+  it('keeps long names, for tar and for the restore', async () => {
+    const names = execFileSync('tar', ['-t', '--quoting-style=literal'], {
+      input: await plainOf(good),
+      encoding: 'utf8',
+    });
+    assert.ok(names.includes(`data/${LONG_NAME}\n`));
+    const { layout, done } = restore(good);
+    assert.equal((await done).proof.key, 'used');
+    assert.equal(readFileSync(join(layout.root, LONG_NAME), 'utf8'), 'a line of a trace\n');
+  });
+
+  it('has the log at one position, whatever is recorded meanwhile', async () => {
+    const { ledger } = stage.parts;
+    const { position } = await ledger.head();
+    let changes = 0;
+    const file = await backup(async (piece) => {
+      if (piece.toString('latin1', 0, 4) !== 'log/') return;
+      await peoplePort(stage.parts).addDomain({ domain: `new-${changes++}.example` }, stage.by('cli'));
+      await ledger.vault.put(`later/${changes}`, randomBytes(32));
+    });
+    assert.ok(changes > 3);
+    assert.equal((await restore(file).done).proof.position, String(position));
+    const plain = await plainOf(file);
+    assert.ok(!plain.includes('new-0.example') && !plain.includes('later/'));
+  });
+
+  it('has nothing of what was erased from the vault, or replaced', async () => {
+    const { vault } = stage.parts.ledger;
+    const [erased, replaced, kept] = [randomBytes(32), randomBytes(32), randomBytes(32)];
+    await vault.put('data-key/erased', erased);
+    await vault.delete('data-key/erased');
+    await vault.put('data-key/kept', replaced);
+    await vault.replace('data-key/kept', replaced, kept);
+    const plain = await plainOf(await backup());
+    assert.deepEqual(
+      [erased, replaced, kept].map((value) => plain.includes(value)),
+      [false, false, true],
+    );
+  });
+
+  it('does not keep on disk what is erased while it waits for its reader', async () => {
+    const { ledger, layout } = stage.parts;
+    const secret = randomBytes(32);
+    await ledger.vault.put('data-key/meanwhile', secret);
+    // So much that `ledger` has to wait in the middle of the vault.
+    for (let n = 0; n < 100; n++) await ledger.vault.put(`filler/${n}`, randomBytes(60_000));
+    let erased: Promise<void> | undefined;
+    await backup((piece) => {
+      if (piece.toString('latin1', 0, 4) === 'log/') erased ??= ledger.vault.delete('data-key/meanwhile');
+      return erased;
+    });
+    const files = join(layout.ledger, 'log');
+    assert.deepEqual(
+      readdirSync(files).filter((name) => readFileSync(join(files, name)).includes(secret)),
+      [],
+    );
+  });
+
+  it('follows a mail that moves on while it is read, and not the file that is written over', async () => {
+    const { spoolReady, spoolSpare, queueReady } = stage.parts.layout;
+    put(join(spoolReady, 'moving.sgf'), 'spooled');
+    const file = await backup((piece) => {
+      if (!piece.includes('spool/ready/moving.sgf') || !existsSync(join(spoolReady, 'moving.sgf'))) return;
+      put(join(queueReady, 'moving.sgf'), 'queued');
+      mkdirSync(spoolSpare);
+      renameSync(join(spoolReady, 'moving.sgf'), join(spoolSpare, '1'));
+      writeFileSync(join(spoolSpare, '1'), 'another');
+    });
+    const { layout, done } = restore(file);
+    await done;
+    assert.deepEqual([readdirSync(layout.spoolReady), readdirSync(layout.queueReady)], [[], ['moving.sgf']]);
+  });
+});
+
+describe('a restore', () => {
+  it('leaves out the mail when it is asked to', async () => {
+    const { layout, done } = restore(good, { withMail: false });
+    assert.equal((await done).proof.mails, 1);
+    assert.ok(!existsSync(layout.spoolHold) && existsSync(layout.keys));
+  });
+
+  it('names a certificate of the data folder where it is renewed, not a copy of it', async () => {
+    const { root, serverCertificates } = stage.parts.layout;
+    const [pem, file] = [join(serverCertificates, 'web.pem'), join(folder, 'old', 'sealgate.yaml')];
+    put(pem, 'certificate and key');
+    put(file, `data: ${root}\nweb:\n  tlsCertificate: ${pem}\n  tlsKey: ${pem}\n`);
+    const { layout, done } = restore(await backup(() => {}, loadSettings(file, undefined)));
+    const { web } = loadSettings((await done).settings?.file, undefined);
+    const kept = join(layout.serverCertificates, 'web.pem');
+    assert.deepEqual([web.tlsCertificate, web.tlsKey], [kept, kept]);
+  });
+
+  it('refuses a wrong key', async () => {
+    await refused(/This key does not open the backup/, good, { privateKey: (await newAgeKey()).privateKey });
+  });
+
+  it('refuses a file that is cut off, damaged, or something else', async () => {
+    for (const bytes of [0, 100, 70_000, good.length - 1])
+      await refused(/cut off or damaged/, good.subarray(0, bytes));
+    const at = good.length >> 1;
+    await refused(/cut off or damaged/, Buffer.from(good.with(at, good[at]! ^ 1)));
+    await refused(/not encrypted with age/, Buffer.from('PK\x03\x04 some archive'));
+  });
+
+  it('refuses what was changed and encrypted again, and the backup of another gateway', async () => {
+    const plain = await plainOf(good);
+    plain.write('A LINE', plain.indexOf('a line of a trace'));
+    await refused(/changed after the gateway signed it/, await sealedOf(plain));
+    await refused(/is signed by [0-9a-f]{32}, not by 0123/, good, { signer: '0123' });
+  });
+
+  it('writes nothing outside of its folder', async () => {
+    const head = headOf({ name: 'data/../../../outside', sizeBytes: 0, changedAtMs: 0 });
+    await refused(/a name that no gateway gives/, await sealedOf(head));
+    assert.ok(!existsSync(join(folder, 'outside')));
+  });
+
+  it('refuses a backup whose keys do not open', async (t) => {
+    const path = join(stage.parts.layout.keys, 'node.key');
+    const own = readFileSync(path);
+    t.after(() => writeFileSync(path, own));
+    writeFileSync(path, execFileSync('openssl', ['genpkey', '-algorithm', 'x25519']));
+    await refused(/No gateway could start .* not sealed to this gateway's node key/, await backup());
+  });
+});
+
+describe('the process of a backup', () => {
+  const start = (settingsFile: string | null) => {
+    const order = {
+      data: stage.parts.layout.root,
+      settingsFile,
+      name: 'test',
+      madeAtMs: 0,
+      publicKeys: [key.publicKey],
+    };
+    return startJob(order, new AbortController().signal);
+  };
+
+  it('fails the test when the store gives back something else, and leaves no scratch folder', async () => {
+    const job = await start(null);
+    try {
+      const file = await buffer(job.written());
+      await assert.rejects(job.test(Readable.from([file.subarray(0, -1)])), /cut off or damaged/);
+    } finally {
+      await job.end();
+    }
+    assert.ok(!existsSync(stage.parts.layout.unpacked));
+  });
+
+  it('does not let a backup pass for complete that it could not write', async () => {
+    const job = await start(join(folder, 'missing.yaml'));
+    await assert.rejects(buffer(job.written()), /missing\.yaml: there is no such file/).finally(job.end);
+  });
+});

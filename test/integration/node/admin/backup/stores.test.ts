@@ -1,0 +1,162 @@
+/**
+ * What every store of backups does: a folder, and a real S3 server.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { after, before, describe, it } from 'node:test';
+import { backupName } from '#node/admin/backup/format/backup-name.ts';
+import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
+import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
+import { mayBeStore } from '#node/admin/backup/stores/s3-connection.ts';
+import { s3Address, s3Store } from '#node/admin/backup/stores/s3-store.ts';
+import { NO_S3_SERVER, type S3Server, s3Server } from '../../../../support/node/admin/backup/s3-server.ts';
+
+const MEGABYTE = 1024 * 1024;
+const NEVER = new AbortController().signal;
+const nameAt = (second: number): string => backupName('gateway-1-5f3a09c2', second * 1000);
+
+async function* pieces(octets: Buffer, fault?: Error): AsyncGenerator<Buffer> {
+  for (let at = 0; at < octets.length; at += 70_000) yield octets.subarray(at, at + 70_000);
+  if (fault) throw fault;
+}
+
+function contract(given: () => { store: BackupStore; folder: string }): void {
+  const large = randomBytes(17 * MEGABYTE); // Two parts.
+  const names = async (): Promise<string[]> => (await given().store.list()).map(({ name }) => name);
+
+  it('gives back what it was given, small or large, and lists the newest first', async () => {
+    const { store } = given();
+    assert.deepEqual(await names(), []);
+    for (const [second, octets] of [randomBytes(1000), large].entries()) {
+      await store.put(nameAt(second), pieces(octets));
+      assert.ok(octets.equals(await buffer(store.get(nameAt(second)))));
+    }
+    assert.deepEqual(
+      (await store.list()).map(({ madeAtMs, sizeBytes }) => [madeAtMs, sizeBytes]),
+      [
+        [1000, large.length],
+        [0, 1000],
+      ],
+    );
+  });
+
+  it('keeps nothing of a backup that breaks off', async () => {
+    const { store, folder } = given();
+    for (const octets of [randomBytes(1000), large])
+      await assert.rejects(store.put(nameAt(2), pieces(octets, new Error('broke off'))), /broke off/);
+    assert.deepEqual(readdirSync(folder).sort(), [nameAt(0), nameAt(1)]);
+  });
+
+  it('removes one, and does not tell of other files', async () => {
+    await given().store.put('sealgate-notes.txt', pieces(Buffer.from('not a backup')));
+    await given().store.remove(nameAt(0));
+    assert.deepEqual(await names(), [nameAt(1)]);
+  });
+}
+
+describe('a folder', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-backups-'));
+  after(() => rmSync(folder, { recursive: true }));
+  contract(() => ({ store: folderStore(folder), folder }));
+
+  it('is not made when it is missing, as a mount may be', async () => {
+    const put = folderStore(join(folder, 'missing')).put(nameAt(3), pieces(randomBytes(10)));
+    await assert.rejects(put, /Make the folder, or mount it/);
+  });
+});
+
+describe('an S3 store', { skip: NO_S3_SERVER }, () => {
+  let server: S3Server;
+  before(async () => {
+    server = await s3Server();
+  });
+  after(() => server?.stop());
+  contract(() => ({ store: s3Store(server.access, NEVER), folder: server.folder }));
+
+  it('refuses a wrong secret, and the message says what to check', async () => {
+    const store = s3Store({ ...server.access, secretKey: 'wrong' }, NEVER);
+    await assert.rejects(store.list(), /403 SignatureDoesNotMatch\)\. Check the secret key/);
+  });
+
+  it('is believed by its root or its issuing authority, by no other, and only under its own name', async () => {
+    const list = (change: object) => s3Store({ ...server.access, ...change }, NEVER).list();
+    assert.equal((await list({ trust: readFileSync(server.tls.issuing, 'utf8') })).length, 1);
+    await assert.rejects(list({ trust: undefined }), /name that authority/);
+    await assert.rejects(
+      list({ url: server.access.url.replace('127.0.0.1', 'localhost') }),
+      /ALTNAME_INVALID/,
+    );
+  });
+
+  it('says when the bucket is missing', async () => {
+    const url = server.access.url.replace('bucket', 'other');
+    await assert.rejects(s3Store({ ...server.access, url }, NEVER).list(), /NoSuchBucket/);
+  });
+});
+
+describe('the address of an S3 store', () => {
+  it('is public or in an allowed range, and never link-local or that of metadata', () => {
+    const among = (ranges: string[], addresses: string) =>
+      addresses.split(' ').filter((one) => mayBeStore(one, ranges));
+    const usual = '52.216.1.1 10.1.2.3 192.168.1.1 fd12::1';
+    assert.deepEqual(among([], usual), ['52.216.1.1']);
+    assert.deepEqual(among(['10.0.0.0/8', 'fd12::/16'], usual), ['52.216.1.1', '10.1.2.3', 'fd12::1']);
+    const never =
+      '169.254.169.254 ::ffff:a9fe:a9fe fe80::1 fe80::1%eth0 fd00:ec2::254 100.100.100.200 168.63.129.16';
+    assert.deepEqual(among(['0.0.0.0/0', '::/0'], never), []);
+  });
+
+  it('is connected to only where it is allowed, by number or by name, and asked again when it is busy', async (t) => {
+    let asked = 0;
+    const own = createServer((_, response) =>
+      response.writeHead(++asked === 1 ? 503 : 200).end('<ListBucketResult/>'),
+    );
+    await once(own.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => own.close());
+    const list = (host: string, ...allowPrivate: string[]) => {
+      const url = `http://${host}:${(own.address() as AddressInfo).port}/bucket`;
+      return s3Store({ url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate }, NEVER).list();
+    };
+    for (const host of ['127.0.0.1', 'localhost']) await assert.rejects(list(host), /fetch\.allowPrivate/);
+    assert.equal(asked, 0);
+    assert.deepEqual([await list('localhost', '127.0.0.1/32'), asked], [[], 2]);
+  });
+
+  it('retries no sooner than Retry-After says, and fails at once if that is too far off', async (t) => {
+    const askedAtMs: number[] = [];
+    let retryAfter = '';
+    const own = createServer((_, response) => {
+      const status = askedAtMs.push(Date.now()) === 1 ? 503 : 200;
+      response.writeHead(status, { 'retry-after': retryAfter }).end('<ListBucketResult/>');
+    });
+    await once(own.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => own.close());
+    const url = `http://127.0.0.1:${(own.address() as AddressInfo).port}/bucket`;
+    const access = { url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: ['127.0.0.1/32'] };
+    retryAfter = '3600';
+    await assert.rejects(s3Store(access, NEVER).list(), /503/);
+    assert.equal(askedAtMs.splice(0).length, 1);
+    retryAfter = '1';
+    assert.deepEqual(await s3Store(access, NEVER).list(), []);
+    const [first = 0, second = 0] = askedAtMs;
+    assert.ok(second - first >= 900, 'a lower bound, which a slow machine cannot break');
+  });
+
+  it('has a bucket, and neither a password nor a query', () => {
+    const wrong = [
+      'https://s3.example',
+      'https://a:b@s3.example/bucket',
+      'https://s3.example/bucket?x',
+      's3://bucket/one',
+    ];
+    for (const text of wrong) assert.throws(() => s3Address(text), /Write the address as/, text);
+  });
+});

@@ -1,0 +1,145 @@
+/**
+ * Two persons' consent to a private key that leaves: asked, approved by another, done once; over a real log and real keys.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { REQUEST_LASTS_MS } from '#domain/admin/approvals/approval.ts';
+import { approvalsPort } from '#node/admin/features/access/approvals/approvals-adapter.ts';
+import type { ApprovalsPort } from '#node/admin/features/access/approvals/approvals-port.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import type {
+  CertificatesPort,
+  ExportedFile,
+} from '#node/admin/features/pki/certificates/certificates-port.ts';
+import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+
+const PASSWORD = 'export password';
+const OFFICER = ['export-private-key', 'take-root-key', 'reissue-certificates'] as const;
+let stage: RealParts;
+let certificates: CertificatesPort;
+let approvals: ApprovalsPort;
+let smime = '';
+let openpgp = '';
+
+before(async () => {
+  stage = await realParts();
+  certificates = certificatesPort(stage.parts);
+  approvals = approvalsPort(stage.parts);
+  await stage.addOperator('anna', 'ca-operator');
+  const alice = 'alice@example.org';
+  [smime = ''] = await certificates.createKeys({ address: alice, technology: 'smime' }, stage.by('anna'));
+  [openpgp = ''] = await certificates.createKeys({ address: alice, technology: 'openpgp' }, stage.by('anna'));
+});
+after(() => stage?.stop());
+
+const exportBy = (who: string, id = smime): Promise<ExportedFile> =>
+  certificates.exportPrivate({ id, password: PASSWORD }, stage.by(who, 'new mail program'));
+const listFor = (who: string) => approvals.list({ actor: `operator/${who}`, acts: OFFICER, seesAll: false });
+const decide = (who: string, id: string, decision: 'approve' | 'decline') =>
+  approvals.decide({ id, decision, acts: OFFICER }, stage.by(who, 'spoke with Alice'));
+const NEEDED = { code: 'needs-consent' };
+
+describe('without a demand for consent', () => {
+  it('one operator exports a private key, which OpenSSL opens with its chain', async () => {
+    const { bytes, fileName } = await exportBy('anna');
+    assert.equal(fileName, 'alice@example.org.p12');
+    const show = ['pkcs12', '-info', '-nokeys', '-passin', `pass:${PASSWORD}`];
+    const out = execFileSync('openssl', show, { input: bytes, stdio: 'pipe' }).toString();
+    assert.equal(out.match(/BEGIN CERTIFICATE/g)?.length, 3, 'the authorities are in it, too');
+    execFileSync('openssl', ['pkcs12', '-nocerts', '-nodes', '-passin', `pass:${PASSWORD}`], {
+      input: bytes,
+      stdio: 'pipe',
+    });
+  });
+
+  it('an OpenPGP key, too, which GnuPG opens with the password', async () => {
+    const { bytes, fileName } = await exportBy('anna', openpgp);
+    assert.equal(fileName, 'alice@example.org.secret.asc');
+    const home = mkdtempSync(join(tmpdir(), 'sealgate-consent-'));
+    const gpg = (...args: string[]): string =>
+      execFileSync('gpg', ['--homedir', home, '--batch', '--pinentry-mode', 'loopback', ...args], {
+        stdio: 'pipe',
+      }).toString();
+    try {
+      writeFileSync(join(home, 'key.asc'), bytes);
+      writeFileSync(join(home, 'text'), 'hello');
+      gpg('--import', join(home, 'key.asc'));
+      assert.throws(() => gpg('--passphrase', 'another one', '--detach-sign', join(home, 'text')));
+      gpg('--passphrase', PASSWORD, '--detach-sign', join(home, 'text'));
+      gpg('--verify', join(home, 'text.sig'), join(home, 'text'));
+    } finally {
+      execFileSync('gpgconf', ['--homedir', home, '--kill', 'all']);
+      rmSync(home, { recursive: true });
+    }
+  });
+
+  it('is where a company begins; consent cannot be demanded while nobody could give it', async () => {
+    const { demandedFor, persons } = await approvals.policy();
+    assert.deepEqual(
+      { demandedFor, persons: persons['export-private-key'] },
+      { demandedFor: [], persons: 1 },
+    );
+    const demand = approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
+    await assert.rejects(demand, /no second operator/);
+  });
+});
+
+describe('with consent demanded', () => {
+  before(async () => {
+    await stage.addOperator('otto', 'ca-operator');
+    await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
+  });
+
+  it('the first call asks, and asks once', async () => {
+    await assert.rejects(exportBy('anna'), NEEDED);
+    await assert.rejects(exportBy('anna'), NEEDED);
+    const [request, another] = await listFor('otto');
+    assert.equal(another, undefined);
+    assert.deepEqual(request?.about, { key: smime, owner: 'alice@example.org' });
+    assert.deepEqual(
+      [request?.askedBy, request?.reason, request?.state, request?.mayApprove],
+      ['operator/anna', 'new mail program', 'waiting', true],
+    );
+    assert.equal((await listFor('anna'))[0]?.mayApprove, false);
+  });
+
+  it('another operator approves, and who asked does it once', async () => {
+    const id = (await listFor('otto'))[0]?.id ?? '';
+    await assert.rejects(decide('anna', id, 'approve'), /your own request/);
+    await decide('otto', id.slice(0, 8), 'approve');
+    await assert.rejects(exportBy('otto'), NEEDED, 'it is not his');
+    await assert.rejects(exportBy('anna', openpgp), NEEDED, 'it is for another key');
+    assert.ok((await exportBy('anna')).bytes.length > 0);
+    await assert.rejects(exportBy('anna'), NEEDED, 'it is used up');
+    const used = (await listFor('anna')).find((row) => row.id === id);
+    assert.deepEqual([used?.state, used?.decision?.reason], ['used', 'spoke with Alice']);
+  });
+
+  it('two calls at the same time use an approval once', async () => {
+    const id = (await listFor('otto')).find((row) => row.state === 'waiting' && row.mayApprove)?.id ?? '';
+    await decide('otto', id, 'approve');
+    const asked = (await listFor('anna')).find((row) => row.id === id)?.about.key ?? '';
+    const ends = await Promise.allSettled([exportBy('anna', asked), exportBy('anna', asked)]);
+    assert.deepEqual(ends.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
+  });
+
+  it('a request ends by itself', async () => {
+    await assert.rejects(exportBy('anna'), NEEDED);
+    const waiting = (await listFor('otto')).filter((row) => row.state === 'waiting');
+    stage.advance(REQUEST_LASTS_MS);
+    await assert.rejects(decide('otto', waiting[0]?.id ?? '', 'approve'), /No open request/);
+    assert.equal((await listFor('otto')).filter((row) => row.state === 'waiting').length, 0);
+  });
+
+  it('the command line says who it is, and nobody ends the demand alone but on the machine itself', async () => {
+    await assert.rejects(exportBy('cli'), /--operator NAME/);
+    await assert.rejects(approvals.setPolicy({ acts: [] }, stage.by('anna')), NEEDED);
+    await approvals.setPolicy({ acts: [] }, stage.by('cli', 'otto has left'));
+    assert.ok((await exportBy('anna')).bytes.length > 0);
+  });
+});

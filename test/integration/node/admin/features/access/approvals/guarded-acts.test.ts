@@ -1,0 +1,153 @@
+/**
+ * Two persons for rules and held mail, rules at a chosen time, and the way back; over a real log.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { CHOSEN_ACTS } from '#domain/admin/approvals/guarded-acts.ts';
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-book.ts';
+import { approvalsPort } from '#node/admin/features/access/approvals/approvals-adapter.ts';
+import type { ApprovalsPort } from '#node/admin/features/access/approvals/approvals-port.ts';
+import { guardedRelease } from '#node/admin/features/mail/queue/guarded-release.ts';
+import type { QueuePort } from '#node/admin/features/mail/queue/queue-port.ts';
+import { policyPort } from '#node/admin/features/policy/rules/policy-adapter.ts';
+import type { PolicyPort } from '#node/admin/features/policy/rules/policy-port.ts';
+import { publishDue } from '#node/admin/features/policy/rules/publish-when-due.ts';
+import { clusterPort } from '#node/admin/features/system/cluster/cluster-adapter.ts';
+import { seen } from '#node/admin/server/api/port-parts.ts';
+import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+
+const HOUR_MS = 3_600_000;
+const NEEDED = { code: 'needs-consent' };
+
+let stage: RealParts;
+let policy: PolicyPort;
+let approvals: ApprovalsPort;
+
+before(async () => {
+  stage = await realParts();
+  policy = policyPort(stage.parts, { run: () => assert.fail('nothing is tried here') });
+  approvals = approvalsPort(stage.parts);
+  for (const id of ['paul', 'pia']) await stage.addOperator(id, 'policy-operator', 'network-operator');
+});
+after(() => stage?.stop());
+
+const bookOf = (name: string): RuleBook => ({
+  ...DEFAULT_RULE_BOOK,
+  rules: [{ ...DEFAULT_RULE_BOOK.rules[0]!, name }],
+});
+const now = async () => ({ version: (await policy.state()).version });
+const draft = async (name: string) =>
+  policy.saveDraft({ book: bookOf(name), ...(await now()) }, stage.by('paul'));
+const publish = async () => policy.publish(await now(), stage.by('paul'));
+const schedule = async (fromMs: number | null) =>
+  policy.schedule({ ...(await now()), fromMs }, stage.by('paul', 'new year'));
+async function names(): Promise<(string | undefined)[]> {
+  await seen(stage.parts);
+  const { published, draft: saved } = await policy.state();
+  return [published?.book.rules[0]?.name, saved?.book.rules[0]?.name];
+}
+async function approveNewest(): Promise<void> {
+  const [row] = await approvals.list({ actor: 'operator/pia', acts: CHOSEN_ACTS, seesAll: false });
+  await approvals.decide({ id: row!.id, decision: 'approve', acts: CHOSEN_ACTS }, stage.by('pia'));
+}
+
+describe('rules', () => {
+  it('go back to those of before, and keep a draft', async () => {
+    await draft('first');
+    await publish();
+    await assert.rejects(policy.undo(await now(), stage.by('paul')), /No other rules/);
+    await draft('second');
+    await publish();
+    await draft('third');
+    assert.equal((await policy.before({}))?.rules[0]?.name, 'first');
+    await policy.undo(await now(), stage.by('paul'));
+    assert.deepEqual(await names(), ['first', 'third']);
+  });
+
+  it('come into force at their time, once, as they were and in the name of who chose it', async () => {
+    await assert.rejects(schedule(stage.parts.nowMs() - 1), /This time is over/);
+    await schedule(stage.parts.nowMs() + HOUR_MS);
+    await assert.rejects(draft('slipped in'), /waits for its time/);
+    await publishDue(stage.parts);
+    assert.deepEqual(await names(), ['first', 'third']);
+    stage.advance(HOUR_MS);
+    const { version } = await now();
+    await Promise.all([publishDue(stage.parts), publishDue(stage.parts)]); // As two gateways do.
+    assert.deepEqual(await names(), ['third', undefined]);
+    const { published, version: then } = await policy.state();
+    assert.deepEqual([published?.by, published?.reason, then], ['operator/paul', 'new year', version + 1]);
+  });
+
+  it('stay a draft when their time was called off', async () => {
+    await draft('fourth');
+    await schedule(stage.parts.nowMs() + HOUR_MS);
+    await schedule(null);
+    stage.advance(2 * HOUR_MS);
+    await publishDue(stage.parts);
+    assert.deepEqual(await names(), ['third', 'fourth']);
+  });
+});
+
+describe('where two persons have to agree', () => {
+  before(() => approvals.setPolicy({ acts: ['publish-rules', 'release-held-mail'] }, stage.by('paul')));
+
+  it('no way puts rules into force alone', async () => {
+    await assert.rejects(publish(), NEEDED);
+    await assert.rejects(schedule(stage.parts.nowMs() + HOUR_MS), NEEDED);
+    await assert.rejects(policy.undo(await now(), stage.by('paul')), NEEDED);
+    assert.deepEqual(await names(), ['third', 'fourth']);
+  });
+
+  it('an approval is for the draft that was looked at', async () => {
+    await draft('fifth');
+    await assert.rejects(publish(), NEEDED);
+    await approveNewest();
+    await draft('changed afterwards');
+    await assert.rejects(publish(), NEEDED);
+    await approveNewest();
+    const saving = draft('at the same moment').catch(() => {});
+    await Promise.all([saving, publish().catch(() => {})]);
+    assert.notEqual((await names())[0], 'at the same moment');
+  });
+
+  it('requests are shown to those who could approve them', async () => {
+    const viewer = { actor: 'operator/carl', acts: ['export-private-key'] as const };
+    assert.deepEqual(await approvals.list({ ...viewer, seesAll: false }), []);
+    assert.ok((await approvals.list({ ...viewer, seesAll: true })).every((row) => !row.mayApprove));
+  });
+
+  it('no operator lets a gateway in alone while keys need two, but a witness', async () => {
+    for (const id of ['carl', 'cora']) await stage.addOperator(id, 'ca-operator');
+    await approvals.setPolicy(
+      { acts: ['export-private-key', 'publish-rules', 'release-held-mail'] },
+      stage.by('cli'),
+    );
+    const cluster = { token: async () => assert.fail('the token is made') };
+    const port = clusterPort({ ...stage.parts, cluster, others: {} } as never);
+    await assert.rejects(port.token({ role: 'voter' }, stage.by('paul')), NEEDED);
+    await assert.rejects(port.token({ role: 'witness' }, stage.by('paul')), /the token is made/);
+    await approveNewest();
+    await assert.rejects(port.token({ role: 'voter' }, stage.by('paul')), /the token is made/);
+  });
+
+  it('held mails go on with one approval for exactly these, and are sent back without one', async () => {
+    const done: string[] = [];
+    const acting: Pick<QueuePort, 'act' | 'actOnMany'> = {
+      act: async ({ act, id }) => void done.push(`${act} ${id}`),
+      actOnMany: async ({ act, ids }) =>
+        ids.map((id) => ({ id, problem: done.push(`${act} ${id}`) ? null : '' })),
+    };
+    const queue = guardedRelease(acting as QueuePort, stage.parts);
+    const many = (act: 'release' | 'pastRule', ...ids: string[]) =>
+      queue.actOnMany({ act, ids, text: '' }, stage.by('paul'));
+    await queue.act({ act: 'sendBack', id: 'c' }, stage.by('paul'));
+    await assert.rejects(many('release', 'a', 'b'), NEEDED);
+    await approveNewest();
+    await assert.rejects(many('pastRule', 'a', 'b'), NEEDED);
+    await assert.rejects(queue.act({ act: 'release', id: 'd' }, stage.by('paul')), NEEDED);
+    await many('release', 'b', 'a');
+    assert.deepEqual(done, ['sendBack c', 'release b', 'release a']);
+  });
+});

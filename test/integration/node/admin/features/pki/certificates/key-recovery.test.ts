@@ -1,0 +1,138 @@
+/**
+ * Somebody left: every key that ever opened her mail, in one file that OpenSSL, NSS (Thunderbird) and GnuPG read; with a second
+ * person's consent. Over a real log and real keys.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { approvalsPort } from '#node/admin/features/access/approvals/approvals-adapter.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import type {
+  CertificatesPort,
+  RecoverableKey,
+} from '#node/admin/features/pki/certificates/certificates-port.ts';
+import { perform } from '#node/admin/server/api/port-parts.ts';
+import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+
+const ALICE = 'alice@example.org';
+const PASSWORD = 'old mail, new laptop';
+let stage: RealParts;
+let certificates: CertificatesPort;
+let folder = '';
+const path = (name: string): string => join(folder, name);
+const run = (program: string, ...args: string[]): string =>
+  execFileSync(program, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], cwd: folder });
+
+before(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'sealgate-recovery-'));
+  stage = await realParts();
+  certificates = certificatesPort(stage.parts);
+  for (const who of ['anna', 'otto']) await stage.addOperator(who, 'ca-operator');
+});
+after(async () => {
+  await stage?.stop();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+const create = (technology: 'smime' | 'openpgp', address = ALICE): Promise<string[]> =>
+  certificates.createKeys({ address, technology }, stage.by('anna'));
+const found = (): Promise<readonly RecoverableKey[]> => certificates.recoverable({ address: ALICE });
+const recover = (keyIds: readonly string[], who = 'anna') =>
+  certificates.recover({ address: ALICE, keyIds, password: PASSWORD }, stage.by(who, 'Alice has left'));
+
+describe('keys that opened the mail of somebody', () => {
+  it('are those to decrypt with, retired ones and those of a whole domain too', async () => {
+    await create('smime');
+    await create('openpgp');
+    const [first] = await found();
+    assert.ok(first);
+    const retire = { type: 'RetireKey' as const, at: Date.now() };
+    await perform(stage.parts, keyRecordDecider, keyStream(first.keyId), retire, stage.by('anna'));
+    await create('smime'); // New ones: there was none left to sign with.
+    const [office = ''] = (await create('smime', 'office@example.org')).slice(-1);
+    await certificates.assign({ id: office, to: 'example.org' }, stage.by('anna'));
+    await certificates.unassign({ id: office, to: 'example.org' }, stage.by('anna'));
+    const keys = await found();
+    assert.deepEqual(
+      keys.map(({ id, state, reach, alsoFor }) => [id.split('/')[0], state, reach, alsoFor]),
+      [
+        ['smime', 'retired', 'person', []],
+        ['smime', 'active', 'person', []],
+        ['openpgp', 'active', 'person', []],
+        ['smime', 'active', 'domain', ['office@example.org']],
+      ],
+    );
+    assert.deepEqual(
+      await certificates.recoverable({ address: 'nobody@example.org' }).then((k) => k.length),
+      1,
+    );
+  });
+
+  it('leave in one file, which OpenSSL, NSS and GnuPG read', async () => {
+    const keys = await found();
+    const { fileName, bytes } = await recover(keys.map(({ keyId }) => keyId));
+    assert.equal(fileName, `${ALICE}.zip`);
+    writeFileSync(path('keys.zip'), bytes);
+    run('unzip', '-q', 'keys.zip');
+    const p12 = `${ALICE}.p12`;
+    const shown = run('openssl', 'pkcs12', '-in', p12, '-passin', `pass:${PASSWORD}`, '-nodes');
+    assert.equal(shown.match(/BEGIN PRIVATE KEY/g)?.length, 3);
+    assert.equal(shown.match(/BEGIN CERTIFICATE/g)?.length, 5, 'three of persons, and who issued them');
+    run('mkdir', 'nss');
+    run('certutil', '-N', '-d', 'nss', '--empty-password');
+    run('pk12util', '-i', p12, '-d', 'nss', '-W', PASSWORD);
+    assert.equal(run('certutil', '-K', '-d', 'nss').match(/^< *\d+>/gm)?.length, 3);
+    const home = path('gnupg');
+    run('mkdir', '-m', '700', home);
+    const gpg = ['--homedir', home, '--batch', '--pinentry-mode', 'loopback', '--passphrase', PASSWORD];
+    try {
+      run('gpg', ...gpg, '--import', `${ALICE}.secret.asc`);
+      assert.match(run('gpg', ...gpg, '--list-secret-keys'), /alice@example.org/);
+    } finally {
+      run('gpgconf', '--homedir', home, '--kill', 'all');
+    }
+  });
+
+  it('have public parts that leave together, for a whole domain, as a P7B and a key ring', async () => {
+    const { bytes } = await certificates.exportMany({ search: '@example.org', kind: 'own' });
+    writeFileSync(path('public.zip'), bytes);
+    run('unzip', '-q', 'public.zip');
+    const shown = run('openssl', 'pkcs7', '-inform', 'DER', '-in', 'certificates.p7b', '-print_certs');
+    assert.match(shown, /alice@example\.org[\s\S]*office@example\.org/);
+    assert.match(run('gpg', '--show-keys', 'openpgp-keys.asc'), /alice@example\.org/);
+    await assert.rejects(certificates.exportMany({ search: 'nobody', kind: 'partner' }), /Nothing here fits/);
+  });
+
+  it('show in their record when they were made and when they left', async () => {
+    const [key] = await found();
+    const record = await certificates.get(key?.id ?? '');
+    const kinds = record?.history.map(({ kind }) => kind);
+    assert.deepEqual(kinds, ['PrivateKeyExported', 'KeyRetired', 'CertificateIssued', 'KeyGenerated']);
+    assert.equal(record?.history[0]?.reason, 'Alice has left');
+    assert.equal(record?.importedAtMs, record?.history.at(-1)?.atMs);
+  });
+
+  it('are a PKCS#12 file where there is no OpenPGP key among them; others are refused', async () => {
+    const keys = await found();
+    const smime = keys.filter(({ id }) => id.startsWith('smime/')).map(({ keyId }) => keyId);
+    assert.equal((await recover(smime)).fileName, `${ALICE}.p12`);
+    await assert.rejects(recover([...smime, 'another']), /Not all of these keys/);
+  });
+
+  it('need a second person where that is demanded, for exactly these', async () => {
+    const approvals = approvalsPort(stage.parts);
+    await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
+    const ids = (await found()).map(({ keyId }) => keyId);
+    await assert.rejects(recover(ids), { code: 'needs-consent' });
+    const acts = ['export-private-key'] as const;
+    const [request] = await approvals.list({ actor: 'operator/otto', acts, seesAll: false });
+    await approvals.decide({ id: request?.id ?? '', decision: 'approve', acts }, stage.by('otto'));
+    await assert.rejects(recover(ids.slice(1)), { code: 'needs-consent' });
+    assert.ok((await recover(ids.toReversed())).bytes.length > 0, 'in any order');
+  });
+});

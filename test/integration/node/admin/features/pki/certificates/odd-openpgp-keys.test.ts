@@ -1,0 +1,125 @@
+/** OpenPGP keys as people have them: what is imported of them, and what the report says where they cannot serve. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { generateKey } from 'openpgp';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import type {
+  CertificatesPort,
+  ImportEntry,
+} from '#node/admin/features/pki/certificates/certificates-port.ts';
+import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+import { Gnupg } from '../../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+
+const DAY_MS = 86_400_000;
+const SIGNS = ['Key-Type: EDDSA', 'Key-Curve: ed25519', 'Key-Usage: sign'];
+const ENCRYPTS = ['Subkey-Type: ECDH', 'Subkey-Curve: cv25519'];
+let stage: RealParts;
+let certificates: CertificatesPort;
+let gpg: Gnupg;
+
+before(async () => {
+  stage = await realParts();
+  certificates = certificatesPort(stage.parts);
+  gpg = new Gnupg('gpg');
+});
+after(async () => {
+  gpg?.close();
+  await stage?.stop();
+});
+
+async function importKeys(bytes: Uint8Array): Promise<readonly ImportEntry[]> {
+  const file = { fileName: 'keys.asc', bytes, password: '' };
+  return (await certificates.import(file, stage.by('anna'))).entries;
+}
+
+async function importOne(bytes: Uint8Array): Promise<ImportEntry> {
+  const entries = await importKeys(bytes);
+  assert.equal(entries.length, 1, JSON.stringify(entries));
+  return entries[0]!;
+}
+
+const fingerprintOf = (address: string): string =>
+  /^fpr:+(\w+):/m.exec(gpg.mustRun(['--with-colons', '--list-keys', address]).toString())?.[1] ?? '';
+
+describe('an import takes', () => {
+  it('a key ring with fifty keys', async () => {
+    const ring: Uint8Array[] = [];
+    for (let i = 0; i < 50; i++) {
+      const userIDs = [{ email: `p${i}@ring.example` }];
+      const { publicKey } = await generateKey({ type: 'ecc', userIDs, format: 'object' });
+      ring.push(publicKey.write());
+    }
+    const entries = await importKeys(Buffer.concat(ring));
+    assert.deepEqual(
+      new Set(entries.map(({ outcome, note }) => `${outcome} ${note}`)),
+      new Set(['imported ']),
+    );
+    assert.equal(new Set(entries.map(({ id }) => id)).size, 50);
+  });
+
+  it('a key without the user id that was revoked', async () => {
+    const key = 'kim@now.example';
+    gpg.makeKey(key, [...SIGNS, ...ENCRYPTS]);
+    const former = 'Kim <kim@before.example>';
+    gpg.mustRun(['--quick-add-uid', key, former]);
+    gpg.mustRun(['--quick-revoke-uid', key, former]);
+    const { outcome, note, about } = await importOne(gpg.mustRun(['--export', key]));
+    assert.deepEqual([outcome, note, about?.addresses], ['imported', '', [key]]);
+  });
+
+  it('a key of version 6, of a partner and of our own', async () => {
+    for (const address of ['six@partner.example', 'six@example.org']) {
+      const { privateKey } = await generateKey({
+        type: 'curve25519',
+        userIDs: [{ email: address }],
+        format: 'object',
+        config: { v6Keys: true, aeadProtect: true },
+      });
+      const isOurs = address.endsWith('example.org');
+      const entry = await importOne((isOurs ? privateKey : privateKey.toPublic()).write());
+      assert.deepEqual([entry.outcome, entry.note], ['imported', ''], address);
+      assert.equal((await certificates.get(entry.id ?? ''))?.usable, true, address);
+    }
+  });
+});
+
+describe('an import says', () => {
+  it('when the last subkey to encrypt to ended; and takes another one that is left', async () => {
+    const address = 'ed@ended.example';
+    const before = ['--faked-system-time', `${Math.floor((Date.now() - 9 * DAY_MS) / 1000)}!`];
+    const old = new Gnupg('gpg');
+    try {
+      old.mustRun([...before, '--quick-gen-key', address, 'ed25519', 'sign', '0']);
+      const id = /^fpr:+(\w+):/m.exec(old.mustRun(['--with-colons', '--list-keys']).toString())?.[1] ?? '';
+      old.mustRun([...before, '--quick-add-key', id, 'cv25519', 'encr', '2d']);
+      const ended = await importOne(old.mustRun(['--export', address]));
+      const day = new Date(Date.now() - 7 * DAY_MS).toISOString().slice(0, 10);
+      assert.match(ended.note, new RegExp(`part for encryption ended on ${day}`));
+      old.mustRun(['--quick-add-key', id, 'cv25519', 'encr']);
+      const renewed = await importOne(old.mustRun(['--export', address]));
+      assert.deepEqual([renewed.outcome, renewed.note], ['imported', '']);
+    } finally {
+      old.close();
+    }
+  });
+
+  it('that a key with a subkey for signing in alone cannot be encrypted to', async () => {
+    const address = 'ssh@auth.example';
+    gpg.makeKey(address, SIGNS);
+    gpg.mustRun(['--quick-add-key', fingerprintOf(address), 'ed25519', 'auth']);
+    const { outcome, note } = await importOne(gpg.mustRun(['--export', address]));
+    assert.equal(outcome, 'imported');
+    assert.match(note, /no mail is encrypted to it. It has no valid part for encryption/);
+  });
+
+  it('that the secret of the primary key is not in the file', async () => {
+    const address = 'off@example.org';
+    gpg.makeKey(address, [...SIGNS, ...ENCRYPTS]);
+    const { outcome, note } = await importOne(gpg.mustRun(['--export-secret-subkeys', address]));
+    assert.equal(outcome, 'imported');
+    assert.match(
+      note,
+      /opens mail, and does not sign. The secret of its part for signatures is not in the file/,
+    );
+  });
+});

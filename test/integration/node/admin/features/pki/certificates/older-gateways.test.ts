@@ -1,0 +1,47 @@
+/** OpenPGP keys of ours while a gateway of the cluster is not upgraded yet and cannot read that a key has changed: it need not. */
+import assert from 'node:assert/strict';
+import { after, before, it } from 'node:test';
+import { LogError } from '#consensus/event-log.ts';
+import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
+import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import {
+  meta,
+  type ScratchGateway,
+  scratchGateway,
+} from '../../../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const ALICE = { address: 'alice@example.org', name: 'Alice', language: 'en' } as const;
+const DAY_MS = 86_400_000;
+let gateway: ScratchGateway;
+before(async () => {
+  gateway = await scratchGateway();
+});
+after(() => gateway.stop());
+
+it('a key is renewed, and can be revoked', async () => {
+  const { keys, ledger } = gateway.ports;
+  const old: typeof ledger = {
+    readStream: ledger.readStream,
+    append: async (batch, expect) => {
+      if (batch.some(({ kind }) => kind === 'KeyUpdated'))
+        throw new LogError('no-quorum', 'upgrade gw-2 first');
+      return ledger.append(batch, expect);
+    },
+  };
+  const ports = { keys, ledger: old };
+  const atMs = Date.now();
+  const made = await equipOpenPgp(ports, ALICE, meta({ atMs }));
+  assert.ok(made.kind === 'done');
+  assert.deepEqual(await equipOpenPgp(ports, ALICE, meta({ atMs: atMs + 720 * DAY_MS })), made);
+
+  const models = new ReadModels();
+  for (const event of await gateway.events()) models.apply(event);
+  const parts = { ...ports, models, feed: { reached: async () => {} } };
+  const head = async () => ({ position: 0n });
+  const all = { ...parts, ledger: { ...old, head } } as unknown as PortParts;
+  await revokeOpenPgp(all, made.fingerprint, 'keyCompromise', { ...meta({ atMs }), roles: [] } as never);
+  for (const event of (await gateway.events()).slice(-1)) models.apply(event);
+  assert.equal(models.ownKeys.ofFingerprint(made.fingerprint)?.status, 'revoked');
+});

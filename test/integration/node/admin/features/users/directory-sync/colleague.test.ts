@@ -1,0 +1,437 @@
+/**
+ * A colleague comes, sends, marries and leaves, and all that an administrator does is to change the directory of the company.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { generateKeyPairSync, randomBytes, X509Certificate } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import pino from 'pino';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { reachDecider, reachStream } from '#domain/pki/partners/reach.ts';
+import { directorySchema } from '#domain/users/directories.ts';
+import { exportMany } from '#node/admin/features/pki/certificates/export-many.ts';
+import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-adapter.ts';
+import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/directories-port.ts';
+import { planSync } from '#node/admin/features/users/directory-sync/plan-sync.ts';
+import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
+import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import { certificateKeeper } from '#node/mail/protect/answers/keep-certificate.ts';
+import type { Keeping } from '#node/mail/protect/answers/kept-keys.ts';
+import { recordFact } from '#node/mail/protect/answers/outbox-fact.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { searchDirectory } from '#node/platform/fetch/directory.ts';
+import type { DirectoryEntry, DirectorySearch } from '#node/platform/fetch/port.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { undecidedKeys } from '#projections/undecided-keys.ts';
+import { type OpensslPartner, opensslPartner } from '../../../../../../support/gateway/openssl.ts';
+import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '../../../../../../support/gateway/slapd.ts';
+import { readByPython } from '../../../../../../support/mail-reader.ts';
+import {
+  DAY,
+  make,
+  root,
+  type Shape,
+} from '../../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { meta } from '../../../../../../support/node/pki/ca/scratch-gateway.ts';
+import { type SendingStage, sendingStage } from '../../../../mail/protect/sending-stage.ts';
+
+const bob = 'bob@partner.example';
+const nina = 'nina@example.org';
+const married = 'nina.berg@example.org';
+const omar = 'omar@example.org';
+
+let stage: SendingStage;
+let slapd: Slapd;
+let partner: OpensslPartner;
+let directories: DirectoriesPort;
+let requests = 0;
+/** Of one answer with certificates. */
+let certificateBytesMax = Number.POSITIVE_INFINITY;
+let tooLarge = 0;
+
+before(async () => {
+  [stage, slapd] = await Promise.all([sendingStage(), startSlapd()]);
+  partner = opensslPartner(bob);
+  await stage.importCertificate(partner.certificate);
+  const { keys } = stage.gateway.ports;
+  const head = async () => ({ position: BigInt((await stage.gateway.events()).length) });
+  const ledger = { ...stage.gateway.ports.ledger, head } as unknown as LedgerPort;
+  directories = directoriesPort({
+    ...{ ledger, keys, models: stage.models, readings: readings(), nowMs: Date.now },
+    ...{ layout: stage.gateway.layout, settings: settingsSchema.parse({}), log: pino({ level: 'silent' }) },
+    feed: { reached: () => stage.refresh(), done: new Promise(() => {}), stop: async () => {} },
+    fetch: {
+      changeDirectory: () => assert.fail('nothing is written here'),
+      async searchDirectory(asked: DirectorySearch) {
+        const most = asked.attributes.includes('userCertificate') ? certificateBytesMax : asked.bytesMax;
+        const bytesMax = Math.min(most, asked.bytesMax);
+        const end = await searchDirectory({ ...asked, bytesMax }, allowedRanges(['127.0.0.0/8']));
+        if (end.kind === 'too-large') tooLarge += 1;
+        return end;
+      },
+    },
+  });
+});
+after(async () => {
+  partner?.remove();
+  await slapd?.stop();
+  await stage?.stop();
+});
+
+const by = () => ({ actor: 'operator/uwe', reason: 'test', requestId: `${++requests}`, atMs: Date.now() });
+const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, by());
+const dnOf = (uid: string): string => `uid=${uid},${LDAP_BASE}`;
+const hire = (uid: string): void =>
+  slapd.add(
+    `dn: ${dnOf(uid)}\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: ${uid}\nsn: ${uid}\nmail: ${uid}@example.org\n`,
+  );
+const staff = (change: string): void =>
+  slapd.modify(`dn: cn=Staff,${LDAP_BASE}\nchangetype: modify\n${change}\n`);
+
+/** As somebody at the partner's answers whose program remembers the certificate of her first mail. */
+function toHer(subject: string, address: string, sha256: string): string {
+  partner.file('nina.der', Buffer.from(fromBase64Url(stage.models.certificates.get(sha256)!.facts.der)));
+  partner.run(['x509', '-inform', 'DER', '-in', 'nina.der', '-out', 'nina.pem']);
+  const words = ['cms', '-encrypt', '-aes256', '-from', bob, '-to', address, '-subject', subject, 'nina.pem'];
+  return partner.run(words, 'Content-Type: text/plain\r\n\r\nthe secret plan\r\n').toString('latin1');
+}
+
+async function read(subject: string, address: string, sha256: string): Promise<Record<string, string>> {
+  const { mails } = await stage.send(toHer(subject, address, sha256), [address], bob, 'outside');
+  const texts = readByPython(mails.map(({ octets }) => octets)).map(({ texts }) => texts.join());
+  return Object.fromEntries(mails.map(({ to }, n) => [to, texts[n] ?? '']));
+}
+
+it('comes, sends encrypted mail, marries and leaves, and her successor reads what still comes', async () => {
+  hire('omar');
+  slapd.add(`dn: cn=Staff,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Staff\nmember: ${dnOf('omar')}\n`);
+  const settings = directorySchema.parse({
+    ...{ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN, seats: { groups: ['Staff'] } },
+  });
+  await directories.set({ settings }, by());
+  await sync(true);
+
+  hire('nina');
+  staff(`add: member\nmember: ${dnOf('nina')}`);
+  await sync();
+  const letter = (from: string) => `From: ${from}\nTo: ${bob}\nSubject: [encrypt] plan\n\nthe first draft\n`;
+  const first = await stage.send(letter(nina), [bob], nina);
+  const opened = partner.run(
+    ['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'],
+    first.mails[0]!.octets,
+  );
+  assert.match(opened.toString(), /the first draft/);
+  const certificate = stage.models.people.person(nina)!.smime!.encryption.certificate;
+
+  slapd.modify(`dn: ${dnOf('nina')}\nchangetype: modify\nreplace: mail\nmail: ${married}\n`);
+  await sync();
+  assert.match((await read('to the new name', married, certificate))[married]!, /the secret plan/);
+  assert.match((await read('to the old name', nina, certificate))[nina]!, /the secret plan/);
+
+  staff(`delete: member\nmember: ${dnOf('nina')}`);
+  await sync();
+  const last = await stage.send(letter(married), [bob], married);
+  assert.equal(stage.models.people.person(married), null, 'no certificate is made for her any more');
+  assert.ok(
+    last.mails.every(({ to }) => to !== bob),
+    'and no mail leaves as hers',
+  );
+  await stage.appointDeputy({ address: married, deputy: omar, keepsMail: false });
+  assert.deepEqual(Object.keys(await read('after she left', married, certificate)), [omar]);
+  assert.match((await read('once more', married, certificate))[omar]!, /the secret plan/);
+});
+
+describe('certificates that the directory has for mail programs', () => {
+  const paula = 'paula@example.org';
+  const valid = { notBefore: Date.now() - 2 * DAY, notAfter: Date.now() + DAY };
+  const made = (address: string, shape: Shape = {}) =>
+    make({ ...valid, mail: [address], usage: ['keyAgreement'], ...shape });
+  const derOf = (address: string, shape: Shape = {}): Uint8Array => made(address, shape).certificate.der;
+  const write = (uid: string, values: readonly Uint8Array[], attribute = 'userCertificate;binary'): void => {
+    const lines = values.map((value) => `${attribute}:: ${Buffer.from(value).toString('base64')}\n`);
+    slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: ${attribute}\n${lines.join('')}`);
+  };
+  const read = (readsCertificates: boolean): Promise<void> => {
+    const given = { name: 'Office', servers: [slapd.url], user: LDAP_ADMIN, readsCertificates };
+    return directories.set({ settings: directorySchema.parse(given) }, by());
+  };
+  const looked = async () => (await directories.preview({ name: 'Office' })).certificates;
+  /** Null: there is no key to encrypt it to. */
+  async function arriving(address: string, from = bob): Promise<Buffer | null> {
+    const mail = `From: ${from}\nTo: ${address}\nSubject: plan\n\nthe secret plan\n`;
+    const { mails } = await stage.send(mail, [address], from, from === bob ? 'outside' : 'inside');
+    return mails.find(({ to }) => to === address)?.octets ?? null;
+  }
+  async function distrust(sha256: string): Promise<void> {
+    const command = { type: 'DistrustCertificate', at: Date.now() } as const;
+    await execute(stage.gateway.ports.ledger, certificateDecider, certificateStream(sha256), command, meta());
+    await stage.refresh();
+  }
+  let program: OpensslPartner;
+  let own: Buffer;
+  const opened = (mail: Buffer | null): string =>
+    program.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], mail ?? '').toString();
+
+  before(async () => {
+    program = opensslPartner(paula);
+    own = new X509Certificate(program.certificate).raw;
+    await stage.send(`From: ${omar}\nTo: ${bob}\nSubject: [encrypt] hello\n\nhello\n`, [bob], omar);
+    const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
+    await stage.publish({
+      rules: [
+        {
+          name: 'in',
+          when: { direction: 'incoming' },
+          passes: [{ actions: [{ ...encrypt, to: 'client' }] }],
+        },
+        { name: 'out', when: { always: true }, passes: [{ actions: [encrypt] }] },
+      ],
+    });
+    for (const uid of ['paula', 'quinn', 'rosa', 'sam', '_tim']) hire(uid);
+    slapd.modify(`dn: ${dnOf('paula')}\nchangetype: modify\nadd: mail\nmail: p.roth@example.org\n`);
+  });
+  after(() => program?.remove());
+
+  it('are read only when an operator has asked for it and seen them, for all addresses of the person', async () => {
+    write('paula', [own]);
+    assert.equal((await sync()).certificates, null);
+    await read(true);
+    assert.deepEqual((await looked())?.taken.first, [paula]);
+    await assert.rejects(sync(), /Look at the preview/);
+    assert.equal(await arriving(paula), null);
+    await sync(true);
+    for (const address of [paula, 'p.roth@example.org'])
+      assert.match(opened(await arriving(address)), /the secret plan/);
+    const { position } = stage.models;
+    await sync();
+    assert.equal(stage.models.position, position, 'nothing is recorded again');
+  });
+
+  it('count no more when they vanish, and again as Outlook writes them', async () => {
+    write('paula', []);
+    assert.deepEqual((await sync()).certificates?.gone.first, [paula]);
+    assert.equal(await arriving(paula), null);
+    const signed = [
+      'cms',
+      '-sign',
+      '-nodetach',
+      '-outform',
+      'DER',
+      '-signer',
+      'cert.pem',
+      '-inkey',
+      'key.pem',
+    ];
+    write('paula', [program.run(signed, 'x')], 'userSMIMECertificate');
+    await sync();
+    assert.match(opened(await arriving(paula)), /the secret plan/);
+  });
+
+  it('are not those of the gateway, nor any that cannot serve, and the preview says why', async () => {
+    const published = stage.models.people.person(omar)!.smime!.encryption.certificate;
+    write('omar', [fromBase64Url(stage.models.certificates.get(published)!.facts.der)]);
+    write('quinn', [
+      derOf(paula),
+      derOf('quinn@example.org', { usage: ['digitalSignature'] }),
+      derOf('quinn@example.org', { notAfter: Date.now() - DAY }),
+      derOf('quinn@example.org', {
+        key: generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey,
+        issuer: root(valid),
+      }),
+      root(valid).certificate.der,
+    ]);
+    write('quinn', [randomBytes(200)], 'userSMIMECertificate');
+    const { size, passedOver } = (await sync()).certificates!;
+    assert.deepEqual(
+      [size, passedOver.first.map(({ why }) => why).toSorted()],
+      [1, ['expired', 'no-encryption', 'other-address', 'unreadable', 'weak-key']],
+    );
+    for (const address of [omar, 'quinn@example.org']) assert.equal(await arriving(address), null);
+    assert.match(opened(await arriving(paula)), /the secret plan/);
+  });
+
+  it('say nothing about anybody else whom they name, and sign nothing that is believed', async () => {
+    const [rosa, carl] = ['rosa@example.org', 'carl@partner.example'];
+    const { certificate, key } = made(rosa, {
+      mail: [rosa, omar, carl],
+      usage: ['keyAgreement', 'digitalSignature'],
+    });
+    write('rosa', [certificate.der]);
+    await sync();
+    assert.ok(await arriving(rosa));
+    assert.equal(await arriving(omar), null);
+    assert.equal(await arriving(carl, omar), null);
+    assert.deepEqual(undecidedKeys(stage.models, Date.now()), []);
+    assert.deepEqual(stage.models.certificates.addressesOfKey(certificate.publicKeySha256), []);
+    program.file(
+      'rosa.pem',
+      `${new X509Certificate(certificate.der)}${key.export({ format: 'pem', type: 'pkcs8' })}`,
+    );
+    const signed = program.run(['cms', '-sign', '-signer', 'rosa.pem', '-from', carl, '-to', omar], 'hello');
+    const { published } = stage.models.policy;
+    await stage.publish({
+      rules: [{ name: 'in', when: { always: true }, passes: [{ actions: [{ do: 'verify' }] }] }],
+    });
+    const { mails } = await stage.send(signed.toString('latin1'), [omar], carl, 'outside');
+    assert.match(mails[0]!.octets.toString(), /not-trusted/);
+    await stage.publish(published!.book);
+    await distrust(certificate.sha256);
+    assert.equal(await arriving(rosa), null, 'the word of an operator counts at once');
+  });
+
+  it('are read in parts where one answer cannot hold them, and an operator is asked before many vanish', async () => {
+    const uids = ['rosa', 'sam', '_tim'];
+    for (const uid of uids) write(uid, [derOf(`${uid}@example.org`)]);
+    certificateBytesMax = 5000;
+    assert.equal((await sync()).certificates?.size, 4);
+    assert.equal(tooLarge, 1);
+    certificateBytesMax = Number.POSITIVE_INFINITY;
+    for (const uid of uids) write(uid, []);
+    await assert.rejects(sync(), /certificates Office: 4 → 1/);
+    assert.ok(await arriving('sam@example.org'));
+    await sync(true);
+    assert.equal(await arriving('sam@example.org'), null);
+  });
+
+  it('count no more when an operator distrusts their authority', async () => {
+    const issuer = root({ ...valid, name: 'Outer gateway' });
+    write('sam', [derOf('sam@example.org', { issuer })]);
+    await stage.importCertificate(issuer.certificate.der);
+    assert.deepEqual((await sync()).certificates?.taken.first, ['sam@example.org']);
+    await distrust(issuer.certificate.sha256);
+    assert.deepEqual((await sync()).certificates?.gone.first, ['sam@example.org']);
+  });
+
+  describe('and whose they are', () => {
+    const change = (uid: string, lines: string): void =>
+      slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\n${lines}\n`);
+    const enter = (uid: string, addresses: readonly string[], der?: Uint8Array): void =>
+      slapd.add(
+        [
+          `dn: ${dnOf(uid)}\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: ${uid}\nsn: ${uid}`,
+          ...addresses.map((address) => `mail: ${address}`),
+          ...(der ? [`userCertificate;binary:: ${Buffer.from(der).toString('base64')}`] : []),
+          '',
+        ].join('\n'),
+      );
+
+    it('stay with a member of a group at every moment while her main address changes', async () => {
+      const [before, later] = ['ute@example.org', 'ute.falk@example.org'];
+      enter('ute', [before], derOf(before));
+      staff(`add: member\nmember: ${dnOf('ute')}`);
+      await sync(true);
+      const { position } = stage.models;
+      change('ute', `replace: mail\nmail: ${later}\nmail: ${before}`);
+      await sync(true);
+      const models = new ReadModels();
+      for (const event of await stage.gateway.events()) {
+        models.apply(event);
+        if (event.position < position) continue;
+        assert.equal(models.clientCertificates.of(before, models.directory).length, 1, event.kind);
+        if (models.directory.personOf(later))
+          assert.deepEqual(models.directory.about([later]).groups, ['Staff']);
+      }
+      assert.ok(await arriving(later));
+    });
+
+    it('are not used for a colleague who has the address of a team in common with their owner', async () => {
+      const [team, vera] = ['desk@example.org', 'vera@example.org'];
+      enter('vera', [team, vera]);
+      enter('trainee', [team], derOf(team));
+      const named = (await sync(true)).certificates?.passedOver.first.filter(
+        ({ address }) => address === team,
+      );
+      assert.deepEqual(named, [{ address: team, why: 'shared-address' }]);
+      assert.equal(await arriving(vera), null);
+    });
+
+    it('are not used for a colleague whose address looks like that of their owner with a tag', async () => {
+      const mark = { type: 'ChooseTagMark', target: 'example.org', mark: '-', at: Date.now() } as const;
+      await execute(stage.gateway.ports.ledger, reachDecider, reachStream('example.org'), mark, meta());
+      const marie = 'paula-marie@example.org';
+      enter('marie', [marie]);
+      await sync(true);
+      assert.match(opened(await arriving('paula-news@example.org')), /the secret plan/);
+      assert.equal(await arriving(marie), null);
+      write('marie', [derOf(marie)]);
+      await sync(true);
+      const hers = await arriving(marie);
+      assert.ok(hers);
+      assert.throws(() => opened(hers));
+    });
+
+    it('are not exported as those of partners whom they name', async () => {
+      const dora = 'dora@partner.example';
+      enter('wim', ['wim@example.org'], derOf(dora, { mail: ['wim@example.org', dora] }));
+      await sync(true);
+      const parts = { models: stage.models } as PortParts;
+      await assert.rejects(exportMany(parts, { search: dora, kind: 'partner' }, Date.now()), /Nothing here/);
+    });
+
+    it('do not hide the certificate of a partner who is a contact there, when it comes with his mail', async () => {
+      const { models, gateway, refresh } = stage;
+      const address = 'xaver@partner.example';
+      const { certificate } = made(address);
+      enter('xaver', [address, 'xaver@example.org'], certificate.der);
+      await sync(true);
+      const { position } = models;
+      assert.deepEqual(models.certificates.ofAddress(address), []);
+      const keeping: Keeping = new Map();
+      const learn = certificateKeeper({
+        ...{ models, keeping, node: 'gateway-1', nowMs: Date.now, log: pino({ level: 'silent' }) },
+        judge: { pathToEncrypt: async () => ({ path: [certificate], problem: null }) },
+        outbox: { record: (fact) => recordFact(gateway.ports.ledger, fact).then(() => 'recorded') },
+        ledger: { head: async () => ({ position }) } as unknown as LedgerPort,
+        feed: { reached: refresh },
+      });
+      learn({
+        ...{ address, capabilities: null, certificate: certificate.sha256, signedAtMs: null },
+        forAnswers: { certificate: certificate.der, others: [] },
+        mail: { spoolId: 'mail', messageId: null },
+      });
+      await Promise.all(keeping.values());
+      const [kept] = models.certificates.ofAddress(address);
+      assert.deepEqual([kept?.origin, kept?.trust], ['signed-mail', 'by-path']);
+      assert.ok(kept!.firstPosition > position, 'it stands behind those that came before');
+    });
+
+    it('give nobody the seat and the keys of a colleague whose entry he names in his own', async () => {
+      const { models } = stage;
+      const text = (value: string): Uint8Array[] => [Buffer.from(value)];
+      const entries: DirectoryEntry[] = [
+        { dn: dnOf('yara'), attributes: { mail: text('yara@example.org') } },
+        {
+          dn: dnOf('zeno'),
+          attributes: {
+            mail: text('zeno@example.org'),
+            displayname: text(dnOf('yara')),
+            nsaccountlock: text('true'),
+          },
+        },
+      ];
+      const given = { name: 'Other', servers: [slapd.url], peopleList: 'other', seats: {} };
+      const { seats } = planSync(
+        models,
+        { settings: directorySchema.parse(given), isStarted: true, condition: { kind: 'well' } },
+        { server: slapd.url, people: entries, groups: [], certificates: [], notAsked: [] },
+        Date.now(),
+      ).preview;
+      assert.deepEqual(seats?.given.first, ['yara@example.org']);
+    });
+  });
+
+  it('count no more when they are not asked for, or the directory is disconnected', async () => {
+    await read(false);
+    assert.ok((await sync(true)).certificates?.gone.first.includes(paula));
+    assert.equal(await arriving(paula), null);
+    await read(true);
+    await sync(true);
+    assert.ok(await arriving(paula));
+    await directories.remove({ name: 'Office' }, by());
+    assert.equal(await arriving(paula), null);
+  });
+});

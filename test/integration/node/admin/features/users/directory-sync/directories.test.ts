@@ -1,0 +1,305 @@
+/**
+ * Directories that the gateway reads by itself, with OpenLDAP on the other side.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { directorySchema } from '#domain/users/directories.ts';
+import { directoryPort } from '#node/admin/features/users/directory/directory-adapter.ts';
+import type { DirectoryPort } from '#node/admin/features/users/directory/directory-port.ts';
+import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-adapter.ts';
+import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/directories-port.ts';
+import { directoriesLook } from '#node/admin/features/users/directory-sync/keep-synchronised.ts';
+import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
+import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
+import { askedPeople } from '#node/mail/protect/answers/asked-people.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { searchDirectory } from '#node/platform/fetch/directory.ts';
+import type { DirectorySearch } from '#node/platform/fetch/port.ts';
+import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '../../../../../../support/gateway/slapd.ts';
+import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const STAFF = 30;
+
+let stage: RealParts;
+let slapd: Slapd;
+let directories: DirectoriesPort;
+let files: DirectoryPort;
+let look: () => Promise<void>;
+const network = { isUp: true, isHere: true, questions: 0 };
+
+const ou = (name: string): string =>
+  `dn: ou=${name},${LDAP_BASE}\nobjectClass: organizationalUnit\nou: ${name}\n\n`;
+const dnOf = (uid: string): string => `uid=${uid},ou=People,${LDAP_BASE}`;
+const person = (uid: string): string =>
+  `dn: ${dnOf(uid)}\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: ${uid}\nsn: ${uid}\nmail: ${uid}@example.org\n\n`;
+const group = (name: string, members: readonly string[]): string =>
+  [
+    `dn: cn=${name},ou=Groups,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: ${name}`,
+    ...members.map((dn) => `member: ${dn}`),
+    '\n',
+  ].join('\n');
+const changeMember = (how: 'add' | 'delete', uid: string): void =>
+  slapd.modify(
+    `dn: cn=Mail,ou=Groups,${LDAP_BASE}\nchangetype: modify\n${how}: member\nmember: ${dnOf(uid)}\n`,
+  );
+
+const settings = () =>
+  directorySchema.parse({
+    ...{ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN },
+    seats: { groups: ['Mail'] },
+  });
+const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.by('uwe'));
+const headNow = async () => (await stage.parts.ledger.head()).position;
+const personAt = (address: string) => stage.parts.models.people.person(address);
+
+before(async () => {
+  [stage, slapd] = await Promise.all([realParts(), startSlapd()]);
+  const staff = Array.from({ length: STAFF }, (_, n) => `p${n}`);
+  slapd.add(
+    [
+      ...[ou('People'), ou('Groups'), ...staff.map(person), person('guest')],
+      group('Team', staff.slice(1).map(dnOf)),
+      group('Mail', [dnOf('p0'), `cn=Team,ou=Groups,${LDAP_BASE}`]),
+    ].join(''),
+  );
+  const fetch = {
+    changeDirectory: () => assert.fail('nothing is written here'),
+    async searchDirectory(wanted: DirectorySearch) {
+      network.questions += 1;
+      if (!network.isHere) throw new Error('fetch is not there');
+      if (!network.isUp) return { kind: 'timeout', detail: 'no answer' } as const;
+      return searchDirectory(wanted, allowedRanges(['127.0.0.0/8']));
+    },
+  };
+  const parts = { ...stage.parts, fetch, readings: readings(), leads: async () => true };
+  directories = directoriesPort(parts);
+  look = directoriesLook(parts);
+  files = directoryPort({ ...stage.parts, fetch, people: askedPeople(parts) });
+});
+after(async () => {
+  await stage?.stop();
+  await slapd?.stop();
+});
+
+describe('a directory of the company', () => {
+  it('is tried, with a cause for each way in which it can fail', async () => {
+    const finding = async (over: object) => {
+      const { servers } = await directories.test({ settings: { ...settings(), ...over } });
+      return servers.map((server) => server.finding);
+    };
+    assert.deepEqual(await finding({}), ['well']);
+    assert.deepEqual(await finding({ servers: ['ldap://127.0.0.1:1', slapd.url] }), [
+      'no-connection',
+      'well',
+    ]);
+    assert.deepEqual(await finding({ servers: [slapd.secureUrl] }), ['certificate']);
+    assert.deepEqual(await finding({ user: { ...LDAP_ADMIN, password: 'x' } }), ['sign-in']);
+    assert.deepEqual(await finding({ base: `ou=Nowhere,${LDAP_BASE}` }), ['base']);
+    assert.deepEqual(await finding({ base: 'ou=People, partner' }), ['base']);
+    assert.deepEqual(await finding({ peopleFilter: '(uid=nobody)' }), ['nobody']);
+  });
+
+  it('says which servers it refers to are not asked, and sends no password there without a word', async () => {
+    const reference = `ref: ldap://127.0.0.1:1/${LDAP_BASE}??sub`;
+    const classes = 'objectClass: referral\nobjectClass: extensibleObject';
+    slapd.add(`dn: ou=Berlin,${LDAP_BASE}\n${classes}\nou: Berlin\n${reference}\n`);
+    assert.deepEqual((await directories.test({ settings: settings() })).notAsked, ['127.0.0.1:1']);
+    await directories.set({ settings: settings() }, stage.by('uwe'));
+    assert.deepEqual((await directories.preview({ name: 'Office' })).notAsked, ['127.0.0.1:1']);
+    const follow = ['127.0.0.1:1'];
+    const { servers } = await directories.test({ settings: { ...settings(), follow } });
+    assert.match(servers[0]?.detail ?? '', /password would go there in clear/);
+    const user = { ...LDAP_ADMIN, password: '' };
+    const again = directories.test({ settings: { ...settings(), follow, user } });
+    await assert.rejects(again, /Enter the password/);
+  });
+
+  it('changes nobody before an operator has seen what it changes', async () => {
+    await directories.set({ settings: settings() }, stage.by('uwe'));
+    const { people, seats, isStarted } = await directories.preview({ name: 'office' });
+    assert.deepEqual([isStarted, people.size, seats?.given.count], [false, STAFF + 1, STAFF]);
+    await directories.set(
+      {
+        settings: {
+          ...settings(),
+          base: `ou=People,${LDAP_BASE}`,
+          seats: { groups: ['Mail', 'Mial'], takesOver: false },
+        },
+      },
+      stage.by('uwe'),
+    );
+    const beside = (await directories.preview({ name: 'Office' })).seats;
+    assert.deepEqual(
+      [beside?.given.count, beside?.emptyGroups],
+      [STAFF, ['Mial']],
+      'groups are beside the people',
+    );
+    await directories.set({ settings: settings() }, stage.by('uwe'));
+    await look();
+    await assert.rejects(sync(), /never read before/);
+    assert.equal(personAt('p0@example.org'), null);
+    await sync(true);
+    assert.equal(personAt('p0@example.org')?.name, 'p0');
+    assert.equal(personAt('p9@example.org')?.name, 'p9', 'by way of another group');
+    assert.equal(personAt('guest@example.org'), null);
+    const [row] = await directories.list();
+    assert.deepEqual([row?.seats, row?.settings.user], [STAFF, { dn: LDAP_ADMIN.dn, password: '' }]);
+  });
+
+  it('records nothing when nothing has changed', async () => {
+    const before = await headNow();
+    await sync();
+    await look();
+    assert.equal(await headNow(), before);
+  });
+
+  it('retires who leaves the group, brings the same person back, and leaves operators theirs', async () => {
+    await peoplePort(stage.parts).enroll({ address: 'guest@example.org', name: 'Guest' }, stage.by('uwe'));
+    changeMember('add', 'guest');
+    changeMember('delete', 'p0');
+    assert.deepEqual((await sync()).seats?.operators.first, ['guest@example.org']);
+    assert.equal(personAt('p0@example.org'), null);
+    assert.equal(stage.parts.models.people.mayHaveSeat('p0@example.org'), false);
+    changeMember('delete', 'guest');
+    changeMember('add', 'p0');
+    await sync();
+    assert.ok(personAt('p0@example.org') && personAt('guest@example.org'));
+    await peoplePort(stage.parts).withdraw({ address: 'p0@example.org' }, stage.by('uwe'));
+    await sync();
+    assert.equal(personAt('p0@example.org'), null, 'the word of the operator counts');
+  });
+
+  it('knows the same person under another name and address', async () => {
+    const changes = [
+      'replace: mail\nmail: ann.new@example.org',
+      'replace: displayName\ndisplayName: Ann New',
+    ];
+    slapd.modify(`dn: ${dnOf('p1')}\nchangetype: modify\n${changes.join('\n-\n')}\n`);
+    assert.deepEqual((await sync()).seats?.renamed.first, [
+      { from: 'p1@example.org', to: 'ann.new@example.org' },
+    ]);
+    assert.equal(personAt('ann.new@example.org')?.name, 'Ann New');
+    assert.deepEqual([...stage.parts.models.people.formerAddresses()], ['p1@example.org']);
+  });
+
+  it('takes nobody for the one who had the address before, and leaves an operator theirs', async () => {
+    await peoplePort(stage.parts).enroll({ address: 'boss@example.org', name: 'Boss' }, stage.by('uwe'));
+    const moves = { p12: 'p13', p13: 'p12', p14: 'p15', p15: 'p15.new', p16: 'boss' };
+    for (const [uid, to] of Object.entries(moves))
+      slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\nmail: ${to}@example.org\n`);
+    await sync();
+    const names = ['p12', 'p13', 'p14', 'p15', 'p15.new', 'p16', 'boss'].map(
+      (one) => personAt(`${one}@example.org`)?.name,
+    );
+    assert.deepEqual(names, ['p13', 'p12', undefined, 'p14', 'p15', undefined, 'Boss']);
+    assert.equal(personAt('boss@example.org')?.link, undefined);
+    const before = await headNow();
+    await sync();
+    assert.equal(await headNow(), before);
+  });
+
+  it('halts when many would vanish, until an operator lets it', async () => {
+    for (let n = 2; n < 12; n++) slapd.modify(`dn: ${dnOf(`p${n}`)}\nchangetype: delete\n`);
+    stage.advance(HOUR_MS);
+    await look();
+    const [row] = await directories.list();
+    const reasons = row?.condition.kind === 'halted' ? row.condition.reasons.map(({ what }) => what) : [];
+    assert.deepEqual(reasons, ['people', 'group', 'seats']);
+    assert.ok(personAt('p2@example.org'));
+    await assert.rejects(sync(), /take away too much/);
+    await sync(true);
+    assert.equal(personAt('p2@example.org'), null);
+    assert.equal((await directories.list())[0]?.condition.kind, 'well');
+  });
+
+  it('is read at once when its connection has changed', async () => {
+    await look();
+    const { questions } = network;
+    await look();
+    assert.equal(network.questions, questions);
+    await directories.set({ settings: { ...settings(), patienceHours: 71 } }, stage.by('uwe'));
+    await look();
+    assert.ok(network.questions > questions);
+    await directories.set({ settings: settings() }, stage.by('uwe'));
+    await look();
+  });
+
+  it('is silent without a loss, and tried again after pauses that grow', async () => {
+    network.isUp = false;
+    const before = await headNow();
+    const tries: number[] = [];
+    for (let minute = 1; minute <= 240; minute++) {
+      stage.advance(MINUTE_MS);
+      const { questions } = network;
+      await look();
+      if (network.questions > questions) tries.push(minute);
+    }
+    const pauses = tries.slice(1).map((minute, n) => minute - tries[n]!);
+    assert.deepEqual(pauses.slice(0, 7), [1, 2, 4, 8, 16, 32, 60]);
+    assert.equal(await headNow(), before + 1n, 'told once');
+    assert.ok(personAt('p20@example.org'));
+    const stale = async () => (await directories.list())[0]?.isStale;
+    assert.equal(await stale(), false);
+    stage.advance(72 * HOUR_MS);
+    assert.equal(await stale(), true);
+    const condition = async () => (await directories.list())[0]?.condition.kind;
+    network.isUp = true;
+    await look();
+    assert.equal(await condition(), 'well');
+    network.isHere = false;
+    for (let hour = 1; hour <= 2; hour++) {
+      stage.advance(HOUR_MS);
+      await look();
+    }
+    assert.equal(await condition(), 'silent', 'whatever the fault is');
+    network.isHere = true;
+    stage.advance(HOUR_MS);
+    await look();
+    assert.equal(await condition(), 'well');
+  });
+
+  it('keeps people apart who have an address in common', async () => {
+    for (const uid of ['p20', 'p21', 'p22']) {
+      const mails = ['info', uid].map((name) => `mail: ${name}@example.org`).join('\n');
+      slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\n${mails}\n`);
+    }
+    const { renamed, retired } = (await sync()).seats!;
+    assert.deepEqual([renamed.count, retired.count], [0, 0]);
+  });
+});
+
+describe('files beside a directory', () => {
+  const importing = (text: string, list = '') =>
+    files.import(
+      { bytes: Buffer.from(text), encoding: null, columns: [], list, isPartial: false, confirmed: true },
+      stage.by('uwe'),
+    );
+  const groupsOf = (address: string) => stage.parts.models.directory.about([address]).groups;
+  const members = ['p23', 'p24', 'p25', 'p26'].map((uid) => `Mail;${uid}@example.org\n`);
+  const groupsFile = `Group;Member\n${members.join('')}`;
+
+  it('get a list of their own, so that neither undoes the other', async () => {
+    const { list } = await importing('Mail;Groups\np23@example.org;Board\n');
+    assert.equal(list, 'people of files');
+    await assert.rejects(importing(groupsFile, 'groups'), /The directory Office fills the list groups/);
+    const before = await headNow();
+    await sync();
+    assert.equal(await headNow(), before);
+    assert.deepEqual(groupsOf('p23@example.org'), ['Board', 'Mail', 'Team']);
+  });
+
+  it('give the groups once the directory has lost its own, and no reading stops for them', async () => {
+    for (const name of ['Team', 'Mail'])
+      slapd.modify(`dn: cn=${name},ou=Groups,${LDAP_BASE}\nchangetype: delete\n`);
+    await assert.rejects(sync(), /group Mail: \d+ → 0/);
+    await sync(true);
+    assert.deepEqual(groupsOf('p24@example.org'), []);
+    assert.equal((await importing(groupsFile)).list, 'groups');
+    const { halts, seats } = await sync();
+    assert.deepEqual([halts, seats?.given.count], [[], members.length]);
+    assert.deepEqual(groupsOf('p24@example.org'), ['Mail']);
+  });
+});

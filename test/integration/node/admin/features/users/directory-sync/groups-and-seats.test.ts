@@ -1,0 +1,296 @@
+/**
+ * Nobody falls out of a group, or keeps or loses a seat, by the way in which a directory is built: OpenLDAP on the other side.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { directorySchema } from '#domain/users/directories.ts';
+import { directoryPort } from '#node/admin/features/users/directory/directory-adapter.ts';
+import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-adapter.ts';
+import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/directories-port.ts';
+import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
+import { deputiesPort } from '#node/admin/features/users/users/deputies-adapter.ts';
+import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
+import { absenceOf } from '#node/mail/protect/answers/absence.ts';
+import { askedPeople } from '#node/mail/protect/answers/asked-people.ts';
+import { readPeople } from '#node/mail/protect/answers/read-people.ts';
+import type { Ruling } from '#node/mail/protect/answers/ruling.ts';
+import type { FactsQuestion, RecipientKeys } from '#node/mail/protect/pipeline/facts.ts';
+import { publishReceivePolicy } from '#node/mail/protect/receive-policy.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { searchDirectory } from '#node/platform/fetch/directory.ts';
+import type { DirectorySearch } from '#node/platform/fetch/port.ts';
+import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '../../../../../../support/gateway/slapd.ts';
+import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+
+const DAY_MS = 86_400_000;
+const STAFF = `ou=Staff,${LDAP_BASE}`;
+const GROUPS = `ou=Groups,${LDAP_BASE}`;
+const userOf = (name: string) => ({ dn: `cn=${name},${LDAP_BASE}`, password: 'secret' });
+const CONFIG = [
+  'include /etc/ldap/schema/nis.schema',
+  // As Active Directory, the overlay for passwords, and 389 Directory Server have them.
+  "attributetype ( 1.2.840.113556.1.4.159 NAME 'accountExpires' SYNTAX 1.3.6.1.4.1.1466.115.121.1.27 )",
+  "attributetype ( 1.3.6.1.4.1.42.2.27.8.1.17 NAME 'pwdAccountLockedTime' SYNTAX 1.3.6.1.4.1.1466.115.121.1.24 )",
+  "attributetype ( 2.16.840.1.113730.3.1.610 NAME 'nsAccountLock' SYNTAX 1.3.6.1.4.1.1466.115.121.1.15 )",
+  `limits dn.exact="${userOf('limited').dn}" size=3`,
+  `access to dn.subtree="${STAFF}" by * read`,
+  `access to * by dn.exact="${userOf('narrow').dn}" none by dn.exact="${userOf('refused').dn}" disclose by * read`,
+];
+
+let stage: RealParts;
+let slapd: Slapd;
+let directories: DirectoriesPort;
+const fetch = {
+  changeDirectory: () => assert.fail('nothing is written here'),
+  searchDirectory: (wanted: DirectorySearch) => searchDirectory(wanted, allowedRanges(['127.0.0.0/8'])),
+};
+
+const entry = (dn: string, kind: string, ...lines: readonly string[]): string =>
+  [`dn: ${dn}`, `objectClass: ${kind}`, ...lines, '\n'].join('\n');
+const dnOf = (uid: string): string => `uid=${uid},${STAFF}`;
+const person = (uid: string, ...lines: readonly string[]): string =>
+  entry(
+    dnOf(uid),
+    'inetOrgPerson',
+    'objectClass: extensibleObject',
+    `cn: ${uid}\nsn: ${uid}\nmail: ${uid}@example.org`,
+    ...lines,
+  );
+const group = (dn: string, ...members: readonly string[]): string =>
+  entry(dn, 'groupOfNames', ...members.map((one) => `member: ${one}`));
+
+const settings = (over: object = {}) =>
+  directorySchema.parse({ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN, base: STAFF, ...over });
+const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.by('uwe'));
+async function connect(over: object = {}) {
+  await directories.set({ settings: settings(over) }, stage.by('uwe'));
+  return sync(true);
+}
+const groupsOf = (uid: string) => stage.parts.models.directory.about([`${uid}@example.org`]).groups;
+/** As a reading has recorded them, and as the directory says when a mail needs it. */
+async function assertGroups(uid: string, expected: readonly string[], user = LDAP_ADMIN): Promise<void> {
+  const address = `${uid}@example.org`;
+  const asked = await readPeople(fetch, { ...settings(), server: slapd.url, user }, [address], 30_000);
+  assert.deepEqual([groupsOf(uid), asked.get(address)?.groups], [expected, expected]);
+}
+
+before(async () => {
+  [stage, slapd] = await Promise.all([realParts(), startSlapd(CONFIG)]);
+  slapd.add(
+    [
+      ...[STAFF, GROUPS].map((dn) => entry(dn, 'organizationalUnit')),
+      ...['narrow', 'refused', 'limited'].map((name) =>
+        entry(userOf(name).dn, 'person', 'sn: x\nuserPassword: secret'),
+      ),
+      person('jo'),
+      person('kim'),
+      group(`cn=Local,${STAFF}`, dnOf('jo')),
+      group(`cn=Mid,${GROUPS}`, `cn=Local,${STAFF}`),
+      group(`cn=Top,${GROUPS}`, `cn=Mid,${GROUPS}`),
+    ].join(''),
+  );
+  directories = directoriesPort({ ...stage.parts, fetch, readings: readings() });
+});
+after(async () => {
+  await stage?.stop();
+  await slapd?.stop();
+});
+
+describe('groups outside the place of the people', () => {
+  it('count beside those below it', async () => {
+    await connect();
+    await assertGroups('jo', ['Local', 'Mid', 'Top']);
+  });
+
+  it('bring nobody into a group by the name that they have in common with another one', async () => {
+    slapd.add(group(`cn=Local,${GROUPS}`, dnOf('kim')) + group(`cn=Paris,${GROUPS}`, `cn=Local,${GROUPS}`));
+    await sync();
+    await assertGroups('jo', ['Local', 'Mid', 'Top']);
+    assert.ok(groupsOf('kim').includes('Paris'));
+  });
+
+  it('are not given up for a limit of the server', async () => {
+    await assert.rejects(connect({ user: userOf('limited') }), /groups of all dc=partner.*size limit/);
+    assert.deepEqual(groupsOf('jo'), ['Local', 'Mid', 'Top']);
+  });
+
+  it('are done without for a user who cannot get there', async () => {
+    for (const user of ['narrow', 'refused'].map(userOf)) {
+      await connect({ user });
+      await assertGroups('jo', ['Local'], user);
+    }
+  });
+});
+
+it('the primary group of an account of Unix counts, with those above it', async () => {
+  const unix = `cn=Unix,${GROUPS}`;
+  slapd.add(
+    person('lee', 'gidNumber: 700') +
+      entry(unix, 'posixGroup', 'gidNumber: 700') +
+      group(`cn=Lab,${GROUPS}`, unix),
+  );
+  await connect();
+  await assertGroups('lee', ['Lab', 'Unix']);
+});
+
+it('an account that has expired or is locked for good has no seat', async () => {
+  const soonMs = stage.parts.nowMs() + 2 * DAY_MS;
+  const states = {
+    off1: 'accountExpires: 132223104000000000', // 2020
+    off2: 'pwdAccountLockedTime: 000001010000Z',
+    off3: 'shadowExpire: 1',
+    off4: 'nsAccountLock: TRUE',
+    on1: 'accountExpires: 0\nshadowExpire: 0',
+    on2: 'accountExpires: 9223372036854775807\nshadowExpire: -1',
+    on3: 'pwdAccountLockedTime: 20200101000000Z',
+    soon1: `accountExpires: ${soonMs + 11_644_473_600_000}0000`,
+    soon2: `shadowExpire: ${Math.floor(soonMs / DAY_MS)}`,
+  };
+  slapd.add(
+    Object.entries(states)
+      .map(([uid, state]) => person(uid, state, 'title: Temp'))
+      .join(''),
+  );
+  const over = { peopleFilter: '(title=Temp)', seats: {} };
+  const uids = (addresses: readonly string[] = []) => addresses.map((one) => one.split('@')[0]).sort();
+  const { people } = await directories.test({ settings: settings(over) });
+  const disabled = people.filter(({ isDisabled }) => isDisabled).map(({ address }) => address);
+  assert.deepEqual(uids(disabled), ['off1', 'off2', 'off3', 'off4']);
+  assert.deepEqual(uids((await connect(over)).seats?.given.first), ['on1', 'on2', 'on3', 'soon1', 'soon2']);
+  stage.advance(2 * DAY_MS);
+  assert.deepEqual(uids((await sync()).seats?.retired.first), ['soon1', 'soon2']);
+});
+
+describe('seats by a file of groups', () => {
+  async function importing(name: string, ...uids: readonly string[]): Promise<void> {
+    const parts = { ...stage.parts, fetch };
+    const bytes = Buffer.from(`Group;Member\n${uids.map((uid) => `${name};${uid}@example.org\n`).join('')}`);
+    await directoryPort({ ...parts, people: askedPeople(parts) }).import(
+      { bytes, encoding: null, columns: [], list: 'filed', isPartial: false, confirmed: true },
+      stage.by('uwe'),
+    );
+  }
+  async function rename(uid: string, ...names: readonly string[]): Promise<void> {
+    const mails = names.map((name) => `mail: ${name}@example.org\n`).join('');
+    slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\n${mails}`);
+    const { seats } = await sync();
+    assert.deepEqual([seats?.renamed.count, seats?.retired.count, groupsOf(names[0]!)], [1, 0, ['Filed']]);
+  }
+
+  it('stay with somebody who gets another address, and so do the groups, until the file says otherwise', async () => {
+    slapd.add(person('ann') + person('bea'));
+    await importing('Filed', 'ann', 'bea');
+    await connect({ groupsFilter: '(cn=none)', groupsList: 'filed', seats: { groups: ['Filed'] } });
+    await rename('ann', 'ann.berg', 'ann');
+    await rename('bea', 'bea.falk');
+    await rename('bea', 'bea.roth');
+    assert.equal((await sync()).seats?.size, 2);
+    await importing('Filed', 'ann.berg');
+    assert.deepEqual(
+      [(await sync()).seats?.retired.first, groupsOf('bea.roth')],
+      [['bea.roth@example.org'], []],
+    );
+  });
+
+  it('are not taken without a word when the file calls the group otherwise', async () => {
+    await importing('Renamed', 'ann.berg');
+    await assert.rejects(sync(), /group Filed: 1 → 0/);
+  });
+});
+
+it('a small group with seats halts the reading when it is not found any more, not when its people leave', async () => {
+  const [mail, renamed] = [`cn=Mail,${STAFF}`, `cn=Post,${STAFF}`];
+  slapd.add(group(mail, dnOf('jo'), dnOf('kim')));
+  await connect({ seats: { groups: ['Mail', 'Never there'] } });
+  slapd.modify(`dn: ${mail}\nchangetype: modrdn\nnewrdn: cn=Post\ndeleteoldrdn: 1\n`);
+  await assert.rejects(sync(), /too much: group Mail: 2 → 0\./);
+  slapd.add(group(`cn=Mail,${GROUPS}`, `uid=stranger,${GROUPS}`));
+  await assert.rejects(sync(), /group Mail: 2 → 0/, 'a namesake does not stand in for it');
+  assert.ok(stage.parts.models.people.person('jo@example.org'));
+  slapd.modify(
+    [
+      `dn: cn=Mail,${GROUPS}\nchangetype: delete\n`,
+      `dn: ${renamed}\nchangetype: modrdn\nnewrdn: cn=Mail\ndeleteoldrdn: 1\n`,
+      `dn: ${mail}\nchangetype: modify\nreplace: member\nmember:\n`,
+    ].join('\n'),
+  );
+  assert.equal((await sync()).seats?.retired.count, 2);
+});
+
+describe('former addresses', () => {
+  const at = (name: string): string => `${name}@example.org`;
+  const mails = (uid: string, ...names: readonly string[]) =>
+    slapd.modify(
+      `dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\n${names.map((one) => `mail: ${at(one)}\n`).join('')}`,
+    );
+  const appoint = (name: string) =>
+    deputiesPort(stage.parts).appoint(
+      {
+        ...{ address: at(name), deputy: at('jo'), keepsMail: false, withPrivate: false },
+        ...{ fromMs: stage.parts.nowMs(), untilMs: stage.parts.nowMs() + DAY_MS },
+      },
+      stage.by('uwe'),
+    );
+  /** Those of them whose mail goes to a deputy. */
+  async function passedOn(...names: readonly string[]): Promise<string[]> {
+    const question = { receivedAtMs: stage.parts.nowMs() } as FactsQuestion;
+    const ruling = { isOurs: () => true } as unknown as Ruling;
+    const keys = async () => ({}) as RecipientKeys;
+    const found = await Promise.all(
+      names.map((name) => absenceOf(stage.parts.models, at(name), question, ruling, keys)),
+    );
+    return names.filter((_, n) => found[n] !== undefined);
+  }
+
+  it('keep groups and attributes, also without a seat, until somebody else gets them', async () => {
+    slapd.add(person('hal', 'title: Clerk') + group(`cn=HR,${GROUPS}`, dnOf('hal')));
+    await connect();
+    for (const name of ['hal.b', 'hal.c']) {
+      mails('hal', name);
+      await sync();
+    }
+    const about = (name: string) => stage.parts.models.directory.about([at(name)]);
+    const clerk = { attributes: { title: ['Clerk'] }, groups: ['HR'] };
+    assert.deepEqual(['hal', 'hal.b', 'hal.c'].map(about), [clerk, clerk, clerk]);
+    slapd.add(person('hal2').replace('mail: hal2@', 'mail: hal@'));
+    await sync();
+    assert.deepEqual([groupsOf('hal'), groupsOf('hal.b')], [[], ['HR']]);
+    slapd.modify(`dn: ${dnOf('hal2')}\nchangetype: delete\n`);
+    await sync();
+    assert.deepEqual(groupsOf('hal'), [], 'it does not fall back to the one before');
+  });
+
+  it('lead to the deputy, also of somebody who is deleted, until somebody else gets them', async () => {
+    const all = ['eva', 'eva.old', 'eva.first', 'eva.desk'];
+    slapd.add(person('eva').replace('mail: eva@', 'mail: eva.first@'));
+    await sync();
+    mails('eva', 'eva', 'eva.old', 'eva.desk');
+    await sync();
+    await appoint('eva');
+    assert.deepEqual(await passedOn(...all), all);
+    slapd.modify(`dn: ${dnOf('eva')}\nchangetype: delete\n`);
+    await sync();
+    assert.deepEqual(await passedOn(...all), all);
+    const { layout, models, log } = stage.parts;
+    await peoplePort(stage.parts).setRecipientCheck(
+      { domain: 'example.org', check: 'people' },
+      stage.by('uwe'),
+    );
+    mkdirSync(dirname(layout.receivePolicy), { recursive: true });
+    publishReceivePolicy(layout, models, log).stop();
+    assert.match(readFileSync(layout.receivePolicy, 'utf8'), /eva\.first@.*eva\.old@/, 'and are let in');
+    await peoplePort(stage.parts).enroll({ address: at('eva.desk'), name: 'Desk' }, stage.by('uwe'));
+    mails('kim', 'kim', 'eva.old');
+    await sync();
+    assert.deepEqual(await passedOn(...all, 'kim'), ['eva', 'eva.first']);
+    stage.advance(1000);
+    mails('kim', 'kim', 'eva');
+    await sync();
+    assert.deepEqual(await passedOn(...all, 'kim'), []);
+    await appoint('kim');
+    assert.deepEqual(await passedOn(...all), ['eva', 'eva.old'], 'not what came to the one before');
+  });
+});

@@ -1,0 +1,115 @@
+/** What an operator is told of a directory after a reading by hand, with OpenLDAP on the other side. */
+import assert from 'node:assert/strict';
+import { after, before, it } from 'node:test';
+import { readRuleBook } from '#domain/policy/rule-book.ts';
+import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-record.ts';
+import { directorySchema } from '#domain/users/directories.ts';
+import type { CommandContext } from '#node/admin/cli/command.ts';
+import { directoriesList } from '#node/admin/cli/directories-commands.ts';
+import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-adapter.ts';
+import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/directories-port.ts';
+import { directoryConcerns } from '#node/admin/features/users/directory-sync/directory-concerns.ts';
+import { directoriesLook } from '#node/admin/features/users/directory-sync/keep-synchronised.ts';
+import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
+import { perform } from '#node/admin/server/api/port-parts.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { searchDirectory } from '#node/platform/fetch/directory.ts';
+import type { DirectorySearch } from '#node/platform/fetch/port.ts';
+import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '../../../../../../support/gateway/slapd.ts';
+import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+
+let stage: RealParts;
+let slapd: Slapd;
+let directories: DirectoriesPort;
+let look: () => Promise<void>;
+let isUp = true;
+
+const JO = `uid=jo,${LDAP_BASE}`;
+const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.by('uwe'));
+const concerns = () =>
+  directoryConcerns(stage.parts.models.directories.all(), stage.parts.nowMs()).map(({ code }) => code);
+const rename = (from: string, to: string) =>
+  slapd.modify(`dn: cn=${from},${LDAP_BASE}\nchangetype: modrdn\nnewrdn: cn=${to}\ndeleteoldrdn: 1\n`);
+
+async function listed(): Promise<string> {
+  let said = '';
+  const context = {
+    admin: { query: () => directories.list() },
+    print(_value: unknown, lines: readonly string[]) {
+      said = lines.join('\n');
+    },
+  };
+  await directoriesList.run(context as unknown as CommandContext);
+  return said;
+}
+
+before(async () => {
+  [stage, slapd] = await Promise.all([realParts(), startSlapd()]);
+  slapd.add(
+    `dn: ${JO}\nobjectClass: inetOrgPerson\ncn: jo\nsn: jo\nmail: jo@example.org\n\n` +
+      `dn: cn=Board,${LDAP_BASE}\nobjectClass: groupOfNames\nmember: ${JO}\n\n`,
+  );
+  const fetch = {
+    changeDirectory: () => assert.fail('nothing is written here'),
+    searchDirectory: async (wanted: DirectorySearch) =>
+      isUp
+        ? searchDirectory(wanted, allowedRanges(['127.0.0.0/8']))
+        : ({ kind: 'timeout', detail: 'no answer' } as const),
+  };
+  const parts = { ...stage.parts, fetch, readings: readings(), leads: async () => true };
+  directories = directoriesPort(parts);
+  look = directoriesLook(parts);
+  const settings = directorySchema.parse({ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN });
+  await directories.set({ settings }, stage.by('uwe'));
+  await sync(true);
+});
+after(async () => {
+  await stage?.stop();
+  await slapd?.stop();
+});
+
+it('a rule that nobody would meet is to be changed first, not confirmed away', async () => {
+  const when = { group: { of: 'sender', is: 'Board' } };
+  const passes = [{ actions: [{ do: 'sign' }] }];
+  const rules = [
+    { name: 'Board signs', when, passes },
+    { name: 'rest', when: { always: true }, passes },
+  ];
+  const read = readRuleBook({ version: 1, rules });
+  assert.ok('book' in read);
+  const at = stage.parts.nowMs();
+  for (const command of [
+    { type: 'SaveRuleBookDraft', book: read.book, at },
+    { type: 'PublishRuleBookDraft', at },
+  ] as const)
+    await perform(stage.parts, ruleBookDecider, RULE_BOOK_STREAM, command, stage.by('uwe'));
+  rename('Board', 'Directors');
+  await assert.rejects(sync(), /Board signs.*Change the rule first[^.]*\.$/);
+  assert.deepEqual(concerns(), ['directory-ends-rule']);
+  assert.match(await listed(), /halted: .*change the rule first/);
+  rename('Directors', 'Board');
+  await sync();
+  assert.deepEqual(concerns(), []);
+});
+
+it('silence warns at once, and ends a minute after the directory is back', async () => {
+  await look();
+  isUp = false;
+  await assert.rejects(sync(), /no answer/);
+  assert.deepEqual(concerns(), ['directory-silent']);
+  isUp = true;
+  stage.advance(60_000);
+  await look();
+  assert.deepEqual(concerns(), []);
+});
+
+it('members in doubt of an hourly reading are counted while there are some', async () => {
+  const member = `member: cn=Board,ou=Services,${LDAP_BASE}`;
+  slapd.add(`dn: cn=Night,${LDAP_BASE}\nobjectClass: groupOfNames\nmember: ${JO}\n${member}\n\n`);
+  stage.advance(3_600_000);
+  await look();
+  assert.match(await listed(), /well; 1 member in doubt: sealgate directories preview Office/);
+  slapd.modify(`dn: cn=Night,${LDAP_BASE}\nchangetype: delete\n`);
+  await sync();
+  assert.doesNotMatch(await listed(), /doubt/);
+});

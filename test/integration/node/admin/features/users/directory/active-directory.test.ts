@@ -1,0 +1,314 @@
+/**
+ * A domain of Active Directory as companies have it: Samba on the other side.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { keySourceSchema } from '#domain/pki/partners/key-search.ts';
+import { directorySchema } from '#domain/users/directories.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import { directoryPort } from '#node/admin/features/users/directory/directory-adapter.ts';
+import type {
+  CertificatesPreview,
+  DirectoryPort,
+  ImportPreview,
+} from '#node/admin/features/users/directory/directory-port.ts';
+import { fileOf } from '#node/admin/features/users/directory/exported-entries.ts';
+import {
+  type ServerRequest,
+  searchServer,
+  serverOf,
+} from '#node/admin/features/users/directory/read-server.ts';
+import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-adapter.ts';
+import { directoryConcerns } from '#node/admin/features/users/directory-sync/directory-concerns.ts';
+import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
+import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { askedPeople } from '#node/mail/protect/answers/asked-people.ts';
+import { askSource } from '#node/pki/key-search/ask-source.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { changeDirectory } from '#node/platform/fetch/change-directory.ts';
+import { searchDirectory } from '#node/platform/fetch/directory.ts';
+import type {
+  DirectoryChangeEnd,
+  DirectoryChanges,
+  DirectoryEnd,
+  DirectorySearch,
+  FetchPort,
+} from '#node/platform/fetch/port.ts';
+import { AD_ADMIN, AD_BASE, type Samba, startSamba } from '../../../../../../support/gateway/samba.ts';
+import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+import { DAY, person, root } from '../../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+
+const STAFF = `OU=Staff,${AD_BASE}`;
+const MEMBERS = 350; // Asked for by 100, as Active Directory gives 1,500 at once.
+const ALICE = 'alice@example.org';
+const FOREIGN = 'S-1-5-21-1-2-3-1105';
+
+const entry = (dn: string, ...lines: string[]): string => `dn: ${dn}\n${lines.join('\n')}\n\n`;
+/** As `unicodePwd` is written. */
+const password = (text: string): string =>
+  `unicodePwd:: ${Buffer.from(`"${text}"`, 'utf16le').toString('base64')}`;
+const user = (rdn: string, account: string, ...lines: string[]): string =>
+  entry(`CN=${rdn},${STAFF}`, 'objectClass: user', `sAMAccountName: ${account}`, ...lines);
+const group = (rdn: string, account: string, ...members: string[]): string =>
+  entry(
+    `CN=${rdn},${STAFF}`,
+    ...['objectClass: group', `sAMAccountName: ${account}`],
+    ...members.map((name) => `member: ${name.startsWith('<') ? name : `CN=${name},${STAFF}`}`),
+  );
+
+const addresses = (...all: string[]): string[] => all.map((one) => `proxyAddresses: ${one}`);
+/** Somebody else has given Alice a certificate. */
+const valid = { notBefore: Date.now() - DAY, notAfter: Date.now() + DAY };
+const OTHER = Buffer.from(
+  person(root({ name: 'Company CA', ...valid }), {
+    name: 'Alice',
+    mail: [ALICE],
+    usage: ['keyAgreement'],
+    ...valid,
+  }).certificate.der,
+);
+const many = Array.from({ length: MEMBERS }, (_, n) => `c${n}`);
+const LDIF = [
+  entry(STAFF, 'objectClass: organizationalUnit'),
+  user(
+    'Müller\\, Zoë (R&D \\"7\\" * \\\\ \\; | #1)',
+    'zoe',
+    'mail: zoe.old@ad.example',
+    ...addresses(
+      'smtp:z@ad.example',
+      'SMTP:Zoe@ad.example',
+      'sip:zoe@ad.example',
+      'X400:C=DE;A= ;P=AD;S=Zoe;',
+    ),
+    'department: R&D',
+  ),
+  user('Login Only', 'login', 'userPrincipalName: login@ad.example'),
+  user('Left', 'left', 'mail: left@ad.example', 'userAccountControl: 514', password('Passw0rd-left')),
+  user('New', 'new', 'userAccountControl: 512', 'pwdLastSet: 0', password('Passw0rd-new')),
+  user(
+    'Alice',
+    'alice',
+    `mail: ${ALICE}`,
+    'userAccountControl: 544',
+    `userCertificate:: ${OTHER.toString('base64')}`,
+  ),
+  user('Reader', 'reader', 'userAccountControl: 512', password('Passw0rd-reader')),
+  entry(`CN=PC7,${STAFF}`, 'objectClass: computer', 'sAMAccountName: PC7$', 'mail: pc7@ad.example'),
+  entry(`CN=Partner,${STAFF}`, 'objectClass: contact', 'mail: partner@partner.example'),
+  ...many.map((name) => entry(`CN=${name},${STAFF}`, 'objectClass: contact')),
+  group('All', 'all', ...many),
+  group('Ärzte\\, Süd | Nord\\; (A*)', 'doctors', 'Müller\\, Zoë (R&D \\"7\\" * \\\\ \\; | #1)', 'Partner'),
+  group('Clinic', 'clinic', 'Ärzte\\, Süd | Nord\\; (A*)'),
+  group('House', 'house', 'Clinic', `<SID=${FOREIGN}>`),
+].join('');
+
+let samba: Samba;
+let stage: RealParts;
+let directory: DirectoryPort;
+before(async () => {
+  [samba, stage] = await Promise.all([startSamba(LDIF), realParts()]);
+  const fetch = { searchDirectory: search, changeDirectory: change };
+  directory = directoryPort({ ...stage.parts, fetch, people: askedPeople({ ...stage.parts, fetch }) });
+});
+after(() => Promise.all([samba?.stop(), stage?.stop()]));
+
+const loopback = allowedRanges(['127.0.0.0/8']);
+const search = (wanted: DirectorySearch): Promise<DirectoryEnd> => searchDirectory(wanted, loopback);
+const change = (wanted: DirectoryChanges): Promise<DirectoryChangeEnd> => changeDirectory(wanted, loopback);
+
+const asked = (over: Partial<ServerRequest> = {}): ServerRequest => ({
+  ...{ server: samba.secureUrl, startTls: false, authority: samba.certificate, user: AD_ADMIN },
+  ...{ follow: [], base: '', filter: '', what: 'people', columns: [], ...over },
+});
+
+async function taken(over: Partial<ServerRequest> = {}): Promise<ImportPreview> {
+  const wanted = asked(over);
+  const { file: bytes } = await directory.read(wanted);
+  const file = { bytes, encoding: null, columns: wanted.columns };
+  return directory.import({ ...file, list: '', isPartial: false, confirmed: true }, stage.by('uwe'));
+}
+
+describe('a domain of Active Directory', () => {
+  it('gives people by their main address, with all others and the primary group, and no computers', async () => {
+    const { added, problems } = await taken();
+    assert.deepEqual(problems.first, []);
+    assert.deepEqual(added.first.toSorted(), [
+      ALICE,
+      'left@ad.example',
+      'partner@partner.example',
+      'zoe@ad.example',
+    ]);
+    const doctors = 'Ärzte, Süd | Nord; (A*)';
+    for (const address of ['zoe@ad.example', 'z@ad.example', 'zoe.old@ad.example'])
+      assert.deepEqual(await directory.about({ address }), {
+        attributes: { department: ['R&D'] },
+        groups: ['Domain Users', doctors],
+      });
+  });
+
+  it('gives groups in groups, and tells who is in one from another forest until that is read, too', async () => {
+    const groups = { what: 'groups', base: STAFF } as const;
+    const { problems } = await taken(groups);
+    assert.deepEqual(
+      problems.first.map(({ message }) => message),
+      [`nobody is known as ${FOREIGN}; import the list of people first`],
+    );
+    const { groups: found } = await directory.about({ address: 'zoe@ad.example' });
+    assert.deepEqual(found, ['Clinic', 'Domain Users', 'House', 'Ärzte, Süd | Nord; (A*)']);
+    const other = `mail,objectSid\nana@forest.example,${FOREIGN}\n`;
+    const list = { bytes: Buffer.from(other), encoding: null, columns: [], list: 'forest', isPartial: false };
+    await directory.import({ ...list, confirmed: false }, stage.by('uwe'));
+    assert.deepEqual((await taken(groups)).problems.first, []);
+    assert.deepEqual((await directory.about({ address: 'ana@forest.example' })).groups, ['House']);
+  });
+
+  it('takes the name to sign in with for an address only when it is told to', async () => {
+    const { added, gone } = await taken({ columns: ['userPrincipalName'] });
+    assert.deepEqual([added.first, gone.count], [['login@ad.example'], 0]);
+  });
+
+  it('has all members of a group that it gives in parts, and finds those of groups in groups', async () => {
+    const limits = { timeoutMs: 20_000, bytesMax: 10_000_000, entriesMax: 1000 };
+    const { server, authority, user } = asked();
+    const common = {
+      server,
+      trust: authority!,
+      user: user!,
+      base: AD_BASE,
+      scope: 'sub',
+      ...limits,
+    } as const;
+    const all = await search({
+      ...common,
+      filter: '(|(cn=All)(cn=Clinic))',
+      attributes: ['member;range=0-99'],
+    });
+    assert.ok(all.kind === 'ok', JSON.stringify(all));
+    const sizes = all.entries.map(({ attributes }) => new Set(attributes.member?.map(String)).size);
+    assert.deepEqual(new Set(sizes), new Set([1, MEMBERS]));
+    const below = '(memberOf:1.2.840.113556.1.4.1941:=CN=House,OU=Staff,DC=ad,DC=example)';
+    const inside = await search({ ...common, filter: `(&(mail=zoe*)${below})`, attributes: ['mail'] });
+    assert.equal(inside.kind === 'ok' && inside.entries.length, 1, JSON.stringify(inside));
+  });
+
+  it('is read by its global catalogue, and by StartTLS', async () => {
+    for (const over of [{ server: samba.globalCatalogue }, { server: samba.url, startTls: true }])
+      assert.ok((await directory.read(asked(over))).file.length > 0);
+  });
+
+  it('says in words why it lets nobody in', async () => {
+    const refused = (over: Partial<ServerRequest>, message: RegExp): Promise<void> =>
+      assert.rejects(directory.read(asked(over)), { message });
+    await refused({ server: samba.url }, /by TLS only: use ldaps/);
+    const as = (name: string, secret: string) => ({ user: { dn: `${name}@ad.example`, password: secret } });
+    await refused(as('administrator', 'wrong'), /wrong user or password/);
+    await refused(as('left', 'Passw0rd-left'), /this account is disabled/);
+    await refused(as('new', 'Passw0rd-new'), /has to change its password first/);
+  });
+});
+
+/** Samba has no Exchange, which has attributes of its own. */
+describe('mailboxes of Exchange', () => {
+  it('are people and what several of them write from, but no rooms, nor those of Exchange itself', async () => {
+    const kinds = { jo: '1', info: '34359738368', room: '16', beamer: '17179869184', health: '549755813888' };
+    const entries = Object.entries(kinds).map(([name, kind]) => {
+      const attributes = { mail: `${name}@ad.example`, msexchrecipienttypedetails: kind };
+      const octets = Object.entries(attributes).map(([key, value]) => [key, [Buffer.from(value)]]);
+      return { dn: `CN=${name},${AD_BASE}`, attributes: Object.fromEntries(octets) };
+    });
+    const fetch = { searchDirectory: async () => ({ kind: 'ok', entries }) as const };
+    const end = await searchServer(fetch, asked({ base: AD_BASE }));
+    const file = fileOf(end.kind === 'ok' ? end.entries : [], 'people', [], stage.parts.models.directory);
+    const preview = await directory.preview({
+      ...{ bytes: file, encoding: null, columns: [], list: 'exchange', isPartial: false },
+    });
+    assert.deepEqual([preview.added.first, preview.leftOut], [['jo@ad.example', 'info@ad.example'], []]);
+  });
+});
+
+describe('certificates of our people in Active Directory', () => {
+  const keys = { openToken: async () => Buffer.from(AD_ADMIN.password) };
+  /** As a gateway or Outlook finds them. */
+  async function found(): Promise<number[]> {
+    const { server, authority } = asked();
+    const user = { dn: AD_ADMIN.dn, password: 'token' };
+    const source = keySourceSchema.parse({ name: 'ad', kind: 'ldap', server, authority, user });
+    const fetch = { searchDirectory: search } as FetchPort;
+    const answer = await askSource(source, keys, { fetch, address: ALICE, timeoutMs: 10_000 });
+    assert.equal(answer.kind, 'answered');
+    const certificates = answer.kind === 'answered' ? answer.found.certificates : [];
+    const ours = certificates.filter((file) => !OTHER.equals(file));
+    return [certificates.length - ours.length, ours.flatMap((file) => certificatesInFile(file)).length];
+  }
+  function gatewayCertificate(): Uint8Array {
+    const { people, certificates } = stage.parts.models;
+    return fromBase64Url(certificates.get(people.person(ALICE)!.smime!.encryption.certificate)!.facts.der);
+  }
+  const request = (over: Partial<ServerRequest> = {}) => ({ ...asked(over), alsoSmime: false });
+  const counts = ({ added, removed, refused }: CertificatesPreview) =>
+    [added, removed, refused].map(({ count }) => count);
+
+  it('are shown, written once, and found there; those of others stay', async () => {
+    await certificatesPort(stage.parts).createKeys({ address: ALICE, technology: 'smime' }, stage.by('uwe'));
+    assert.deepEqual((await directory.certificates(request())).added.first, [ALICE]);
+    assert.deepEqual(await found(), [1, 0]);
+    const reader = { dn: 'reader@ad.example', password: 'Passw0rd-reader' };
+    const refused = await directory.writeCertificates(request({ user: reader }), stage.by('uwe'));
+    assert.match(refused.refused.first.join(), /alice@example.org: this user may not do it/);
+    assert.deepEqual(counts(await directory.writeCertificates(request(), stage.by('uwe'))), [1, 0, 0]);
+    assert.deepEqual(await found(), [1, 1]);
+    assert.deepEqual(counts(await directory.writeCertificates(request(), stage.by('uwe'))), [0, 0, 0]);
+    const events = await stage.parts.ledger.readStream('directory-certificates');
+    assert.deepEqual(
+      events.map(({ kind }) => kind),
+      ['DirectoryCertificatesWritten'],
+    );
+  });
+
+  it('are also written where Outlook looks first, with those above them', async () => {
+    const both = { ...request(), alsoSmime: true };
+    assert.deepEqual(counts(await directory.writeCertificates(both, stage.by('uwe'))), [1, 0, 0]);
+    assert.deepEqual(counts(await directory.writeCertificates(both, stage.by('uwe'))), [0, 0, 0]);
+    assert.ok((await found())[1]! > 2);
+  });
+
+  it('are written at each reading of a connected directory, and never read back as her own', async () => {
+    const { models } = stage.parts;
+    const fetch = { searchDirectory: search, changeDirectory: change };
+    const directories = directoriesPort({ ...stage.parts, fetch, readings: readings() });
+    const { server, authority } = asked();
+    const set = (over: object) => {
+      const given = { name: 'AD', servers: [server], authority, user: AD_ADMIN, readsCertificates: true };
+      const settings = directorySchema.parse({ ...given, publishes: 'outlook', ...over });
+      return directories.set({ settings }, stage.by('uwe'));
+    };
+    const sync = () => directories.sync({ name: 'AD', confirmed: true }, stage.by('uwe'));
+    const concerns = () => directoryConcerns(models.directories.all(), Date.now()).map(({ code }) => code);
+    const values = [{ attribute: 'userCertificate', add: [], remove: [gatewayCertificate()] }];
+    await change({ ...serverOf(asked()), changes: [{ dn: `CN=Alice,${STAFF}`, values }] });
+    await assert.rejects(set({ servers: [samba.url] }), /only with a user, and by ldaps/);
+    await set({ user: { dn: 'reader@ad.example', password: 'Passw0rd-reader' } });
+    assert.deepEqual((await directories.preview({ name: 'AD' })).published?.added.first, [ALICE]);
+    assert.deepEqual([counts((await sync()).published!), concerns()], [[1, 0, 1], ['directory-unwritten']]);
+    await set({});
+    assert.deepEqual([counts((await sync()).published!), concerns()], [[1, 0, 0], []]);
+    const { published, certificates } = await sync();
+    assert.deepEqual([counts(published!), certificates?.passedOver.count], [[0, 0, 0], 0]);
+    assert.deepEqual(models.clientCertificates.of(ALICE, models.directory), [readCertificate(OTHER).sha256]);
+  });
+
+  it('are removed when they have ended', async () => {
+    stage.advance(5 * 365 * DAY);
+    assert.deepEqual(counts(await directory.writeCertificates(request(), stage.by('uwe'))), [0, 1, 0]);
+    assert.deepEqual(await found(), [1, 0]);
+  });
+
+  it('are never written without TLS', async () => {
+    const { server: _, ...rest } = asked();
+    const end = await change({ ...rest, server: samba.url, changes: [] } as unknown as DirectoryChanges);
+    assert.equal(end.kind, 'refused');
+  });
+});

@@ -1,0 +1,193 @@
+/**
+ * Where passwords, factors, tokens, two persons and the break-glass account meet, and when the log or `keys` is away.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { bind } from '#node/admin/features/access/operators/bind-operator.ts';
+import { RECENT_MS } from '#node/admin/features/access/operators/sign-in.ts';
+import { ownActor } from '#node/admin/features/access/operators/sign-in-parts.ts';
+import type { TokenRow } from '#node/admin/server/rest/tokens-port.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import { totpCode } from '#node/platform/auth/totp.ts';
+import { demoPorts, demoState } from '../../../../support/node/admin/server/demo-ports.ts';
+import { PASSWORD, type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
+import { type WebClient, webClient } from '../../../../support/node/admin/server/web-client.ts';
+
+const STEP_MS = 30_000;
+const ELSEWHERE = { 'x-forwarded-for': '192.0.2.1' };
+let web: RunningWeb;
+const recovered: string[] = [];
+
+before(async () => {
+  const state = demoState(Date.now);
+  state.signIn.outbox.stop();
+  const { tokens, cluster } = demoPorts(state);
+  const scope = ['cluster.recover', 'read'];
+  // A token is the name of its maker here.
+  const find = async (maker: string) =>
+    ({ id: 't-1', maker, scope, organisation: null, state: 'valid' }) as unknown as TokenRow;
+  const recover: typeof cluster.recover = async (_, { reason }) => void recovered.push(reason) as never;
+  web = await runningWeb({
+    trustedProxies: ['loopback'],
+    realPorts: { tokens: { ...tokens, find }, cluster: { ...cluster, recover } },
+  });
+  for (const id of ['anna', 'otto']) await web.addOperator(id, ['administrator']);
+});
+after(() => web.dispose());
+
+const kindOf = ({ data }: { data: unknown }): string => (data as { kind: string }).kind;
+const signIn = async (name: string, password: string, code?: string) =>
+  kindOf(await webClient(web.url).mutate('session.signIn', { name, password, code }));
+
+async function signedIn(name: string): Promise<WebClient> {
+  const client = webClient(web.url);
+  assert.equal(kindOf(await client.signIn(name, PASSWORD)), 'signed-in');
+  return client;
+}
+
+async function withApp(name: string) {
+  const client = await signedIn(name);
+  const { ticket, secret } = (await client.mutate('session.beginApp', { host: 'x' })).data as Record<
+    string,
+    string
+  >;
+  const nextCode = (): string => {
+    web.advance(STEP_MS);
+    return totpCode(secret!, Math.floor(web.state.signIn.nowMs() / STEP_MS));
+  };
+  const added = await client.mutate('session.addApp', { ticket, code: nextCode() });
+  return { client, nextCode, ...(added.data as { recoveryCodes: string[] }) };
+}
+
+const byToken = (maker: string, path: string, input: object) =>
+  fetch(`${web.url}/api/v1/${path}`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${maker}`, 'content-type': 'application/json' },
+    body: JSON.stringify(input),
+  });
+
+describe('a password', () => {
+  it('is long and of any letters, is taken as typed, never ends, and is hashed slowly', async () => {
+    await web.addOperator('wilhelmina', ['auditor']);
+    const client = await signedIn('wilhelmina');
+    const change = (current: string, next: string) =>
+      client.mutate('session.changePassword', { current, next });
+    const long = 'quiet otters fold maps under the ninth bridge while it rains on somebody else entirely';
+    assert.equal((await change('another one', long)).status, 422);
+    for (const guessable of ['password1234', 'sealgatewilhelmina', 'Sealgate2024!'])
+      assert.equal((await change(PASSWORD, guessable)).error?.data.refusal, 'guessable', guessable);
+    assert.equal((await change(PASSWORD, long)).status, 200);
+    assert.match(web.state.operators.get('wilhelmina')!.passwordHash, /^\$argon2id\$v=19\$m=65536,t=3,/);
+    for (const near of [long.toUpperCase(), long.slice(0, -1), `${long} `])
+      assert.equal(await signIn('wilhelmina', near), 'wrong');
+    web.advance(5 * 365 * 86_400_000);
+    await client.signIn('wilhelmina', long);
+    assert.equal((await client.query('status.overview')).status, 200);
+  });
+});
+
+describe('a lost majority', () => {
+  const asked = { confirmDead: [], reason: 'fire' };
+
+  it('needs two persons, of whom a token is its maker', async () => {
+    web.state.approvals.demandedFor = ['recover-cluster'];
+    const status = async (maker: string, name: string) =>
+      (await byToken(maker, 'cluster/recover', { ...asked, second: { name, password: PASSWORD } })).status;
+    assert.deepEqual(
+      [await status('operator/anna', 'anna'), await status('cli', 'anna'), recovered],
+      [412, 412, []],
+    );
+    assert.equal(await status('operator/anna', 'otto'), 200);
+    assert.deepEqual(recovered.splice(0), ['fire (agreed by operator/otto)']);
+  });
+
+  it('is recovered by two operators with apps, although no use of a code can be recorded', async (t) => {
+    for (const id of ['tina', 'theo']) await web.addOperator(id, ['system-operator']);
+    await (await signedIn('anna')).mutate('signIn.setPolicy', { confirmDangerous: true, reason: 'audit' });
+    const [tina, theo] = [await withApp('tina'), await withApp('theo')];
+    t.mock.method(web.state.signIn.ledger, 'status', async () => ({ writable: false }));
+    web.advance(RECENT_MS + 1);
+    const recover = async (code?: string) => {
+      const second = { name: 'theo', password: PASSWORD, code };
+      return (await tina.client.mutate('cluster.recover', { ...asked, second })).error?.data.refusal;
+    };
+    const confirm = async (code?: string) =>
+      kindOf(await tina.client.mutate('session.confirm', { password: PASSWORD, code }));
+    assert.equal(await recover(), 'needs-confirmation');
+    assert.equal(await confirm(tina.recoveryCodes[0]), 'no-codes-now');
+    const own = tina.nextCode();
+    assert.deepEqual([await confirm(own), await confirm(own)], ['confirmed', 'wrong-second-step']);
+    const code = theo.nextCode();
+    assert.deepEqual(
+      [await recover(), await recover(code), await recover(code)],
+      ['not-allowed', undefined, 'not-allowed'],
+    );
+    assert.deepEqual(recovered, ['fire (agreed by operator/theo)']);
+  });
+});
+
+describe('a second factor', () => {
+  it('has recovery codes that work without keys, and outlasts a reset of the password', async (t) => {
+    await web.addOperator('rita', ['auditor']);
+    const { nextCode, recoveryCodes } = await withApp('rita');
+    assert.match(recoveryCodes[0]!, /^(\w{4}-){3}\w{4}$/);
+    t.mock.method(web.state.signIn.keys, 'openToken', () =>
+      Promise.reject(new KeysError('unavailable', 'away')),
+    );
+    assert.equal(await signIn('rita', PASSWORD, nextCode()), 'no-codes-now');
+    assert.equal(await signIn('rita', PASSWORD, recoveryCodes[0]), 'signed-in');
+    const reset = await (await signedIn('anna')).mutate('operators.resetPassword', {
+      id: 'rita',
+      reason: 'forgot',
+    });
+    assert.equal(await signIn('rita', (reset.data as { password: string }).password), 'second-step');
+  });
+});
+
+describe('the break-glass account', () => {
+  let password: string;
+
+  it('keeps nothing of an operator who had its name', async () => {
+    const { signIn: parts, operators } = web.state;
+    await web.addOperator('break-glass', ['auditor']);
+    await withApp('break-glass');
+    await bind(parts, 'break-glass', { issuer: 'https://id.example.org', subject: 'u' }, ownActor('anna', 0));
+    operators.set('break-glass', { ...operators.get('break-glass')!, enabled: false });
+    const made = await (await signedIn('anna')).mutate('signIn.makeBreakGlass', { reason: 'safe' });
+    ({ password } = made.data as { password: string });
+    const { app, identity, recovery } = parts.models.signIn.credentialsOf('break-glass');
+    assert.deepEqual([app, identity, recovery], [null, null, []]);
+  });
+
+  it('cannot be locked from elsewhere, under whatever name', async () => {
+    for (const [host, name] of ['break-glass', 'break-glass 127.0.0.1'].entries()) {
+      const headers = { 'x-sealgate-request': 'test', 'x-forwarded-for': `192.0.2.${10 + host}` };
+      const guess = () => webClient(web.url).mutate('session.signIn', { name, password: 'wrong' }, headers);
+      await Promise.all(Array.from({ length: 5 }, guess));
+    }
+    assert.equal(await signIn('break-glass', password), 'signed-in');
+  });
+});
+
+describe('what is of the whole gateway', () => {
+  it('has metrics that no operator of one organisation reads, and none who is half signed in', async () => {
+    await web.addOperator('town', ['administrator'], { organisation: 'town' });
+    await web.addOperator('fresh', ['auditor'], { mustChange: true });
+    const status = async (name: string) =>
+      (
+        await fetch(`${web.url}/metrics`, {
+          headers: { ...ELSEWHERE, cookie: (await signedIn(name)).cookie },
+        })
+      ).status;
+    assert.deepEqual([await status('anna'), await status('town'), await status('fresh')], [200, 403, 403]);
+    assert.equal((await fetch(`${web.url}/api/v1/openapi.json`)).status, 401);
+  });
+
+  it('has a log whose export, with all hashes of passwords, a token must be made for by name', async () => {
+    const refused = await byToken('operator/anna', 'logExport/begin', {});
+    assert.equal(refused.status, 403);
+    assert.match(refused.headers.get('www-authenticate') ?? '', /^Bearer .*error="insufficient_scope"/);
+    assert.equal(web.lines.at(-1)?.msg, 'call refused');
+  });
+});

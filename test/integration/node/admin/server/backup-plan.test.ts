@@ -1,0 +1,149 @@
+/**
+ * The plan for backups over a real log and real keys: what is refused, who has to agree, and where the secret stays.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { after, before, describe, it } from 'node:test';
+import { BACKUP_PLAN_STREAM } from '#domain/admin/backup/backup-plan.ts';
+import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
+import { newAgeKey } from '#node/admin/backup/format/age-file.ts';
+import { backupName } from '#node/admin/backup/format/backup-name.ts';
+import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
+import { approvalsPort } from '#node/admin/features/access/approvals/approvals-adapter.ts';
+import { backupPort } from '#node/admin/features/system/backup/backup-adapter.ts';
+import { backupAlarms } from '#node/admin/features/system/backup/backup-alarms.ts';
+import type { BackupPlanChange, BackupPort } from '#node/admin/features/system/backup/backup-port.ts';
+import { backupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
+import { removeExpired } from '#node/admin/features/system/backup/remove-expired.ts';
+import { perform } from '#node/admin/server/api/port-parts.ts';
+import { NO_S3_SERVER, s3Server } from '../../../../support/node/admin/backup/s3-server.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-backups-'));
+const [first, second] = [await newAgeKey(), await newAgeKey()];
+const plan: BackupPlanChange = {
+  ...{ keys: [first.publicKey], target: { kind: 'folder', path: folder } },
+  ...{ everyHours: 0, atHourUtc: 2, keepDays: 30 },
+};
+let stage: RealParts;
+let backups: BackupPort;
+let portWith: (allowPrivate: string[]) => BackupPort;
+
+before(async () => {
+  stage = await realParts();
+  const runner = backupRunner(stage.parts);
+  await runner.stop(); // Only the plan is looked at here.
+  portWith = (allowPrivate) => {
+    const settings = { ...stage.parts.settings, fetch: { ...stage.parts.settings.fetch, allowPrivate } };
+    return backupPort({ ...stage.parts, settings, backups: runner }, () =>
+      assert.fail('no status is needed'),
+    );
+  };
+  backups = portWith(['127.0.0.1/32']);
+  await stage.addOperator('sam', 'system-operator');
+  for (const id of ['anna', 'otto']) await stage.addOperator(id, 'ca-operator');
+});
+after(async () => {
+  await stage?.stop();
+  rmSync(folder, { recursive: true });
+});
+
+const set = (change: Partial<BackupPlanChange>) => backups.set({ ...plan, ...change }, stage.by('sam'));
+const events = () => stage.parts.ledger.readStream(BACKUP_PLAN_STREAM);
+
+describe('the plan for backups', () => {
+  it('is needed for a backup', async () => {
+    await assert.rejects(backups.start(stage.by('sam')), /Set up backups first/);
+  });
+
+  it('takes no private key and no key with a typing error, and does not repeat them', async () => {
+    const mistyped = first.publicKey.slice(0, -1) + (first.publicKey.endsWith('q') ? 'p' : 'q');
+    for (const key of [first.privateKey, mistyped]) {
+      const isSilent = ({ message }: Error): boolean =>
+        /no public key/.test(message) && !message.includes(key);
+      await assert.rejects(set({ keys: [key] }), isSilent);
+    }
+  });
+
+  it('takes no folder that is missing, or that would be lost with the data folder', async () => {
+    const at = (path: string) => set({ target: { kind: 'folder', path } });
+    await assert.rejects(at(join(folder, 'missing')), /Make the folder/);
+    await assert.rejects(at(stage.parts.layout.keys), /lies in the data folder/);
+    await assert.rejects(at('backups'), /whole path/);
+  });
+
+  it('is recorded once, with who and why', async () => {
+    await set({});
+    await set({});
+    assert.deepEqual(
+      (await events()).map(({ actor, reason }) => [actor, reason]),
+      [['operator/sam', 'test']],
+    );
+  });
+
+  it('keeps the secret of a store sealed, and for that store alone', { skip: NO_S3_SERVER }, async (t) => {
+    const server = await s3Server();
+    t.after(() => server.stop());
+    const { secretKey, allowPrivate: _, ...store } = { kind: 's3' as const, ...server.access };
+    await assert.rejects(
+      portWith([]).set({ ...plan, target: { ...store, secretKey } }, stage.by('sam')),
+      /fetch\.allowPrivate/,
+    );
+    await assert.rejects(set({ target: { ...store, secretKey: 'wrong' } }), /Check the secret key/);
+    await set({ target: { ...store, secretKey } });
+    await set({ target: store, keepDays: 7 });
+    await assert.rejects(set({ target: { ...store, trust: '' } }), /name that authority/);
+    assert.deepEqual(await backups.stored(), []);
+    const told = JSON.stringify(await backups.state());
+    const recorded = (await events()).map(({ payload }) => Buffer.from(payload).toString()).join();
+    assert.ok(recorded.includes(store.url) && !recorded.includes(secretKey) && !told.includes('secret'));
+    await assert.rejects(set({ target: { ...store, accessKeyId: 'OTHER' } }), /Enter the secret key/);
+  });
+
+  it('needs a second person for a new key when the export of a private key does', async () => {
+    const approvals = approvalsPort(stage.parts);
+    const acts = ['export-private-key'] as const;
+    await approvals.setPolicy({ acts }, stage.by('anna'));
+    await set({ keepDays: 14 });
+    const keys = [first.publicKey, second.publicKey].sort();
+    await assert.rejects(set({ keys }), { code: 'needs-consent' });
+    const [asked] = stage.parts.models.approvals.open(stage.parts.nowMs());
+    await approvals.decide({ id: asked!.facts.approvalId, decision: 'approve', acts }, stage.by('anna'));
+    await assert.rejects(set({ keys: [(await newAgeKey()).publicKey] }), { code: 'needs-consent' });
+    await set({ keys });
+    assert.deepEqual((await backups.state()).plan?.keys, keys);
+  });
+
+  it('raises an alarm when it has a schedule and no backup comes', async () => {
+    const codesIn = async (hours: number): Promise<string[]> =>
+      (await backupAlarms(stage.parts)(stage.parts.nowMs() + hours * 3_600_000)).map(({ code }) => code);
+    assert.deepEqual(await codesIn(100), []);
+    await set({ everyHours: 24 });
+    assert.deepEqual([await codesIn(0), await codesIn(3)], [[], ['backup-old']]);
+  });
+});
+
+describe('old backups', () => {
+  it('stay if they are the last good ones, however many have failed their test since', async () => {
+    const [node, dayMs, store] = ['gateway-9-5f3a09c2', 86_400_000, folderStore(folder)];
+    const nameOn = (day: number): string => backupName(node, day * dayMs);
+    const good: BackupEnd = { outcome: 'tested', sizeBytes: 1, position: '1', mails: 0, key: 'used' };
+    const bad: BackupEnd = { outcome: 'test-failed', sizeBytes: 1, problem: 'damaged' };
+    const begin = { type: 'BeginBackup', gateway: 'gateway-9', keys: [], place: folder, at: 0 } as const;
+    for (const [day, end] of [good, good, good, bad, bad, bad].entries()) {
+      for (const command of [begin, { type: 'EndBackup', end, at: 0 } as const])
+        await perform(stage.parts, backupDecider, backupStream(nameOn(day)), command, stage.by('sam'));
+      await store.put(nameOn(day), Readable.from([Buffer.from('x')]));
+    }
+    await store.put(nameOn(99), Readable.from([Buffer.from('x')]));
+    await removeExpired(stage.parts, store, { node, name: nameOn(99), madeAtMs: 99 * dayMs, keepDays: 30 });
+    assert.deepEqual(
+      (await store.list()).map(({ name }) => name),
+      [99, 2, 1].map(nameOn),
+    );
+  });
+});

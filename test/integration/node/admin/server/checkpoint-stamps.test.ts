@@ -1,0 +1,125 @@
+/**
+ * Time stamps of the log by `openssl ts`: when they are asked for, when not, and what a verifier makes of false ones.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { STAMPS_STREAM } from '#domain/admin/audit/checkpoint-stamp.ts';
+import { exportLog } from '#node/admin/audit/export-log.ts';
+import { verifyExport } from '#node/admin/audit/verify-export.ts';
+import {
+  checkpointStampAlarms,
+  checkpointStampsPort,
+} from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-adapter.ts';
+import { stampLook } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
+import { timeStampsPort } from '#node/admin/features/pki/time-stamps/time-stamps-adapter.ts';
+import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
+import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { draft } from '../../../../support/consensus/scratch-log.ts';
+import { opensslPartner } from '../../../../support/gateway/openssl.ts';
+import { secondVerifier } from '../../../../support/node/admin/audit/second-verifier.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import {
+  type Clock,
+  opensslClock,
+} from '../../../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
+
+const LATER_MS = 61_000; // Three of them stay within what the clocks may differ.
+let stage: RealParts;
+let clock: Clock;
+let parts: RealParts['parts'] & Parameters<typeof stampLook>[0];
+let look: () => Promise<void>;
+let isAway = false;
+let asked = 0;
+
+before(async () => {
+  stage = await realParts();
+  clock = opensslClock();
+  // Without HTTP, which test/cluster/gateway/erasure-story.test.ts has.
+  const exchange = async ({ body }: { body: Uint8Array }) => {
+    asked += 1;
+    return isAway
+      ? { kind: 'failed', detail: 'no route' }
+      : { kind: 'ok', status: 200, bytes: clock.answer(body) };
+  };
+  parts = { ...stage.parts, fetch: { exchange } as Pick<FetchPort, 'exchange'> };
+  look = stampLook(parts, async () => true);
+});
+after(async () => {
+  await stage?.stop();
+  clock?.remove();
+});
+
+const kinds = async (): Promise<string[]> =>
+  (await parts.ledger.readStream(STAMPS_STREAM)).map(({ kind }) => kind.replace('Checkpoint', ''));
+const alarms = async (): Promise<string[]> =>
+  (await checkpointStampAlarms(parts.models)(0)).map(({ sentence }) => sentence);
+async function exported(): Promise<string> {
+  const file = join(clock.folder, 'log.jsonl');
+  await exportLog(parts.ledger, file);
+  return file;
+}
+
+describe('time stamps of the log', () => {
+  it('need a server, and are made once although two gateways try', async () => {
+    const choose = () => checkpointStampsPort(parts).choose({ everyMinutes: 1 }, stage.by('cli'));
+    await assert.rejects(choose(), /no time stamp server/);
+    const server = { url: 'https://clock.example/', trusted: { base64: clock.root.toString('base64') } };
+    await timeStampsPort(parts).set(server, stage.by('cli'));
+    await look();
+    await choose();
+    await stampLook(parts, async () => false)();
+    assert.equal(asked, 0);
+    await Promise.all([look(), stampLook(parts, async () => true)()]);
+    assert.deepEqual(await kinds(), ['Stamped']);
+  });
+
+  it('are not made of stamps', async () => {
+    const before = asked;
+    stage.advance(LATER_MS);
+    await look();
+    assert.equal(asked, before);
+  });
+
+  it('raise an alarm while they fail, and fill no log meanwhile', async () => {
+    isAway = true;
+    await peoplePort(parts).addDomain({ domain: 'other.example' }, stage.by('cli'));
+    for (let n = 0; n < 2; n++) {
+      await look();
+      stage.advance(LATER_MS);
+    }
+    assert.match((await alarms()).join(), /clock\.example: no route/);
+    isAway = false;
+    await look();
+    assert.deepEqual([await kinds(), await alarms()], [['Stamped', 'StampFailed', 'Stamped'], []]);
+  });
+
+  it('count only below the roots that the auditor gives', async () => {
+    const file = await exported();
+    const { ok, stamps } = await verifyExport(file, { roots: certificatesInFile(clock.root) });
+    assert.deepEqual([ok, stamps.count, stamps.areTrusted], [true, 2, true]);
+    const stranger = opensslPartner('clock@stranger.example');
+    stranger.remove();
+    const report = await verifyExport(file, { roots: certificatesInFile(stranger.certificate) });
+    assert.match(report.firstWrong?.problem ?? '', /do not stand for/);
+    writeFileSync(join(clock.folder, 'stranger.pem'), stranger.certificate);
+    assert.match(secondVerifier(file, join(clock.folder, 'stranger.pem')).out, /OpenSSL does not accept/);
+  });
+
+  it('cannot be moved to another head by whoever has the key of the gateway', async () => {
+    const { ledger } = parts;
+    const old = JSON.parse(Buffer.from((await ledger.readStream(STAMPS_STREAM))[0]!.payload).toString());
+    const { position, hash } = await ledger.head();
+    const moved = { ...old, position: String(position), hash: Buffer.from(hash).toString('hex') };
+    await ledger.append(
+      [draft(STAMPS_STREAM, { kind: 'CheckpointStamped', payload: Buffer.from(JSON.stringify(moved)) })],
+      'any',
+    );
+    const file = await exported();
+    assert.match((await verifyExport(file)).firstWrong?.problem ?? '', /not over this log/);
+    assert.match(secondVerifier(file).out, /^WRONG.*not over this log/);
+  });
+});

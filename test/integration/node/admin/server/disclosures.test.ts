@@ -1,0 +1,128 @@
+/**
+ * Whoever sees a secret or takes data out leaves an event: also the auditor, and also while the log takes no changes.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import pino from 'pino';
+import { formatOf, LOG_FORMAT, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
+import {
+  type DisclosurePorts,
+  recordDisclosure,
+  recordWaitingDisclosures,
+} from '#node/admin/audit/record-disclosure.ts';
+import { adminRouter } from '#node/admin/server/admin-router.ts';
+import type { AdminContext, AdminPorts } from '#node/admin/server/api/context.ts';
+import { DISCLOSING } from '#node/admin/server/api/disclosures.ts';
+import { PROCEDURE_ACCESS } from '#node/admin/server/api/roles.ts';
+import { KEPT_ANSWERS } from '#node/admin/server/rest/kept-answers.ts';
+import type { LedgerClient } from '#node/storage/ledger/client.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
+import { GIVES_NOTHING_AWAY, RECORDS_ITSELF } from './what-leaves.ts';
+
+describe('the list of what leaves', () => {
+  it('has each procedure once', () => {
+    const judged = [...Object.keys(DISCLOSING), ...Object.keys(RECORDS_ITSELF), ...GIVES_NOTHING_AWAY];
+    const all = Object.keys(PROCEDURE_ACCESS);
+    assert.deepEqual(
+      all.filter((name) => !judged.includes(name)),
+      [],
+      'Does its answer hold a secret or an export? Add it to node/admin/server/api/disclosures.ts, or else to test/integration/node/admin/server/what-leaves.ts',
+    );
+    assert.deepEqual(judged.toSorted(), all.toSorted());
+  });
+
+  it('has no answer that the log keeps for a repeated request', () => {
+    for (const name of KEPT_ANSWERS) assert.ok(GIVES_NOTHING_AWAY.includes(name), name);
+  });
+
+  it('names kinds of events that exist', () => {
+    for (const kind of Object.values(RECORDS_ITSELF)) assert.ok(formatOf({ kind, schema: 1 }), kind);
+  });
+});
+
+describe('a disclosure', () => {
+  let running: RunningLedger;
+  let ledger: LedgerClient;
+  before(async () => {
+    running = await runningLedger();
+    ledger = running.client();
+  });
+  after(() => running.dispose());
+
+  /** The real procedures and the real log, around ports that only answer. */
+  function operator(disclose: AdminPorts['disclose']) {
+    const words = async ({ name }: { name: string }) =>
+      name === 'tenant' ? { inside: 'the secret word' } : assert.fail();
+    const ports = { disclose, cloud: { words }, logExport: { begin: async () => ({ path: '/somewhere' }) } };
+    const caller = {
+      actor: 'operator/ada',
+      procedures: new Set(['cloud.words', 'logExport.begin']),
+      organisation: null,
+      roles: [],
+    };
+    return adminRouter.createCaller({
+      ports,
+      caller,
+      log: pino({ level: 'silent' }),
+    } as unknown as AdminContext);
+  }
+  const into =
+    (log: DisclosurePorts['ledger']): AdminPorts['disclose'] =>
+    (said, by) =>
+      recordDisclosure({ ledger: log, layout: running.layout }, said, by);
+
+  it('does not raise the format of the log, and is recorded when a change has done so', async () => {
+    const ports = { ledger, layout: running.layout };
+    const meta = () => ({ requestId: randomUUID(), actor: 'cli', reason: '', atMs: Date.now() });
+    const before = await ledger.head();
+    await recordDisclosure(ports, { type: 'SecretShown', what: 'cluster.token', about: '' }, meta());
+    await recordWaitingDisclosures(ports);
+    assert.deepEqual(await ledger.head(), before);
+    const raise = { type: 'RaiseLogFormat', format: LOG_FORMAT, at: Date.now() } as const;
+    await execute(ledger, logFormatDecider, LOG_FORMAT_STREAM, raise, meta());
+    await recordWaitingDisclosures(ports);
+    assert.equal((await ledger.readStream('disclosure/cluster.token')).length, 1);
+  });
+
+  it('is an event with who and what, without the secret, and only when something was given', async () => {
+    await assert.rejects(operator(into(ledger)).cloud.words({ name: 'unknown' }));
+    await operator(into(ledger)).cloud.words({ name: 'tenant' });
+    const events = await ledger.readStream('disclosure/cloud.words');
+    assert.deepEqual(
+      events.map(({ kind, actor }) => [kind, actor]),
+      [['SecretShown', 'operator/ada']],
+    );
+    const { at: _, ...said } = JSON.parse(Buffer.from(events[0]!.payload).toString());
+    assert.deepEqual(said, { about: 'tenant', what: 'cloud.words' });
+  });
+
+  it('is not made when it can be recorded nowhere', async () => {
+    const full = () => Promise.reject(new Error('the disk is full'));
+    await assert.rejects(operator(full).cloud.words({ name: 'tenant' }), /disk is full/);
+  });
+
+  it('is made while the log takes no changes, and recorded once when it does', async () => {
+    const stopped = { ...ledger, status: async () => ({ ...(await ledger.status()), writable: false }) };
+    const answerLost: DisclosurePorts['ledger'] = {
+      ...ledger,
+      async append(batch, expect) {
+        await ledger.append(batch, expect);
+        throw Object.assign(new Error('gone'), { code: 'disconnected' });
+      },
+    };
+    const reasons = async () =>
+      (await ledger.readStream('disclosure/logExport.begin')).map(({ reason }) => reason);
+    const [first, second] = [randomUUID(), randomUUID()];
+    assert.deepEqual(await operator(into(stopped)).logExport.begin({ reason: second }), {
+      path: '/somewhere',
+    });
+    await operator(into(answerLost)).logExport.begin({ reason: first });
+    await recordWaitingDisclosures({ ledger: stopped, layout: running.layout });
+    assert.deepEqual(await reasons(), [first]);
+    for (let n = 0; n < 2; n++) await recordWaitingDisclosures({ ledger, layout: running.layout });
+    assert.deepEqual(await reasons(), [first, second]);
+  });
+});

@@ -1,0 +1,104 @@
+/**
+ * Keys of a whole mail domain over the years: renewed by themselves or by an operator, retired; all of them go on opening mail.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import { domainKeysPort } from '#node/admin/features/pki/domain-keys/domain-keys-adapter.ts';
+import type { DomainKeysPort } from '#node/admin/features/pki/domain-keys/domain-keys-port.ts';
+import { metaOf, seen } from '#node/admin/server/api/port-parts.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
+import { keysToSend } from '#node/mail/protect/answers/keys-to-send.ts';
+import { decryptCertificates, decryptOpenPgpKeys } from '#node/mail/protect/answers/own-keys.ts';
+import { signingKeysOf } from '#node/mail/protect/answers/signing-keys.ts';
+import { renewPeople } from '#node/pki/ca/renew-ending.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+
+const DAY_MS = 86_400_000;
+const CAROL = 'carol@example.org'; // She has no keys.
+const domain = 'example.org';
+let stage: RealParts;
+let port: DomainKeysPort;
+
+before(async () => {
+  stage = await realParts();
+  port = domainKeysPort(stage.parts);
+});
+after(() => stage?.stop());
+
+const inUse = async (): Promise<string[]> =>
+  (await port.list()).domains.flatMap(({ keys }) => keys.map(({ id }) => id));
+
+/** How many certificates and OpenPGP keys open her mail. */
+const opening = (): [number, number] => {
+  const { models } = stage.parts;
+  return [decryptCertificates(models, CAROL).length, decryptOpenPgpKeys(models, CAROL).length];
+};
+
+describe('the keys of a mail domain', () => {
+  it('are one certificate and one OpenPGP key, certified by that of the company', async () => {
+    assert.deepEqual(await port.list(), { company: null, domains: [{ domain, keys: [] }] });
+    const made = [
+      ...(await port.renew({ domain, technology: 'smime' }, stage.by('cli'))),
+      ...(await port.renew({ domain, technology: 'openpgp' }, stage.by('cli'))),
+    ];
+    assert.equal(made.length, 2);
+    assert.deepEqual(await inUse(), made);
+    assert.equal((await port.list()).company?.endsAtMs, null);
+    assert.deepEqual(opening(), [1, 1]);
+  });
+
+  it('are replaced by an operator, and the old ones still open mail', async () => {
+    const [certificate, key] = await inUse();
+    stage.advance(DAY_MS);
+    await port.renew({ domain, technology: 'smime' }, stage.by('cli'));
+    await port.renew({ domain, technology: 'openpgp' }, stage.by('cli'));
+    const now = await inUse();
+    assert.notEqual(now[0], certificate);
+    assert.deepEqual(now.slice(1), [key], 'partners know the OpenPGP key as before');
+    assert.deepEqual(opening(), [2, 1]);
+  });
+
+  it('end before the certificate does: a new one is made by itself in the last month', async () => {
+    const { parts } = stage;
+    const renew = () =>
+      renewPeople(parts, parts.authority, parts.models, metaOf(stage.by('cli')), assert.fail);
+    assert.equal(await renew(), 0);
+    stage.advance(710 * DAY_MS);
+    const before = await inUse();
+    assert.equal(await renew(), 1);
+    await seen(parts);
+    assert.notDeepEqual(await inUse(), before);
+    assert.deepEqual(opening(), [3, 1]);
+  });
+
+  it('sign no more once they are retired, but open mail, and are found for who left', async () => {
+    const { models, nowMs } = stage.parts;
+    const signing = { models, nowMs, equip: async () => {} };
+    const certificates = certificatesPort(stage.parts);
+    const dora = 'dora@example.org';
+    // As domain keys were made before they had a page of their own.
+    for (const id of await inUse()) await certificates.assign({ id, to: domain }, stage.by('cli'));
+    for (const technology of ['smime', 'openpgp'] as const)
+      await certificates.createKeys({ address: dora, technology }, stage.by('cli'));
+    const sent = async (): Promise<number[]> => {
+      const keys = await keysToSend(signing, dora, ['smime', 'openpgp']);
+      const names = keys.certificates.map((der) => readCertificate(der)).flatMap(addressesOf);
+      const ofDomain = names.filter((name) => name === domainKeysAddress(domain));
+      return [ofDomain.length, keys.openPgp.filter(({ owner }) => owner === domain).length];
+    };
+    assert.deepEqual(await sent(), [1, 1]);
+    await port.retire({ domain }, stage.by('cli'));
+    assert.deepEqual(await sent(), [0, 0]);
+    assert.deepEqual(await inUse(), []);
+    for (const method of ['smime', 'openpgp'] as const) {
+      const keys = await signingKeysOf(signing, { address: CAROL, method, signAs: 'domain' });
+      assert.equal(keys[method], null);
+    }
+    assert.deepEqual(opening(), [3, 1]);
+    assert.equal((await certificatesPort(stage.parts).recoverable({ address: CAROL })).length, 4);
+  });
+});

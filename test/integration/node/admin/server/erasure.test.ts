@@ -1,0 +1,186 @@
+/**
+ * What an erasure takes and what it must leave, over a real log and real keys. The story is in test/cluster/gateway/erasure-story.test.ts.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { readErasureProof } from '#node/admin/audit/erasure-proof.ts';
+import { approvalsPort } from '#node/admin/features/access/approvals/approvals-adapter.ts';
+import type { HeldEverywhere } from '#node/admin/features/mail/queue/queue-port.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import type { CertificatesPort } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import { directoryPort } from '#node/admin/features/users/directory/directory-adapter.ts';
+import { erasurePort, finishErasures } from '#node/admin/features/users/erasure/erasure-adapter.ts';
+import type { ErasurePort } from '#node/admin/features/users/erasure/erasure-port.ts';
+import { deputiesPort } from '#node/admin/features/users/users/deputies-adapter.ts';
+import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import { gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
+import { opensslPartner } from '../../../../support/gateway/openssl.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+
+let stage: RealParts;
+let parts: Parameters<typeof erasurePort>[0];
+let erasure: ErasurePort;
+let certificates: CertificatesPort;
+/** No mail flows here: this stands for the queues. */
+let held: { sender: string; recipients: string[] }[] = [];
+
+before(async () => {
+  stage = await realParts();
+  const queue = {
+    heldEverywhere: async () =>
+      ({ rows: held, total: held.length, kinds: [], silent: [] }) as unknown as HeldEverywhere,
+    queuedEverywhere: async () => ({
+      rows: [],
+      total: 0,
+      next: null,
+      domains: [],
+      hasMoreDomains: false,
+      fresh: 0,
+      silent: [],
+      partial: [],
+    }),
+  };
+  parts = { ...stage.parts, queue, cluster: { view: async () => ({ mode: 'single' }) as ClusterView } };
+  erasure = erasurePort(parts);
+  certificates = certificatesPort(stage.parts);
+});
+after(() => stage?.stop());
+
+const erase = (address: string, who = 'cli', despiteWaiting = false) =>
+  erasure.erase({ address, confirm: address, despiteWaiting }, stage.by(who));
+const bring = (bytes: Uint8Array) =>
+  certificates.import({ fileName: 'file', bytes, password: '' }, stage.by('cli'));
+const remainsOf = async (address: string): Promise<string[]> =>
+  (await erasure.preview({ address })).remains.map(({ kind }) => kind);
+
+/** Gives its id. `names`: as OpenSSL writes further ones. */
+async function partnerCertificate(address: string, names = ''): Promise<string> {
+  const partner = opensslPartner(address + names);
+  await bring(partner.certificate);
+  partner.remove();
+  return `smime/${parts.models.certificates.ofAddress(address).at(-1)?.facts.sha256}`;
+}
+
+describe('an erasure', () => {
+  it('takes OpenPGP keys, rows of lists and deputies; the keys sign nothing afterwards', async () => {
+    const olga = 'olga@example.org';
+    const { models, keys, nowMs } = parts;
+    for (const address of [olga, 'otto@example.org'])
+      await certificates.createKeys({ address, technology: 'openpgp' }, stage.by('cli'));
+    const time = { fromMs: nowMs(), untilMs: nowMs() + 86_400_000, keepsMail: true, withPrivate: false };
+    await deputiesPort(parts).appoint(
+      { address: 'otto@example.org', deputy: olga, ...time },
+      stage.by('cli'),
+    );
+    const bytes = Buffer.from(`mail,department\n${olga},HR\notto@example.org,Sales\n`);
+    const file = { bytes, encoding: null, columns: [], list: '', isPartial: false, confirmed: true };
+    await directoryPort(parts as never).import(file, stage.by('cli'));
+    const { keyId, publicKey } = models.ownKeys.ofAddress(olga)[0]!.facts;
+    const take = () =>
+      keys.exportOpenPgp({
+        keyId,
+        publicKey: Buffer.from(publicKey, 'base64url'),
+        passphrase: 'long enough',
+      });
+    assert.ok((await remainsOf(olga)).includes('foreign-certificate'));
+
+    await erase(olga);
+    await assert.rejects(take(), { code: 'no-such-key' });
+    assert.deepEqual([models.ownKeys.ofAddress(olga), [...models.deputies.all()]], [[], []]);
+    assert.deepEqual(
+      models.directory.lists().flatMap(({ entries }) => [...entries.keys()]),
+      ['otto@example.org'],
+    );
+    assert.equal(models.ownKeys.ofAddress('otto@example.org').length, 1);
+    assert.equal(models.people.mayHaveSeat(olga), false, 'no mail brings her back');
+  });
+
+  it('leaves a certificate that is distrusted, and one that another address needs until that is erased', async () => {
+    const [pia, alias] = ['pia@partner.example', 'p.alias@partner.example'];
+    const blocked = await partnerCertificate(pia);
+    await certificates.setTrust({ id: blocked, trust: 'distrusted', publicly: false }, stage.by('cli'));
+    const shared = await partnerCertificate(pia, `,email:${alias}`);
+    const gnupg = gnupgPartner(pia);
+    await bring(gnupg.run(['--export']));
+    gnupg.remove();
+    const ids = (): string[] =>
+      parts.models.certificates.ofAddress(pia).map(({ facts }) => `smime/${facts.sha256}`);
+
+    await erase(pia);
+    assert.deepEqual([ids(), parts.models.partnerKeys.ofAddress(pia)], [[blocked, shared], []]);
+    const proof = await erasure.proof({ address: pia, position: null });
+    assert.match(proof, /serve another address \(1\)[\s\S]*distrusted certificates and keys \(1\)/);
+    assert.doesNotMatch(proof, /Deleted from the disk/, 'there was no secret');
+    assert.deepEqual(await readErasureProof(proof.replaceAll('(1)', '(0)')), {
+      problem: 'its signature does not hold',
+    });
+
+    await erase(alias);
+    assert.deepEqual(ids(), [blocked]);
+  });
+
+  it('can take a certificate that names two addresses and nothing else is held', async () => {
+    const [one, two] = ['one@partner.example', 'two@partner.example'];
+    await partnerCertificate(one, `,email:${two}`);
+    await erase(one);
+    assert.equal(parts.models.certificates.ofAddress(two).length, 1);
+    await erase(two);
+    assert.equal(parts.models.certificates.ofAddress(one).length, 0);
+  });
+
+  it('waits for mail that waits, unless that is confirmed, too', async () => {
+    const wim = 'wim@partner.example';
+    await partnerCertificate(wim);
+    held = [
+      { sender: 'a@example.org', recipients: [wim] },
+      { sender: `s${wim}`, recipients: [] },
+    ];
+    await assert.rejects(erase(wim), /waits \(1\)/);
+    await erase(wim, 'cli', true);
+    held = [];
+    assert.match(await erasure.proof({ address: wim, position: null }), /are not deleted \(1 found\)/);
+  });
+
+  it('that broke off is finished later, with the data key of an imported key', async () => {
+    const ida = 'ida@example.org';
+    const gnupg = gnupgPartner(ida);
+    await bring(gnupg.run(['--export-secret-keys']));
+    gnupg.remove();
+    const subject = parts.models.ownKeys.ofAddress(ida)[0]?.facts.secret?.subject ?? '';
+    assert.match(subject, /^import\//);
+    const imported = () => parts.ledger.vault.names(`data-key/${subject}`);
+    const away = Object.assign(new Error('gone'), { code: 'disconnected' });
+    const broken = erasurePort({
+      ...parts,
+      keys: { ...parts.keys, eraseDataKey: () => Promise.reject(away) },
+    });
+    const request = { address: ida, confirm: ida, despiteWaiting: false };
+    await assert.rejects(broken.erase(request, stage.by('anna', 'case 9')), { code: 'unavailable' });
+    await assert.rejects(erasure.proof({ address: ida, position: null }), { code: 'unknown' });
+    await finishErasures(parts, async () => true);
+    assert.equal((await imported()).length, 1, 'whoever began it may still be at work');
+
+    stage.advance(61_000);
+    await finishErasures(parts, async () => true);
+    assert.deepEqual(await imported(), []);
+    const proof = await erasure.proof({ address: ida, position: null });
+    assert.match(proof, /operator\/anna[\s\S]*case 9[\s\S]*private keys: 1[\s\S]*may have copies elsewhere/);
+  });
+
+  it('needs a second person where that is demanded', async () => {
+    const zoe = 'zoe@partner.example';
+    await partnerCertificate(zoe);
+    for (const id of ['anna', 'ben']) await stage.addOperator(id, 'user-operator');
+    await stage.addOperator('root', 'administrator');
+    const approvals = approvalsPort(parts);
+    const acts = ['erase-person'] as const;
+    await approvals.setPolicy({ acts }, stage.by('anna'));
+    await assert.rejects(erase(zoe, 'anna'), { code: 'needs-consent' });
+    assert.equal(parts.models.certificates.ofAddress(zoe).length, 1);
+    const id = parts.models.approvals.open(parts.nowMs())[0]!.facts.approvalId;
+    await approvals.decide({ id, decision: 'approve', acts }, stage.by('ben'));
+    await erase(zoe, 'anna');
+    assert.equal(parts.models.certificates.ofAddress(zoe).length, 0);
+  });
+});

@@ -1,0 +1,97 @@
+/** The daily mail about held mails, with a real log: once a day by one of several gateways, and none when nothing is held. */
+import assert from 'node:assert/strict';
+import type { KeyObject } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { type DigestParts, digestLook, digestPort } from '#node/admin/features/mail/queue/held-digest.ts';
+import { fittingRows } from '#node/admin/features/mail/queue/held-mails.ts';
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
+import {
+  boxPrivateKey,
+  newBoxKey,
+  openWithPrivateKey,
+  rawPublicKey,
+} from '#node/storage/spool/sealed-box.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+
+const DAY_MS = 86_400_000;
+const settings = { time: '00:00', zone: 'UTC', to: ['olga@example.org'] };
+
+describe('the daily mail about held mails', () => {
+  let real: RealParts;
+  let key: KeyObject;
+  let rows: HeldRow[] = [];
+  const parts = (node: string): DigestParts => ({
+    ...real.parts,
+    settings: { ...real.parts.settings, node },
+    queue: {
+      heldEverywhere: async (question) => {
+        const list = fittingRows(rows, question);
+        return { ...list, rows: list.rows.map((row) => ({ ...row, gateway: '' })), partial: [], silent: [] };
+      },
+    },
+  });
+  const mails = async (): Promise<string[]> => {
+    const folder = real.parts.layout.queueReady;
+    const texts = (existsSync(folder) ? readdirSync(folder) : []).map(async (name) => {
+      const file = await openSealedFile<QueueHeader>(join(folder, name), async (box) =>
+        openWithPrivateKey(key, box),
+      );
+      const text = Buffer.concat([...file.octets.chunks()].map((piece) => Buffer.from(piece))).toString();
+      file.close();
+      return text;
+    });
+    return Promise.all(texts);
+  };
+
+  before(async () => {
+    real = await realParts();
+    key = boxPrivateKey(newBoxKey().privateKey);
+    mkdirSync(dirname(real.parts.layout.queuePublicKey), { recursive: true });
+    mkdirSync(real.parts.layout.queueReady, { recursive: true });
+    writeFileSync(real.parts.layout.queuePublicKey, rawPublicKey(key));
+  });
+  after(() => real?.stop());
+
+  it('goes to nobody outside', async () => {
+    const strangers = { ...settings, to: ['eve@partner.example'] };
+    await assert.rejects(digestPort(real.parts).setDigest(strangers, real.by('cli')), /mail domains/);
+  });
+
+  it('is sent by one of two gateways, once a day, and not when nothing is held', async () => {
+    const gateways = ['gateway-1', 'gateway-2'].map((node) => digestLook(parts(node)));
+    const bothLook = (): Promise<unknown> => Promise.all(gateways.map((look) => look()));
+    rows = [heldRow('anna@example.org')];
+    await bothLook();
+    assert.equal((await mails()).length, 0, 'off until it is set');
+    await digestPort(real.parts).setDigest(settings, real.by('cli'));
+    await bothLook();
+    assert.equal((await mails()).length, 0, 'its time was over when it was set');
+    real.advance(DAY_MS);
+    await bothLook();
+    await bothLook();
+    const [text = '', ...others] = await mails();
+    assert.equal(others.length, 0);
+    assert.match(text, /To: <?olga@example\.org/);
+    assert.match(text, /anna@example\.org/);
+    real.advance(DAY_MS);
+    rows = [];
+    await bothLook();
+    assert.equal((await mails()).length, 1);
+  });
+});
+
+const heldRow = (sender: string): HeldRow => ({
+  holdId: 'gateway-1.1.01JDC0A0000000000000000002.0123456789ab',
+  spoolId: 'gateway-1.1.01JDC0A0000000000000000002',
+  sender,
+  recipients: ['otto@old.example'],
+  sizeBytes: 900,
+  reason: 'held by rule',
+  heldAtMs: Date.now(),
+  rule: 'Boss reads it',
+  kind: 'rule',
+});

@@ -1,0 +1,122 @@
+/** What holds for every request and answer of the management, as docs/asvs.tsv tells it. */
+import assert from 'node:assert/strict';
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { after, before, describe, it } from 'node:test';
+import { PASSWORD, type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
+import { type WebClient, webClient } from '../../../../support/node/admin/server/web-client.ts';
+
+const PROXIED = {
+  'x-sealgate-request': 'test',
+  'x-forwarded-for': '192.0.2.7',
+  'x-forwarded-proto': 'https',
+};
+let web: RunningWeb;
+let anna: WebClient;
+
+before(async () => {
+  web = await runningWeb();
+  await web.addOperator('anna', ['user-operator']);
+  anna = webClient(web.url);
+  await anna.signIn('anna', PASSWORD);
+});
+after(() => web.dispose());
+
+/** What `fetch` refuses to send. */
+function raw(lines: string): Promise<string> {
+  const { hostname, port } = new URL(web.url);
+  const socket = connect(Number(port), hostname);
+  socket.write(lines.replace('\n', '\nHost: x\nConnection: close\n').replaceAll('\n', '\r\n'));
+  return text(socket);
+}
+
+const lastLine = (of: RunningWeb, msg: string) => of.lines.findLast((line) => line.msg === msg) ?? {};
+
+describe('every answer', () => {
+  it('has its type and the protecting header fields, and is no redirect', async () => {
+    const secret = ['/trpc/people.domains', '/trpc/no.such', '/api/v1/people/list', '/log-export/none'];
+    for (const path of [...secret, '/healthz', '/readyz', '/metrics', '/nothing.js']) {
+      const { headers } = await fetch(web.url + path, {
+        headers: { cookie: anna.cookie },
+        redirect: 'error',
+      });
+      assert.match(headers.get('content-type') ?? '', /^(application\/(problem\+)?json|text\/plain)/, path);
+      assert.equal(headers.get('x-content-type-options'), 'nosniff', path);
+      assert.equal(headers.get('referrer-policy'), 'no-referrer', path);
+      assert.match(
+        headers.get('content-security-policy') ?? '',
+        /^default-src 'none'.*frame-ancestors 'none'/,
+        path,
+      );
+      if (secret.includes(path)) assert.equal(headers.get('cache-control'), 'no-store', path);
+    }
+  });
+
+  it('to a missing or wrong token is that of RFC 6750', async () => {
+    const challenge = async (headers: Record<string, string>) =>
+      (await fetch(`${web.url}/api/v1/people/list`, { method: 'POST', headers })).headers.get(
+        'www-authenticate',
+      );
+    assert.equal(await challenge({}), 'Bearer realm="sealgate"');
+    assert.equal(
+      await challenge({ authorization: 'Bearer x' }),
+      'Bearer realm="sealgate", error="invalid_token"',
+    );
+  });
+});
+
+describe('a request', () => {
+  it('changes nothing by GET, and is refused with TRACE or with two lengths', async () => {
+    assert.equal((await anna.query('people.enroll', { address: 'eve@example.org', name: '' })).status, 405);
+    assert.match(await raw('TRACE / HTTP/1.1\n\n'), /^HTTP\/1.1 40[45]/);
+    const twice =
+      'POST /trpc/session.signOut HTTP/1.1\nContent-Length: 5\nTransfer-Encoding: chunked\n\n0\n\n';
+    assert.match(await raw(twice), /^HTTP\/1.1 400/);
+  });
+
+  it('is refused with a field too many, of another type, or for a prototype', async () => {
+    const eve = { address: 'eve@example.org', name: '' };
+    const prototype = JSON.parse('{"__proto__":{"isPolluted":true}}');
+    for (const more of [{ roles: ['administrator'] }, { name: ['x'] }, { name: 1 }])
+      assert.equal((await anna.mutate('people.enroll', { ...eve, ...more })).status, 400);
+    assert.ok(!web.state.people.has(eve.address));
+    await anna.mutate('people.enroll', { ...eve, ...prototype });
+    assert.ok(!('isPolluted' in {}));
+  });
+
+  it('that is refused is logged with who, what, from where and when', async () => {
+    await anna.query('operators.list');
+    const { actor, procedure, address, time } = lastLine(web, 'call refused');
+    assert.deepEqual([actor, procedure], ['operator/anna', 'operators.list']);
+    assert.ok(address && time);
+    await webClient(web.url).signIn('typed in the wrong field', 'wrong');
+    assert.ok(lastLine(web, 'sign-in failed').address);
+    assert.equal(lastLine(web, 'signed in').method, 'password');
+    assert.doesNotMatch(JSON.stringify(web.lines), new RegExp(`wrong field|${PASSWORD}`));
+  });
+});
+
+describe('a proxy', () => {
+  const signIn = async (at: RunningWeb) => {
+    const input = { name: 'anna', password: PASSWORD };
+    const { headers } = await webClient(at.url).mutate('session.signIn', input, PROXIED);
+    return { cookie: headers.get('set-cookie') ?? '', address: lastLine(at, 'signed in').address };
+  };
+
+  it('is not believed unless it is named', async () => {
+    const { cookie, address } = await signIn(web);
+    assert.match(cookie, /^sealgate=/);
+    assert.match(String(address), /127\.0\.0\.1|::1/);
+  });
+
+  it('that ends TLS gets a cookie that never travels in clear', async (t) => {
+    const behind = await runningWeb({ trustedProxies: ['loopback'] });
+    t.after(() => behind.dispose());
+    await behind.addOperator('anna', ['auditor']);
+    const { cookie, address } = await signIn(behind);
+    assert.match(cookie, /^__Host-sealgate=.*; Secure/);
+    assert.equal(address, '192.0.2.7');
+    const headers = { ...PROXIED, cookie: cookie.split(';')[0]! };
+    assert.equal((await fetch(`${behind.url}/trpc/status.overview`, { headers })).status, 200);
+  });
+});

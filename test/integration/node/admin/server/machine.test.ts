@@ -1,0 +1,156 @@
+/** What is done to a machine, against a real log: uploaded files, acts while the log takes no changes, levels that end. */
+
+import assert from 'node:assert/strict';
+import { createPrivateKey } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import pino from 'pino';
+import { machineStream } from '#domain/admin/system/machine-acts.ts';
+import { recordNotedActs } from '#node/admin/features/system/host/act-record.ts';
+import { actOnMachine } from '#node/admin/features/system/host/own-machine.ts';
+import { systemPort } from '#node/admin/features/system/host/system-adapter.ts';
+import { systemAlarms } from '#node/admin/features/system/host/system-alarms.ts';
+import { networkPort } from '#node/admin/features/system/network/network-adapter.ts';
+import { identityIn } from '#node/admin/features/system/server-certificates/uploaded-files.ts';
+import type { NetworkKeeper } from '#node/host/network/network-port.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { followLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
+import { readRunLevel } from '#node/platform/levels/run-level.ts';
+import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { healthy } from '../../../../support/node/admin/server/demo-ports.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { type ServerFiles, serverFiles } from '../../../../support/node/admin/server/server-files.ts';
+
+const DAY_MS = 86_400_000;
+
+describe('uploaded files for a server', () => {
+  let files: ServerFiles;
+  before(() => {
+    files = serverFiles();
+  });
+  after(() => files.remove());
+  const pemOf = (names: string, password = '', atMs = Date.now()): string =>
+    identityIn(names.split(' ').map(files.read), password, null, atMs).pem;
+
+  it('give certificate, chain without the root, and key, in whatever form and order', () => {
+    const wanted = ['server.pem', 'middle.pem', 'server.key'].map(files.read).join('');
+    assert.equal(pemOf('root.pem server.key middle.pem ending.pem server.pem'), wanted);
+    assert.equal(pemOf('chain.p7b locked.key server.cer', 'geheim'), wanted);
+    assert.equal(pemOf('server.p12', 'geheim'), wanted);
+    const inUse = createPrivateKey(files.read('server.key'));
+    assert.equal(identityIn(['server.pem', 'middle.pem'].map(files.read), '', inUse, Date.now()).pem, wanted);
+  });
+
+  it('are refused with what is wrong', () => {
+    assert.throws(() => pemOf('server.pem root.key'), /does not belong/);
+    assert.throws(() => pemOf('server.pem'), /key of this certificate is missing/);
+    assert.throws(() => pemOf('server.key'), /no certificate/);
+    assert.throws(() => pemOf('mail.pem server.key'), /not one for a TLS server/);
+    assert.throws(() => pemOf('ending.pem server.key', '', Date.now() + 6 * DAY_MS), /has ended/);
+    assert.throws(() => pemOf('server.pem server.key', '', Date.now() - DAY_MS), /not valid before/);
+    for (const names of ['server.p12', 'server.pem locked.key'])
+      assert.throws(() => pemOf(names, 'wrong'), { code: 'wrong-password' });
+  });
+});
+
+describe('a machine', () => {
+  let real: RealParts;
+  before(async () => {
+    real = await realParts();
+  });
+  after(() => real.stop());
+
+  it('is stopped while the log takes no changes, which gets who and why later, once', async () => {
+    const { parts } = real;
+    const append = () => Promise.reject(Object.assign(new Error('no majority'), { code: 'no-quorum' }));
+    await actOnMachine(
+      { ...parts, ledger: { ...parts.ledger, append } },
+      { act: 'run-level', level: 'stopped' },
+      real.by('sam', 'wrong rule'),
+    );
+    assert.equal(readRunLevel(parts.layout)?.level, 'stopped');
+    const alarms = async (): Promise<string[]> =>
+      (await systemAlarms(parts)(Date.now() + DAY_MS)).map(({ code }) => code);
+    assert.deepEqual(await alarms(), ['gateway-stopped', 'acts-unrecorded']);
+    await Promise.all([recordNotedActs(parts), recordNotedActs(parts)]);
+    const events = await parts.ledger.readStream(machineStream(parts.settings.node));
+    assert.deepEqual(
+      events.map(({ kind, actor, reason }) => [kind, actor, reason]),
+      [['RunLevelSet', 'operator/sam', 'wrong rule']],
+    );
+    assert.deepEqual(await alarms(), ['gateway-stopped']);
+  });
+
+  it('says what to do where each process is a unit of its own', async () => {
+    await assert.rejects(
+      actOnMachine(real.parts, { act: 'restart', process: 'send' }, real.by('sam')),
+      /"sealgate run send"/,
+    );
+  });
+
+  it('is seen and drained from another gateway, which tells a refusal and a silence', async () => {
+    const members = ['a', 'b', 'gone'].map((name) => ({ node: `id-${name}`, name, role: 'voter' }));
+    // Two ports on one log; `peer` only carries their questions.
+    const gateway = (node: string): ReturnType<typeof systemPort> => {
+      const layout = layoutOf(join(real.parts.layout.root, node));
+      mkdirSync(layout.cluster, { recursive: true });
+      writeFileSync(layout.clusterFile, '');
+      const cluster = { view: async () => ({ self: `id-${node}`, members }) as unknown as ClusterView };
+      const waiting = async (to: string, question: string) =>
+        to === 'id-b' ? JSON.stringify(await b.answer(JSON.parse(question))) : null;
+      const parts = {
+        ...real.parts,
+        layout,
+        settings: { ...real.parts.settings, node },
+        cluster,
+        others: { waiting },
+      };
+      return systemPort(parts, { status: async () => healthy });
+    };
+    const [a, b] = [gateway('a'), gateway('b')];
+    const drain = { act: 'run-level', level: 'draining' } as const;
+    await a.act('b', drain, real.by('sam'));
+    const levels = (await a.machines()).map(({ state }) => state && (state.runLevel?.level ?? 'running'));
+    assert.deepEqual(levels, ['running', 'draining', null]);
+    assert.equal((await real.parts.ledger.readStream(machineStream('b')))[0]?.actor, 'operator/sam');
+    await assert.rejects(
+      a.act('b', { act: 'restart', process: 'send' }, real.by('sam')),
+      /sealgate run send/,
+    );
+    await assert.rejects(a.act('gone', drain, real.by('sam')), /has not answered/);
+    assert.equal(b.answer({ ask: 'held' }), null);
+  });
+
+  it('goes back to its usual log level by itself', async (test) => {
+    const log = pino({ level: 'warn' }, { write() {} });
+    writeLogLevel(real.parts.layout, { level: 'debug', untilMs: Date.now() + DAY_MS });
+    followLogLevel({ layout: real.parts.layout, log });
+    assert.equal(log.level, 'debug');
+    test.mock.timers.enable({ apis: ['Date'], now: Date.now() + 2 * DAY_MS });
+    await until(
+      () => log.level === 'warn',
+      60_000,
+      () => log.level,
+    );
+  });
+
+  it('keeps an address that mail is accepted on', async () => {
+    const { parts } = real;
+    const link = { name: 'lan0', dhcp: false, addresses: ['192.0.2.10/24'], routes: [] };
+    const keeper = {
+      state: async () => ({ interfaces: [{ ...link, given: [] }] }),
+    } as unknown as NetworkKeeper;
+    const listeners = parts.settings.receive.listeners.map((one) => ({ ...one, address: '192.0.2.10' }));
+    const port = networkPort(
+      { ...parts, settings: { ...parts.settings, receive: { ...parts.settings.receive, listeners } } },
+      keeper,
+    );
+    const change = { interfaces: [{ ...link, addresses: ['192.0.2.11/24'] }] };
+    await assert.rejects(
+      port.try({ change, seconds: 60 }, real.by('nina')),
+      /receive\.listeners\.0\.address names 192\.0\.2\.10/,
+    );
+  });
+});

@@ -1,0 +1,156 @@
+/** A ZIP as people make it: folders, odd names, passwords, junk of their systems, and a bomb. Over a real log and real keys. */
+import assert from 'node:assert/strict';
+import { createHash, randomUUID } from 'node:crypto';
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { after, before, describe, it } from 'node:test';
+import { ZipFile } from 'yazl';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import { openJournal } from '#node/admin/features/pki/imports/import-journal.ts';
+import { importsPort } from '#node/admin/features/pki/imports/imports-adapter.ts';
+import type { ImportJob, ImportsPort } from '#node/admin/features/pki/imports/imports-port.ts';
+import { filesInZip } from '#node/admin/features/pki/imports/zip-entries.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+
+const DAY = 86_400_000;
+let stage: RealParts;
+let imports: ImportsPort;
+before(async () => {
+  stage = await realParts();
+  imports = importsPort(stage.parts);
+});
+after(() => stage?.stop());
+
+function zip(files: Record<string, Uint8Array>): Promise<Buffer> {
+  const made = new ZipFile();
+  for (const [name, bytes] of Object.entries(files)) made.addBuffer(Buffer.from(bytes), name);
+  made.end();
+  return buffer(made.outputStream);
+}
+
+const partner = (address: string): Uint8Array => {
+  const [notBefore, notAfter] = [Date.now() - DAY, Date.now() + 90 * DAY];
+  return make({ name: address, mail: [address], notBefore, notAfter }).certificate.der;
+};
+
+async function run(bytes: Buffer, passwords = '', port = imports, look = false): Promise<ImportJob> {
+  const id = randomUUID();
+  const by = stage.by('anna');
+  const half = bytes.length >> 1;
+  await port.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by);
+  await port.upload({ id, offset: 0, bytes: bytes.subarray(0, half) }, by); // The answer was lost: sent again.
+  const { receivedBytes } = await port.upload({ id, offset: half, bytes: bytes.subarray(half) }, by);
+  assert.equal(receivedBytes, bytes.length);
+  await port.start({ id, fileName: 'all.zip', password: '', passwords: Buffer.from(passwords), look }, by);
+  const state = (): Promise<ImportJob> => port.state({ id, from: 0 });
+  await until(
+    async () => (await state()).state === 'done',
+    60_000,
+    () => 'the job does not end',
+  );
+  assert.match(Buffer.from(await port.report({ id })).toString(), /^\ufeff"file","what"/);
+  return state();
+}
+
+describe('a mass import', () => {
+  it('takes folders, a ZIP in the ZIP and odd names, and leaves out what systems add', async () => {
+    const bytes = await zip({
+      'sales/bob.cer': partner('bob@partner.example'),
+      'Büro/Jörg.der': partner('joerg@partner.example'),
+      'more.zip': await zip({ 'carol.cer': partner('carol@partner.example') }),
+      '__MACOSX/sales/._bob.cer': Buffer.from('x'),
+      'sales/Thumbs.db': Buffer.from('x'),
+      'readme.txt': Buffer.from('hello'),
+    });
+    const { files, counts, entries } = await run(bytes);
+    assert.deepEqual([files, counts], [4, { new: 0, imported: 3, 'already-known': 0, refused: 1 }]);
+    assert.deepEqual(entries.map(({ file }) => file).sort(), [
+      'Büro/Jörg.der',
+      'more.zip/carol.cer',
+      'readme.txt',
+      'sales/bob.cer',
+    ]);
+    assert.deepEqual(
+      (await run(bytes)).counts,
+      { new: 0, imported: 0, 'already-known': 3, refused: 1 },
+      'nothing twice',
+    );
+  });
+
+  it('shows the fingerprints and records nothing when it only looks', async () => {
+    const der = partner('lea@partner.example');
+    const bytes = await zip({ 'lea.cer': der });
+    const head = await stage.parts.ledger.head();
+    const { counts, entries } = await run(bytes, '', imports, true);
+    assert.deepEqual(
+      [counts.new, entries[0]?.about?.fingerprint],
+      [1, createHash('sha256').update(der).digest('hex')],
+    );
+    assert.deepEqual(await stage.parts.ledger.head(), head);
+    assert.equal((await run(bytes)).counts.imported, 1);
+  });
+
+  it('goes on where it was when the same file is given after a restart, and refused files get another try', async () => {
+    const names = ['first', 'second', 'third'].map((name) => `${name}@resumed.example`);
+    const files = names.map((name) => [`${name}.cer`, partner(name)] as const);
+    const bytes = await zip(Object.fromEntries([...files, ['broken.cer', Buffer.from('hello')]]));
+    const folder = join(stage.parts.layout.web, 'imports');
+    const journal = openJournal(folder, bytes, { fileName: 'all.zip', startedAtMs: Date.now() });
+    const entry = { what: 'certificate', outcome: 'imported', note: '', id: null } as const;
+    journal.add(0, [{ ...entry, file: 'first@resumed.example.cer', name: 'as told before' }]);
+    journal.add(3, [{ ...entry, file: 'broken.cer', name: 'broken', outcome: 'refused' }]);
+    appendFileSync(join(folder, `${journal.file}.jsonl`), '{"at":1,"entr'); // A crash cut it off.
+    const restarted = importsPort(stage.parts);
+    assert.deepEqual(
+      (await restarted.unfinished()).map((one) => [one.fileName, one.files]),
+      [['all.zip', 2]],
+    );
+    const job = await run(bytes, '', restarted);
+    assert.deepEqual([job.files, job.filesBefore, job.counts.imported, job.counts.refused], [4, 1, 3, 1]);
+    assert.equal(job.entries[0]?.name, 'as told before');
+    assert.deepEqual(await restarted.unfinished(), []);
+  });
+
+  it('breaks off in words where its journal cannot be written, and the next one runs', async () => {
+    const bytes = await zip({ 'nils.cer': partner('nils@partner.example') });
+    const port = importsPort({ ...stage.parts, layout: { ...stage.parts.layout, web: '/dev/null' } });
+    for (const _ of [1, 2]) assert.match((await run(bytes, '', port)).entries[0]?.note ?? '', /broke off/);
+  });
+
+  it('opens each private key with its own password of the table', async () => {
+    const certificates = certificatesPort(stage.parts);
+    const files: Record<string, Uint8Array> = {};
+    for (const name of ['dora', 'emil']) {
+      const address = `${name}@example.org`;
+      const [id = ''] = await certificates.createKeys({ address, technology: 'smime' }, stage.by('anna'));
+      const made = await certificates.exportPrivate(
+        { id, password: `${name}; her password` },
+        stage.by('anna'),
+      );
+      files[`${name}.p12`] = made.bytes;
+    }
+    const table = 'File;Password\r\nDORA.P12;"dora; her password"\r\nemil.p12;wrong\r\n';
+    const { entries } = await run(await zip(files), table);
+    const outcomes = (file: string) => new Set(entries.filter((e) => e.file === file).map((e) => e.outcome));
+    assert.ok(!outcomes('dora.p12').has('refused'));
+    assert.deepEqual([...outcomes('emil.p12')], ['refused']);
+    const noteOn = (list: typeof entries) => list.find(({ file }) => file === 'emil.p12')?.note ?? '';
+    assert.match(noteOn(entries), /does not open/);
+    assert.match(noteOn((await run(await zip(files))).entries), /none was given/);
+  });
+
+  it('refuses a bomb, and a damaged ZIP, and says so', async () => {
+    const bomb = await zip({ 'bomb.cer': Buffer.alloc(11 * 1024 * 1024) });
+    assert.ok(bomb.length < 100_000);
+    const problems = async (bytes: Uint8Array): Promise<string[]> => {
+      const found: string[] = [];
+      for await (const { problem } of filesInZip(bytes)) found.push(problem);
+      return found;
+    };
+    assert.match((await problems(bomb))[0] ?? '', /larger than 10 MB/);
+    assert.match((await problems(bomb.subarray(0, 500)))[0] ?? '', /damaged/);
+  });
+});

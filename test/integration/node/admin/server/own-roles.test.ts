@@ -1,0 +1,108 @@
+/** Permissions and custom roles: what they consist of, and their life in a real log. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, describe, it } from 'node:test';
+import { ROLES } from '#domain/admin/operators/role.ts';
+import { operatorsPort } from '#node/admin/features/access/operators/operators-adapter.ts';
+import { rolesPort } from '#node/admin/features/access/roles/roles-adapter.ts';
+import { ACT_PROCEDURES } from '#node/admin/server/api/guarded-procedures.ts';
+import { mayCall, proceduresOf } from '#node/admin/server/api/may-call.ts';
+import { areaOf, PERMISSIONS } from '#node/admin/server/api/permissions.ts';
+import { PROCEDURE_ACCESS } from '#node/admin/server/api/roles.ts';
+import { MATRIX_FILE, roleMatrix } from '../../../../support/docs/role-matrix.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+
+const names = Object.keys(PROCEDURE_ACCESS);
+const permitted = (permissions: readonly string[], organisation: string | null = null) =>
+  proceduresOf({ roles: [], permissions, organisation });
+const changes = (procedures: Iterable<string>): string[] =>
+  [...procedures].filter((name) => !mayCall(name, ['auditor'])).sort();
+
+describe('permissions', () => {
+  it('name only procedures that are there', () => {
+    const named = [...PERMISSIONS.flatMap(({ procedures }) => procedures), ...Object.values(ACT_PROCEDURES)];
+    assert.deepEqual(
+      named.filter((name) => !names.includes(name)),
+      [],
+    );
+  });
+
+  it('have all that an auditor sees, and to see changes nothing', () => {
+    const seen = permitted(PERMISSIONS.filter(({ role }) => role === null).map(({ name }) => name));
+    const missing = names.filter(
+      (name) => mayCall(name, ['auditor']) && !seen.has(name) && !name.startsWith('approvals.'),
+    );
+    assert.deepEqual(missing, []);
+    assert.deepEqual(changes(seen), []);
+  });
+
+  it('make up what each of the five operators changes', () => {
+    for (const role of ROLES.filter((one) => one.endsWith('-operator'))) {
+      const own = PERMISSIONS.filter((one) => one.role === role).map(({ name }) => name);
+      assert.deepEqual(
+        changes(permitted(own)),
+        changes(proceduresOf({ roles: [role], organisation: null })),
+        role,
+      );
+    }
+  });
+
+  it('never add up to an administrator', () => {
+    const all = changes(permitted(PERMISSIONS.map(({ name }) => name)));
+    assert.deepEqual(
+      all.filter((name) => areaOf(name) === 'operators' || PROCEDURE_ACCESS[name]?.length === 0),
+      [],
+    );
+  });
+
+  it('stand in the docs as the gateway has them', () => {
+    assert.equal(
+      readFileSync(MATRIX_FILE, 'utf8'),
+      roleMatrix(),
+      'run: node deploy/run.mjs test/support/docs/role-matrix.ts',
+    );
+  });
+});
+
+describe('a custom role', () => {
+  let stage: RealParts;
+  before(async () => {
+    stage = await realParts();
+  });
+  after(() => stage?.stop());
+
+  it('gives and takes with its permissions, within the organisation, and stays while somebody has it', async () => {
+    const [roles, operators] = [rolesPort(stage.parts), operatorsPort(stage.parts)];
+    const by = () => stage.by('cli');
+    const give = (ownRoles: string[]) => operators.setRoles({ id: 'hanna', roles: [], ownRoles }, by());
+    const may = async (...asked: string[]) => {
+      const all = proceduresOf((await operators.credential('hanna'))!);
+      return asked.map((name) => all.has(name));
+    };
+    await stage.addOperator('hanna', 'auditor');
+    await assert.rejects(give(['desk']), /no role desk/);
+    await assert.rejects(give([]), /At least one role/);
+    await assert.rejects(
+      roles.set({ name: 'auditor', permissions: ['see-mails'] }, by()),
+      /One of the seven/,
+    );
+    await roles.set({ name: 'desk', permissions: ['see-mails', 'change-partners'] }, by());
+    await give(['desk']);
+    assert.deepEqual(await may('mails.list', 'pdf.reset', 'people.enroll', 'audit.events'), [
+      true,
+      true,
+      false,
+      false,
+    ]);
+    await roles.set({ name: 'desk', permissions: ['see-partners'] }, by());
+    assert.deepEqual(await may('mails.list', 'pdf.reset', 'pdf.pairs'), [false, false, true]);
+    assert.deepEqual(
+      [null, 'town'].map((one) => permitted(['change-partners'], one).has('webmail.close')),
+      [true, false],
+    );
+    await assert.rejects(roles.remove({ name: 'desk' }, by()), /Operators have this role/);
+    await operators.setRoles({ id: 'hanna', roles: ['auditor'], ownRoles: [] }, by());
+    await roles.remove({ name: 'desk' }, by());
+    assert.deepEqual(await roles.list(), []);
+  });
+});

@@ -1,0 +1,184 @@
+/** Time travel without a gateway: which procedures answer for the past, its clock and scope, what it cannot touch, and what is kept. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { organisationsPort } from '#node/admin/features/access/organisations/organisations-adapter.ts';
+import { scopedReach } from '#node/admin/features/access/organisations/scoped-ports.ts';
+import { type Folding, KeptFolds } from '#node/admin/features/audit/log/kept-folds.ts';
+import { pastPort } from '#node/admin/features/audit/log/past-adapter.ts';
+import type { PastReach } from '#node/admin/features/audit/log/past-port.ts';
+import { pastSources } from '#node/admin/features/audit/log/past-sources.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
+import { adminRouter } from '#node/admin/server/admin-router.ts';
+import type { AdminPorts } from '#node/admin/server/api/context.ts';
+import { AS_IT_WAS, AT_ANY_TIME, ONLY_NOW } from '#node/admin/server/api/past-answers.ts';
+import { certificateJudge } from '#node/mail/protect/answers/certificate-judge.ts';
+import { demoPorts, demoState } from '../../../../support/node/admin/server/demo-ports.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
+import { webClient } from '../../../../support/node/admin/server/web-client.ts';
+import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+
+const YEAR_MS = 365 * 86_400_000;
+const ALL = { search: '', page: 0, pageRows: 50 };
+const procedures = adminRouter._def.procedures as unknown as Record<
+  string,
+  { _def: { type: string; meta: { changes: boolean } } }
+>;
+const changes = (name: string): boolean => procedures[name]!._def.meta.changes;
+
+describe('procedures at a past moment', () => {
+  it('has each read in exactly one list of node/admin/server/api/past-answers.ts, and no change', () => {
+    const reads = Object.keys(procedures).filter((name) => !changes(name));
+    assert.deepEqual([...AS_IT_WAS, ...AT_ANY_TIME, ...ONLY_NOW].sort(), reads.sort());
+  });
+
+  it('refuses every change and all that is not in the log, and whoever may not look at the past', async () => {
+    const web = await runningWeb();
+    after(() => web.dispose());
+    const headersOf = async (id: string, role: 'administrator' | 'user-operator') => {
+      await web.addOperator(id, [role]);
+      const client = webClient(web.url);
+      await client.signIn(id, PASSWORD);
+      return {
+        cookie: client.cookie,
+        'x-sealgate-request': 'test',
+        'x-sealgate-at': '1',
+        'content-type': 'application/json',
+      };
+    };
+    const headers = await headersOf('anna', 'administrator');
+    for (const name of [...Object.keys(procedures).filter(changes), ...ONLY_NOW]) {
+      const post = procedures[name]!._def.type === 'mutation' && { method: 'POST', body: '{}' };
+      const answer = await fetch(`${web.url}/trpc/${name}`, { headers, ...post });
+      assert.match(await answer.text(), /"refusal":"only-now"/, name);
+    }
+    const asUlla = await fetch(`${web.url}/trpc/people.domains`, {
+      headers: await headersOf('ulla', 'user-operator'),
+    });
+    assert.equal(asUlla.status, 403);
+  });
+});
+
+describe('the ports of a past moment', () => {
+  let real: RealParts;
+  let past: ReturnType<typeof pastPort>;
+  let position: string;
+  before(async () => {
+    real = await realParts();
+    const { parts, by } = real;
+    const present = { ...parts, validate: validationHere(parts.nowMs) };
+    past = pastPort(parts, (models, atMs) => {
+      const then = pastSources(present, models, atMs);
+      const judge = certificateJudge(models, then.validate, then.nowMs);
+      const ports: AdminPorts = {
+        ...demoPorts(demoState()),
+        people: peoplePort(then),
+        certificates: certificatesPort({ ...then, judge }),
+      };
+      return {
+        ports,
+        trace: {} as PastReach['trace'],
+        within: scopedReach({ ports }, then, async () => []),
+        stop: async () => {},
+      };
+    });
+    for (const name of ['town', 'county']) await organisationsPort(parts).add({ name }, by('cli'));
+    await organisationsPort(parts).giveDomain({ domain: 'example.org', organisation: 'town' }, by('cli'));
+    await peoplePort(parts).enroll({ address: 'dora@example.org', name: 'Dora' }, by('cli'));
+    await certificatesPort(parts).createKeys({ address: 'dora@example.org', technology: 'smime' }, by('cli'));
+    position = String(parts.models.position);
+  });
+  after(async () => {
+    await past.stop();
+    await real.stop();
+  });
+
+  it('judge certificates by the clock of that moment', async () => {
+    real.advance(40 * YEAR_MS);
+    const usable = (at: string) =>
+      past.visit(at, null, async ({ ports }) => {
+        const { rows } = await ports.certificates.list({ ...ALL, kind: 'own', technology: 'smime' });
+        return [...new Set(rows.map((row) => row.usable))];
+      });
+    assert.deepEqual(await usable(`${position}@${new Date().toISOString()}`), [true]);
+    assert.deepEqual(await usable(new Date(Date.now() + 39 * YEAR_MS).toISOString()), [false]);
+    real.advance(-40 * YEAR_MS);
+  });
+
+  it('can neither write nor use a key, whatever they are asked', async () => {
+    const head = (await real.parts.ledger.head()).position;
+    await past.visit(position, null, async ({ ports }) => {
+      await assert.rejects(ports.people.addDomain({ domain: 'late.example' }, real.by('cli')), {
+        code: 'only-now',
+      });
+      await assert.rejects(
+        ports.certificates.createKeys({ address: 'dora@example.org', technology: 'openpgp' }, real.by('cli')),
+        { code: 'only-now' },
+      );
+    });
+    assert.equal((await real.parts.ledger.head()).position, head);
+  });
+
+  it('show an organisation what was its own then and is its own today', async () => {
+    const seenBy = (name: string) =>
+      past.visit(position, name, async ({ ports }) => (await ports.people.list(ALL)).total);
+    assert.deepEqual([await seenBy('town'), await seenBy('county')], [1, 0]);
+    await organisationsPort(real.parts).giveDomain(
+      { domain: 'example.org', organisation: 'county' },
+      real.by('cli'),
+    );
+    assert.deepEqual([await seenBy('town'), await seenBy('county')], [0, 0]);
+  });
+});
+
+describe('folds that are kept', () => {
+  function counted() {
+    const happened: string[] = [];
+    const fold =
+      (name: string, end?: Promise<void>): Folding<string> =>
+      async (tell) => {
+        happened.push(`fold ${name}`);
+        tell({ done: 1, total: 2 });
+        await end;
+        return { value: name, drop: async () => void happened.push(`drop ${name}`) };
+      };
+    return { happened, fold };
+  }
+
+  it('are few: the one that was used longest ago goes, and never one that is in use', async () => {
+    const { happened, fold } = counted();
+    const folds = new KeptFolds<string>(2);
+    const held = Promise.withResolvers<void>();
+    const first = folds.use('a', fold('a'), () => held.promise);
+    for (const name of ['b', 'b', 'c']) await folds.use(name, fold(name), async () => {});
+    const third = folds.use('c', fold('c'), () => held.promise);
+    const fourth = folds.use('d', fold('d'), async (value) => value);
+    await turn();
+    assert.deepEqual(happened, ['fold a', 'fold b', 'drop b', 'fold c']);
+    held.resolve();
+    await Promise.all([first, third, fourth]);
+    await folds.stop();
+    assert.deepEqual(happened.slice(4), ['drop a', 'fold d', 'drop c', 'drop d']);
+  });
+
+  it('tell how far a long one is, and try one that failed again', async () => {
+    const { fold } = counted();
+    const folds = new KeptFolds<string>(1);
+    await assert.rejects(
+      folds.use(
+        'a',
+        () => Promise.reject(new Error('away')),
+        async () => {},
+      ),
+      /away/,
+    );
+    await turn();
+    const end = Promise.withResolvers<void>();
+    assert.deepEqual(await folds.peek('a', fold('a', end.promise), 1), { progress: { done: 1, total: 2 } });
+    end.resolve();
+    assert.equal(await folds.use('a', fold('again'), async (value) => value), 'a');
+    await folds.stop();
+  });
+});

@@ -1,0 +1,296 @@
+/**
+ * The API for machines over HTTP: two web servers on one real log, as two gateways of a cluster are.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { approvalsPort } from '#node/admin/features/access/approvals/approvals-adapter.ts';
+import { operatorsPort } from '#node/admin/features/access/operators/operators-adapter.ts';
+import { organisationsPort } from '#node/admin/features/access/organisations/organisations-adapter.ts';
+import { devicesPort } from '#node/admin/features/mail/devices/devices-adapter.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { tokensPort } from '#node/admin/server/rest/tokens-adapter.ts';
+import { type RealParts, realParts } from '../../../../../support/node/admin/server/real-parts.ts';
+import { type RunningWeb, runningWeb } from '../../../../../support/node/admin/server/running-web.ts';
+
+const DAY_MS = 86_400_000;
+let stage: RealParts;
+let one: RunningWeb;
+let other: RunningWeb;
+/** Runs before and after an enrolment is recorded. */
+let around: { before?: () => Promise<void>; after?: () => void } = {};
+
+function gateway(): Promise<RunningWeb> {
+  const { parts } = stage;
+  const people = peoplePort(parts);
+  const enroll: typeof people.enroll = async (request, by) => {
+    await around.before?.();
+    await people.enroll(request, by);
+    around.after?.();
+  };
+  const [operators, tokens, devices] = [operatorsPort(parts), tokensPort(parts), devicesPort(parts)];
+  const certificates = certificatesPort(parts);
+  return runningWeb({
+    realPorts: { people: { ...people, enroll }, operators, tokens, devices, certificates },
+  });
+}
+
+before(async () => {
+  stage = await realParts();
+  await stage.addOperator('anna', 'administrator');
+  await stage.addOperator('otto', 'administrator');
+  [one, other] = [await gateway(), await gateway()];
+});
+after(async () => {
+  await one?.dispose();
+  await other?.dispose();
+  await stage?.stop();
+});
+
+const make = (scope: string[], maker = 'anna', organisation: string | null = null) =>
+  tokensPort(stage.parts).make({ name: 'test', scope, days: 30, organisation }, stage.by(maker));
+
+async function call(token: string, path: string, input?: unknown, { key = '', at = one } = {}) {
+  const response = await fetch(`${at.url}/api/v1/${path}`, {
+    method: 'POST',
+    headers: {
+      authorization: `Bearer ${token}`,
+      'content-type': 'application/json',
+      ...(key && { 'idempotency-key': key }),
+    },
+    body: JSON.stringify(input),
+  });
+  const body = JSON.parse(await response.text());
+  return { body, headers: response.headers, end: response.ok ? 'done' : `${response.status} ${body.code}` };
+}
+const endOf = async (...words: Parameters<typeof call>): Promise<string> => (await call(...words)).end;
+const events = () => stage.parts.ledger.read(1n, 1000);
+const wholeLog = async (): Promise<string> =>
+  (await events()).map(({ payload }) => Buffer.from(payload)).join();
+const count = async (kind: string): Promise<number> =>
+  (await events()).filter((event) => event.kind === kind).length;
+const person = (name: string) => ({ address: `${name}@example.org`, name });
+
+describe('a token', () => {
+  it('calls what its scope names; the log names it and its maker, and does not hold it', async () => {
+    const { token, id } = await make(['people.enroll', 'people:read']);
+    assert.equal((await call(token, 'people/enroll', person('alice'))).body, null);
+    assert.equal((await call(token, 'people/list', undefined, { at: other })).body.rows[0].name, 'alice');
+    assert.equal(
+      await endOf(token, 'people/withdraw', { address: 'alice@example.org', reason: 'left' }),
+      '403 out-of-scope',
+    );
+    assert.equal(await endOf(token, 'operators/list'), '403 out-of-scope');
+    assert.equal((await events()).at(-1)?.actor, `token/${id} of operator/anna`);
+    assert.ok(!(await wholeLog()).includes(token.slice(4)));
+  });
+
+  it('with the scope "all" becomes nobody else, and does nothing dangerous', async () => {
+    const { token } = await make(['all', 'operators.create', 'tokens.make']);
+    const closed =
+      'tokens/make operators/create operators/resetPassword approvals/decide approvals/setPolicy session/signIn cluster/token';
+    for (const path of closed.split(' ')) assert.equal(await endOf(token, path, {}), '403 for-persons', path);
+    assert.equal(await endOf(token, 'certificates/exportPrivate', {}), '403 out-of-scope');
+    const page = await fetch(`${one.url}/trpc/people.domains`, {
+      headers: { authorization: `Bearer ${token}` },
+    });
+    assert.equal(page.status, 401);
+  });
+
+  it('may do no more than its maker may now, and ends for good when the maker is disabled', async () => {
+    const operators = operatorsPort(stage.parts);
+    await stage.addOperator('mia', 'administrator');
+    const { token } = await make(['all'], 'mia');
+    assert.equal(await endOf(token, 'people/enroll', person('bob')), 'done');
+    await operators.setRoles({ id: 'mia', roles: ['auditor'] }, stage.by('anna'));
+    assert.equal(await endOf(token, 'people/enroll', person('carl')), '403 out-of-scope');
+    assert.equal(await endOf(token, 'people/list'), 'done');
+    for (const enabled of [false, true]) {
+      await operators.setEnabled({ id: 'mia', enabled }, stage.by('anna'));
+      assert.match((await call(token, 'people/list')).body.detail, /maker was disabled/);
+    }
+  });
+
+  it('stays within its organisation, and within that of its maker', async () => {
+    for (const name of ['town', 'port']) await organisationsPort(stage.parts).add({ name }, stage.by('anna'));
+    await stage.addOperator('tom', 'administrator');
+    const [ofTown, ofAll] = [await make(['all'], 'tom', 'town'), await make(['all'], 'tom')];
+    assert.equal(await endOf(ofTown.token, 'operators/list'), '403 out-of-scope');
+    assert.deepEqual(
+      (await call(ofTown.token, 'tokens/list')).body.map(({ id }: { id: string }) => id),
+      [ofTown.id],
+    );
+    assert.equal(
+      await endOf(ofTown.token, 'tokens/revoke', { id: ofAll.id, reason: 'not mine' }),
+      '404 unknown',
+    );
+    await operatorsPort(stage.parts).setScope({ id: 'tom', organisation: 'port' }, stage.by('anna'));
+    assert.equal(await endOf(ofAll.token, 'operators/list'), '403 out-of-scope');
+    assert.equal(await endOf(ofTown.token, 'people/list'), '401 no-token');
+  });
+
+  it('reads the metrics from elsewhere, if its scope says so', async () => {
+    const statusWith = async (scope: string): Promise<number> => {
+      const headers = {
+        'x-forwarded-for': '192.0.2.7',
+        authorization: `Bearer ${(await make([scope])).token}`,
+      };
+      return (await fetch(`${one.url}/metrics`, { headers })).status;
+    };
+    assert.deepEqual([await statusWith('metrics'), await statusWith('people')], [200, 403]);
+  });
+
+  it('asks for an approval that its maker cannot give, and another operator can', async () => {
+    const approvals = approvalsPort(stage.parts);
+    await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
+    const scope = ['certificates', 'certificates.exportPrivate'];
+    const { token } = await make(scope);
+    const [id] = (
+      await call(token, 'certificates/createKeys', { address: 'alice@example.org', technology: 'openpgp' })
+    ).body;
+    const wish = { id, password: 'export password', reason: 'new laptop' };
+    const exporting = () => call(token, 'certificates/exportPrivate', wish, { key: 'export' });
+    const asked = await exporting();
+    assert.equal(asked.end, '412 needs-consent');
+    const approval = {
+      id: /request (\w+)/.exec(asked.body.detail)?.[1] ?? '',
+      decision: 'approve',
+      acts: ['export-private-key'],
+    } as const;
+    await assert.rejects(approvals.decide(approval, stage.by('anna')), /your own request/);
+    const ofOtto = { ...stage.by('otto'), actor: 'token/x of operator/otto' };
+    await assert.rejects(approvals.decide(approval, ofOtto), /Say who you are/);
+    await approvals.decide(approval, stage.by('otto'));
+    assert.equal((await exporting()).end, 'done');
+    assert.equal(
+      await endOf((await make(scope, 'cli')).token, 'certificates/exportPrivate', wish),
+      '412 not-allowed',
+    );
+  });
+});
+
+describe('an error', () => {
+  it('is a problem that says what to do', async () => {
+    const { token } = await make(['all']);
+    const { body, headers } = await call(token, 'people/enroll', { address: 'nobody', name: '' });
+    assert.match(headers.get('content-type') ?? '', /^application\/problem\+json/);
+    assert.deepEqual([body.status, body.errors], [400, [{ pointer: '/address', detail: 'an address' }]]);
+    assert.match(body.remedy, /openapi\.json/);
+    assert.equal(await endOf(token, 'people/addDomain', { domain: 'example.org' }), '409 already-known');
+    assert.equal(await endOf(token, 'people/domains', { search: 'x' }), '400 invalid-input');
+    assert.equal(await endOf(token, 'people/constructor'), '404 no-such-procedure');
+    assert.equal(await endOf('sgt_unknown', 'people/list'), '401 no-token');
+    const statusOf = async (init: RequestInit, type = 'application/json'): Promise<number> =>
+      (
+        await fetch(`${one.url}/api/v1/people/list`, {
+          ...init,
+          headers: { authorization: `Bearer ${token}`, 'content-type': type },
+        })
+      ).status;
+    assert.equal(await statusOf({}), 405);
+    assert.equal(await statusOf({ method: 'POST', body: '{"search":' }), 400);
+    assert.equal(await statusOf({ method: 'POST', body: 'a=b' }, 'application/x-www-form-urlencoded'), 415);
+  });
+});
+
+describe('an idempotency key', () => {
+  let token = '';
+  before(async () => {
+    ({ token } = await make(['all', 'devices.newPassword']));
+  });
+
+  it('does a change once and gives its answer again, also on another gateway', async () => {
+    const base64 = Buffer.from('mail,name\ndora@example.org,Dora\n').toString('base64');
+    const first = await call(token, 'people/enrollList', { base64, reason: 'list' }, { key: 'a' });
+    const length = (await events()).length;
+    const again = await call(
+      token,
+      'people/enrollList',
+      { reason: 'list', base64 },
+      { key: '"a"', at: other },
+    );
+    assert.equal(first.body[0].outcome, 'enrolled');
+    assert.deepEqual([again.body, again.headers.get('idempotent-replayed')], [first.body, 'true']);
+    assert.equal((await events()).length, length);
+    assert.equal(
+      await endOf(token, 'people/enroll', person('emil'), { key: 'a', at: other }),
+      '422 key-reused',
+    );
+    assert.equal(
+      await endOf((await make(['all'])).token, 'people/enroll', person('emil'), { key: 'a' }),
+      'done',
+    );
+  });
+
+  it('is not used up by a slip in the input', async () => {
+    assert.equal(await endOf(token, 'people/enroll', {}, { key: 'b' }), '400 invalid-input');
+    assert.equal(await endOf(token, 'people/enroll', person('fred'), { key: 'b' }), 'done');
+  });
+
+  it('makes one password, and keeps it out of the log', async () => {
+    assert.equal(
+      await endOf(token, 'devices/add', {
+        name: 'scanner',
+        settings: { senders: ['scan@example.org'] },
+        reason: 'new',
+      }),
+      'done',
+    );
+    const ask = (at: RunningWeb) =>
+      call(token, 'devices/newPassword', { name: 'scanner', reason: 'lost' }, { key: 'c', at });
+    const first = await ask(one);
+    assert.equal(first.end, 'done');
+    const made = await count('DevicePasswordSet');
+    assert.match(Buffer.from((await events()).at(-1)!.payload).toString(), /"answer":null/);
+    assert.deepEqual((await ask(one)).body, first.body);
+    assert.equal((await ask(other)).end, '409 answer-not-kept');
+    assert.equal(await count('DevicePasswordSet'), made);
+  });
+
+  it('lets the second of two gateways wait', async () => {
+    const [inside, mayGoOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    around = {
+      before() {
+        inside.resolve();
+        return mayGoOn.promise;
+      },
+    };
+    const first = endOf(token, 'people/enroll', person('gina'), { key: 'd' });
+    await inside.promise;
+    assert.equal(
+      await endOf(token, 'people/enroll', person('gina'), { key: 'd', at: other }),
+      '409 under-way',
+    );
+    mayGoOn.resolve();
+    assert.equal(await first, 'done');
+  });
+
+  it('runs an interrupted change again only if it recorded nothing', async () => {
+    const fail = (): never => {
+      throw new AdminRefusal('unavailable', 'away');
+    };
+    for (const [when, then] of [
+      ['before', 'done'],
+      ['after', '409 outcome-unknown'],
+    ] as const) {
+      around = { [when]: fail };
+      assert.equal(await endOf(token, 'people/enroll', person(when), { key: when }), '503 unavailable');
+      around = {};
+      assert.equal(await endOf(token, 'people/enroll', person(when), { key: when, at: other }), then);
+    }
+  });
+});
+
+describe('the end of a token', () => {
+  it('comes when it is revoked, and when its time is over', async () => {
+    const [revoked, expiring] = [await make(['read']), await make(['read'])];
+    await tokensPort(stage.parts).revoke({ id: revoked.id }, stage.by('otto'));
+    assert.match((await call(revoked.token, 'people/list', {}, { at: other })).body.detail, /revoked/);
+    stage.advance(29 * DAY_MS);
+    assert.equal(await endOf(expiring.token, 'people/list'), 'done');
+    stage.advance(DAY_MS);
+    assert.match((await call(expiring.token, 'people/list')).body.detail, /expired/);
+  });
+});

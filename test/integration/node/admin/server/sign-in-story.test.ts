@@ -1,0 +1,219 @@
+/**
+ * Sessions and second factors on two gateways with one log.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { createHash, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import { SESSION_IDLE_MS } from '#domain/admin/operators/session.ts';
+import { breakGlassAlarms } from '#node/admin/features/access/operators/break-glass.ts';
+import { RECENT_MS } from '#node/admin/features/access/operators/sign-in.ts';
+import { DANGEROUS } from '#node/admin/server/api/dangerous.ts';
+import { PROCEDURE_ACCESS } from '#node/admin/server/api/roles.ts';
+import { totpCode } from '#node/platform/auth/totp.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
+import { twoManagements } from './two-managements.ts';
+
+const PAGE = 'https://gateway.example.org';
+const STEP_MS = 30_000;
+let two: Awaited<ReturnType<typeof twoManagements>>;
+type Browser = ReturnType<typeof two.browser>;
+
+before(async () => {
+  two = await twoManagements();
+  for (const id of ['otto', 'tina', 'paul']) await two.add(id);
+  await two.add('anna', 'administrator');
+});
+after(() => two.stop());
+
+const cli = () => two.real.by('cli');
+const events = () => two.real.parts.ledger.read(1n, 10_000);
+
+async function signedIn(name: string): Promise<Browser> {
+  const browser = two.browser();
+  assert.equal(await browser.signIn('a', name), 'signed-in');
+  return browser;
+}
+
+describe('a session', () => {
+  it('outlasts a restart, and leaves a log that an older version reads as it is', async () => {
+    const before = (await events()).length;
+    const otto = await signedIn('otto');
+    await two.restart('a');
+    assert.ok(await otto.isIn('a'));
+    assert.equal((await events()).length, before);
+    await otto.call('a', 'session.signOut', {});
+    await two.all.a.port.setPolicy({ confirmDangerous: true }, cli());
+  });
+
+  it('holds on every gateway, is no event for each request, and ends everywhere', async () => {
+    const otto = await signedIn('otto');
+    const before = await events();
+    assert.deepEqual([before.at(-1)?.kind, before.at(-1)?.actor], ['OperatorSignedIn', 'operator/otto']);
+    for (const at of ['b', 'a', 'b'] as const) assert.ok(await otto.isIn(at));
+    assert.equal((await events()).length, before.length);
+    for (const _ of [1, 2]) {
+      two.clock.nowMs += SESSION_IDLE_MS - 1;
+      assert.ok(await otto.isIn('a'));
+      await until(
+        () => two.all.a.parts.outbox.waiting().length === 0,
+        60_000,
+        () => 'its use is not recorded',
+      );
+    }
+    assert.ok(await otto.isIn('b'), 'use on one gateway keeps it alive on the other');
+    const { cookie } = otto;
+    await otto.call('b', 'session.signOut', {});
+    otto.cookie = cookie;
+    assert.equal(await otto.isIn('a'), false);
+  });
+
+  it('stays ended when its operator is disabled and enabled again', async () => {
+    const otto = await signedIn('otto');
+    for (const enabled of [false, true]) await two.all.a.operators.setEnabled({ id: 'otto', enabled }, cli());
+    assert.equal(await otto.isIn('b'), false);
+  });
+
+  it('is seen and ended by its operator and by an administrator, and by nobody else', async () => {
+    const [otto, other, anna] = [await signedIn('otto'), await signedIn('otto'), await signedIn('anna')];
+    const own: { id: string; isThis: boolean }[] = await otto.call('b', 'session.list');
+    assert.equal(own.length, 2);
+    const [{ id: annas }] = await anna.call('b', 'session.list');
+    assert.equal(await otto.call('b', 'session.end', { id: annas }), 'unknown');
+    assert.equal(await otto.call('b', 'signIn.endSession', { id: annas, reason: 'why not' }), 'FORBIDDEN');
+    await otto.call('b', 'session.end', { id: own.find(({ isThis }) => !isThis)?.id });
+    assert.deepEqual([await other.isIn('a'), await otto.isIn('a')], [false, true]);
+    await anna.call('b', 'signIn.endSession', { id: own.find(({ isThis }) => isThis)?.id, reason: 'stolen' });
+    assert.equal(await otto.isIn('a'), false);
+  });
+
+  it('must be confirmed before what is dangerous, where the policy says so', async () => {
+    for (const name of DANGEROUS) assert.ok(name in PROCEDURE_ACCESS, name);
+    const anna = await signedIn('anna');
+    const enable = () =>
+      anna.call('b', 'operators.setEnabled', { id: 'otto', enabled: true, reason: 'back' });
+    two.clock.nowMs += RECENT_MS + 1;
+    assert.equal(await enable(), 'needs-confirmation');
+    await two.all.a.port.setPolicy({ confirmDangerous: false }, cli());
+    assert.equal(await enable(), undefined);
+    assert.equal(await anna.call('a', 'session.beginApp', { host: 'x' }), 'needs-confirmation');
+    await two.all.a.port.setPolicy({ confirmDangerous: true }, cli());
+    assert.deepEqual(await anna.call('a', 'session.confirm', { password: 'wrong' }), { kind: 'wrong' });
+    assert.equal(await enable(), 'needs-confirmation');
+    await anna.call('a', 'session.confirm', { password: PASSWORD });
+    assert.equal(await enable(), undefined);
+    const common = { current: PASSWORD, next: 'password1234' };
+    assert.equal(await anna.call('a', 'session.changePassword', common), 'guessable');
+  });
+});
+
+describe('an authenticator app', () => {
+  let secret: string;
+  let recovery: string[];
+  let tina: Browser;
+  const nextCode = (): string => {
+    two.clock.nowMs += STEP_MS;
+    return totpCode(secret, Math.floor(two.clock.nowMs / STEP_MS));
+  };
+
+  it('comes before anything else where it is demanded, ends other sessions, and is kept sealed', async () => {
+    const other = await signedIn('tina');
+    tina = await signedIn('tina');
+    await two.all.a.port.setPolicy({ secondFactor: true }, cli());
+    assert.equal(await tina.call('b', 'operators.list'), 'PRECONDITION_FAILED');
+    const { ticket, ...begun } = await tina.call('a', 'session.beginApp', { host: 'gateway' });
+    secret = begun.secret;
+    assert.equal(await tina.call('b', 'session.addApp', { ticket, code: '12345' }), 'wrong-code');
+    recovery = (await tina.call('b', 'session.addApp', { ticket, code: nextCode() })).recoveryCodes;
+    assert.equal((await tina.call('a', 'operators.list')).length, 4);
+    assert.equal(await other.isIn('a'), false);
+    await two.all.a.port.setPolicy({ secondFactor: false }, cli());
+    const all = (await events()).map(({ payload }) => Buffer.from(payload).toString()).join();
+    for (const hidden of [secret, ...recovery, tina.cookie.split('=')[1]!]) assert.ok(!all.includes(hidden));
+  });
+
+  it('is asked for after the password; each code is good once, on whichever gateway', async () => {
+    const browser = two.browser();
+    assert.deepEqual([await browser.signIn('a', 'tina'), browser.cookie], ['second-step', '']);
+    assert.equal((await tina.call('a', 'session.confirm', { password: PASSWORD })).kind, 'second-step');
+    for (const code of [nextCode(), recovery[0]]) {
+      const both = await Promise.all(
+        (['a', 'b'] as const).map((at) => two.browser().signIn(at, 'tina', { code })),
+      );
+      assert.deepEqual(both.sort(), ['signed-in', 'wrong-second-step']);
+    }
+  });
+
+  it('makes guessing slow, although the password is right each time', async () => {
+    const answers: string[] = [];
+    while (answers.length < 6 && !answers.includes('wait')) {
+      answers.push(await two.browser().signIn('a', 'tina', { code: 'guessed' }));
+    }
+    assert.equal(answers.at(-1), 'wait');
+  });
+
+  it('is not taken while no use can be recorded; the break-glass account gets in then, and alarms', async () => {
+    const { id, password } = await two.all.a.port.makeBreakGlass(cli());
+    const alarms = async (at: 'a' | 'b') => (await breakGlassAlarms(two.all[at].parts)(0)).length;
+    two.log.isWritable = false;
+    assert.equal(await two.browser().signIn('b', 'tina', { code: nextCode() }), 'no-codes-now');
+    const rescuer = two.browser();
+    assert.equal(await rescuer.signIn('a', id, { password }), 'signed-in');
+    await two.restart('a');
+    assert.deepEqual([await rescuer.isIn('a'), await alarms('a'), await alarms('b')], [true, 1, 0]);
+    two.log.isWritable = true;
+    await rescuer.call('a', 'session.confirm', { password });
+    assert.equal(
+      await rescuer.call('b', 'signIn.acknowledgeBreakGlass', { reason: 'it was me' }),
+      'not-allowed',
+    );
+    assert.equal(await alarms('b'), 1);
+    await two.all.b.port.acknowledge(undefined, cli());
+    assert.equal(await alarms('b'), 0);
+  });
+
+  it('is removed by an administrator when it is lost, which ends all sessions', async () => {
+    assert.ok(await tina.isIn('b'));
+    await two.all.a.port.removeFactor({ id: 'tina', factor: 'all' }, cli());
+    assert.equal(await tina.isIn('b'), false);
+    assert.equal((await (await signedIn('tina')).call('a', 'session.factors')).recoveryCodes, 0);
+  });
+});
+
+/** Made by hand, to give what a browser never would. `test/system/e2e/sign-in-page.test.ts` has Chromium's. */
+describe('a passkey', () => {
+  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const id = randomBytes(16).toString('base64url');
+  const sha256 = (of: string | Buffer): Buffer => createHash('sha256').update(of).digest();
+  async function answer(type: string, { isVerified = true, origin = PAGE } = {}) {
+    const challenge = await two.browser().call('a', 'session.challenge', {});
+    const client = Buffer.from(JSON.stringify({ type: `webauthn.${type}`, challenge, origin }));
+    const data = Buffer.concat([
+      sha256(new URL(PAGE).hostname),
+      Buffer.from([isVerified ? 5 : 1, 0, 0, 0, 0]),
+    ]);
+    const signature = sign('sha256', Buffer.concat([data, sha256(client)]), privateKey);
+    const parts = { client, data, signature, publicKey: publicKey.export({ format: 'der', type: 'spki' }) };
+    const texts = Object.entries(parts).map(([name, octets]) => [name, octets.toString('base64url')]);
+    return { challenge, told: JSON.stringify({ id, ...Object.fromEntries(texts) }) };
+  }
+  const alone = async (at: 'a' | 'b', passkey: object): Promise<string> =>
+    (await two.browser().call(at, 'session.signIn', { passkey })).kind;
+
+  it('replaces the password only with user verification, only at its page, and only once', async () => {
+    const paul = await signedIn('paul');
+    await paul.call('b', 'session.addPasskey', { ...(await answer('create')), name: 'key', page: PAGE });
+    const unverified = await answer('get', { isVerified: false });
+    assert.equal(await alone('b', unverified), 'wrong');
+    assert.equal(await two.browser().signIn('b', 'paul', { passkey: unverified }), 'signed-in');
+    assert.equal(await alone('b', await answer('get', { origin: 'https://gateway.example.net' })), 'wrong');
+    const right = await answer('get');
+    assert.deepEqual([await alone('b', right), await alone('a', right)], ['signed-in', 'wrong']);
+  });
+
+  it('confirms the session of its own operator only', async () => {
+    const anna = await signedIn('anna');
+    assert.equal((await anna.call('a', 'session.confirm', { passkey: await answer('get') })).kind, 'wrong');
+  });
+});

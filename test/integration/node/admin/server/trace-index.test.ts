@@ -1,0 +1,210 @@
+/** The trace index: what the journals say about a mail, found by address, domain, id and state. */
+import assert from 'node:assert/strict';
+import { appendFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import pino from 'pino';
+import { openTraceIndex, type TraceIndex } from '#node/admin/features/mail/messages/trace-index.ts';
+import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import {
+  foundByTerms,
+  type TraceFinds,
+  type TraceSearch,
+} from '#node/admin/features/mail/messages/trace-search.ts';
+import { idOf, traceOf } from '#node/admin/features/mail/messages/trace-story.ts';
+import { LEFT_AS, type LeftAs, termOf } from '#node/admin/features/mail/messages/trace-terms.ts';
+import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import {
+  HELD_ID,
+  journals,
+  MAIL_ID,
+  WAITING_ID,
+  writeJournals,
+} from '../../../../support/node/admin/server/trace-fixture.ts';
+
+const ALL: TraceSearch = { search: '', state: null, before: null, limit: 10 };
+const silent = pino({ level: 'silent' });
+
+describe('the trace index', () => {
+  let layout: Layout;
+  let index: TraceIndex;
+  const open = (): Promise<TraceIndex> =>
+    openTraceIndex({ journals: layout.trace, index: join(layout.web, 'trace-index') }, silent);
+  beforeEach(async () => {
+    layout = layoutOf(await mkdtemp(join(tmpdir(), 'sealgate-trace-')));
+    writeJournals(layout);
+    index = await open();
+  });
+  afterEach(async () => {
+    await index.close();
+    await rm(layout.root, { recursive: true, force: true });
+  });
+  const found = async (over: Partial<TraceSearch>): Promise<string[]> =>
+    (await index.find({ ...ALL, ...over })).moments.map(idOf);
+  async function walk(over: Partial<TraceSearch>): Promise<string[]> {
+    const seen: string[] = [];
+    let before: string | null = null;
+    do {
+      const page: TraceFinds = await index.find({ ...ALL, ...over, before });
+      seen.push(...page.moments.map(idOf));
+      before = page.next;
+    } while (before !== null);
+    return seen;
+  }
+  const storyOf = async (spoolId: string): Promise<MailTrace | null> => {
+    const [known] = await index.parts([spoolId]);
+    return known ? traceOf(spoolId, known.parts) : null;
+  };
+
+  it('lists mails newest first, a page at a time', async () => {
+    assert.deepEqual(await found({}), [WAITING_ID, HELD_ID, MAIL_ID]);
+    const first = await index.find({ ...ALL, limit: 2 });
+    assert.deepEqual(await found({ before: first.next as never, limit: 2 }), [MAIL_ID]);
+  });
+
+  it('lists them oldest first, within the time that is asked for', async () => {
+    const isOldestFirst = true;
+    assert.deepEqual(await found({ isOldestFirst }), [MAIL_ID, HELD_ID, WAITING_ID]);
+    const second = journals.receive[1]?.atMs ?? 0;
+    assert.deepEqual(await found({ isOldestFirst, sinceMs: second }), [HELD_ID, WAITING_ID]);
+    assert.deepEqual(await found({ isOldestFirst, untilMs: second }), [MAIL_ID, HELD_ID]);
+  });
+
+  it('finds all mails whose ids begin alike, however many they are', async () => {
+    const ids = Array.from({ length: 2_100 }, (_, n) => `gw.1.A${1000 + n}`);
+    const lines = ids.map((spoolId, n) =>
+      JSON.stringify({ ...journals.receive[0], spoolId, atMs: 1000 + n }),
+    );
+    appendFileSync(join(layout.trace, 'receive.jsonl'), `${lines.join('\n')}\n`);
+    assert.deepEqual(await walk({ search: 'gw.1.A', limit: 100 }), ids.toReversed());
+    assert.deepEqual(
+      await walk({ search: 'gw.1.A1', limit: 100, isOldestFirst: true }),
+      ids.filter((id) => id.startsWith('gw.1.A1')),
+    );
+  });
+
+  it('finds by the beginning of an address, by domain, by id and by state', async () => {
+    assert.deepEqual(await found({ search: 'lea@' }), [MAIL_ID]);
+    assert.deepEqual(await found({ search: 'ANNA@Example.org' }), [WAITING_ID, HELD_ID, MAIL_ID]);
+    assert.deepEqual(await found({ search: '@old.example' }), [HELD_ID]);
+    assert.deepEqual(await found({ search: HELD_ID }), [HELD_ID]);
+    assert.deepEqual(await found({ search: 'nobody@' }), []);
+    assert.deepEqual(await found({ state: 'held' }), [HELD_ID]);
+    assert.deepEqual(await found({ state: 'in-line' }), [WAITING_ID]);
+  });
+
+  it('finds by several words and filters that all have to fit', async () => {
+    assert.deepEqual(await found({ search: 'anna@example.org lea@liberty.example' }), [MAIL_ID]);
+    assert.deepEqual(await found({ search: 'anna@example.org nobody@liberty.example' }), []);
+    assert.deepEqual(await found({ from: 'petra@' }), [WAITING_ID]);
+    assert.deepEqual(await found({ to: 'petra@partner.example', left: 'smime' }), [MAIL_ID]);
+    assert.deepEqual(await found({ rule: 'outgo', state: 'held' }), [HELD_ID]);
+    assert.deepEqual(await found({ server: 'mx.liberty.example' }), [MAIL_ID]);
+    assert.deepEqual(await found({ search: '192.0.2.7 @example.org' }), [MAIL_ID]);
+    const [first, second] = [journals.receive[0]?.atMs ?? 0, journals.receive[1]?.atMs ?? 0];
+    assert.deepEqual(await found({ sinceMs: second, search: '@example.org' }), [WAITING_ID, HELD_ID]);
+    assert.deepEqual(await found({ sinceMs: first, untilMs: first }), [MAIL_ID]);
+  });
+
+  it('finds every mail of which a copy left unencrypted, however that came', () => {
+    const isFound = (...ways: LeftAs[]): boolean =>
+      foundByTerms({ ...ALL, left: 'unencrypted' }, MAIL_ID, new Set(ways.map((way) => termOf('left', way))));
+    assert.deepEqual(
+      LEFT_AS.filter((way) => isFound(way)),
+      ['signed', 'clear', 'untouched'],
+    );
+    assert.ok(isFound('smime', 'signed'));
+  });
+
+  it('finds a message id as people paste it, and what was made of a mail', async () => {
+    for (const search of ['<offer@example.org>', 'OFFER@example.org', 'Message-ID: <offer@example.org>'])
+      assert.deepEqual(await found({ search }), [MAIL_ID], search);
+    assert.deepEqual(await found({ search: `${MAIL_ID}.0.0123456789ab` }), [MAIL_ID]);
+    assert.deepEqual(await found({ search: `${MAIL_ID} nobody@` }), []);
+  });
+
+  it('pages through what several filters have in common, each mail once', async () => {
+    const lines = Array.from({ length: 400 }, (_, n) => {
+      const [from, to] = [`p${n % 3}@example.org`, `q${n % 5}@partner.example`];
+      const record = {
+        ...journals.receive[0],
+        spoolId: `new-${n}`,
+        atMs: 1000 + n,
+        sender: from,
+        recipients: [to],
+      };
+      return `${JSON.stringify(record)}\n`;
+    });
+    appendFileSync(join(layout.trace, 'receive.jsonl'), lines.join(''));
+    const expected = Array.from({ length: 400 }, (_, n) => n)
+      .filter((n) => n % 3 === 1 && n % 5 === 4)
+      .map((n) => `new-${n}`);
+    const asked = { search: 'p1@example.org q4@', limit: 4 };
+    assert.deepEqual(await walk(asked), expected.toReversed());
+    assert.deepEqual(await walk({ ...asked, isOldestFirst: true }), expected);
+  });
+
+  it('tells the whole story of one mail', async () => {
+    const mail = await storyOf(MAIL_ID);
+    assert.equal(mail?.state, 'sent');
+    assert.equal(mail?.session?.tls, 'TLSv1.3 TLS_AES_256_GCM_SHA384');
+    const lea = mail?.decision?.recipients.find((r) => r.recipient === 'lea@liberty.example');
+    assert.deepEqual(
+      lea?.copies[0]?.attempts.map((attempt) => attempt.outcome),
+      ['deferred', 'delivered'],
+    );
+    assert.equal(await storyOf('no-such-mail'), null);
+  });
+
+  it('follows the journals while they grow and are rotated, and takes no line twice', async () => {
+    const line = (n: number): string =>
+      `${JSON.stringify({ ...journals.receive[0], spoolId: `new-${n}`, atMs: Date.now() + n })}\n`;
+    const path = (age: number): string =>
+      join(layout.trace, age === 0 ? 'receive.jsonl' : `receive.${age}.jsonl`);
+    appendFileSync(path(0), line(1));
+    assert.equal((await found({}))[0], 'new-1');
+    appendFileSync(path(0), line(2) + line(3).slice(0, 40)); // Cut in the middle of a line.
+    assert.equal((await found({}))[0], 'new-2');
+    appendFileSync(path(0), line(3).slice(40));
+    renameSync(path(0), path(1));
+    writeFileSync(path(0), line(4));
+    renameSync(path(1), path(2));
+    renameSync(path(0), path(1));
+    writeFileSync(path(0), line(5));
+    assert.deepEqual((await found({})).slice(0, 5), ['new-5', 'new-4', 'new-3', 'new-2', 'new-1']);
+  });
+
+  it('forgets within the hour all that is older than its time, however much that is', async (t) => {
+    await index.close();
+    t.mock.timers.enable({ apis: ['setInterval'] });
+    index = await open();
+    const line = (spoolId: string, atMs: number): string =>
+      `${JSON.stringify({ ...journals.receive[0], spoolId, atMs })}\n`;
+    const old = Array.from({ length: 20_001 }, (_, n) => line(`old-${n}`, 1000 + n));
+    appendFileSync(join(layout.trace, 'receive.jsonl'), old.join('') + line('new', Date.now()));
+    assert.equal((await found({ search: 'old-20000' })).length, 1);
+    t.mock.timers.tick(3_600_000);
+    await until(
+      async () => (await storyOf('old-20000')) === null,
+      120_000,
+      () => 'the last old mail is still there',
+    );
+    assert.deepEqual(await found({ untilMs: 100_000 }), []);
+    assert.deepEqual(await found({ search: 'new' }), ['new']);
+  });
+
+  it('goes on where it was after a restart, and is made again when it is lost', async () => {
+    await found({});
+    await index.close();
+    appendFileSync(join(layout.trace, 'send.jsonl'), 'torn line without an e');
+    index = await open();
+    assert.equal((await storyOf(MAIL_ID))?.decision?.recipients[1]?.copies[0]?.attempts.length, 2);
+    await index.close();
+    await rm(layout.web, { recursive: true });
+    index = await open();
+    assert.deepEqual(await found({}), [WAITING_ID, HELD_ID, MAIL_ID]);
+  });
+});

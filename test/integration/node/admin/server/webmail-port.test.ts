@@ -1,0 +1,108 @@
+/**
+ * Webmail in the management, with a real ledger and real keys: servers, accounts, and what each change leaves in the log.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { webmailPort } from '#node/admin/features/partners/webmail/webmail-adapter.ts';
+import type { WebmailPort } from '#node/admin/features/partners/webmail/webmail-port.ts';
+import { metaOf, seen } from '#node/admin/server/api/port-parts.ts';
+import { writeToken } from '#node/partners/webmail/protocol/pairing-token.ts';
+import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+
+const mia = 'mia@client.example';
+const ALL = { search: '', state: null, page: 0, pageRows: 25 };
+const TOKEN = writeToken({
+  ...{ host: 'mail.example.org', port: 8446 },
+  ...{ fingerprint: 'ab'.repeat(32), secret: 'A'.repeat(43) },
+});
+
+describe('webmail in the management', () => {
+  let real: RealParts;
+  let port: WebmailPort;
+  before(async () => {
+    real = await realParts();
+    const traces = {
+      search: async () => ({ rows: [], next: null, silent: [] }),
+      flow: async () => ({ stepMs: 0, rows: [], silent: [] }),
+      get: async () => ({ mail: null, silent: [] }),
+    };
+    port = webmailPort({ ...real.parts, traces });
+    const { parts, by } = real;
+    const mail = { spoolId: 'gw.1.a', sender: 'anna@example.org', invitedUntil: null };
+    await openAccount(parts, mia, parts.models.pdf.policy, mail, metaOf(by('anna', 'first mail')));
+    await seen(parts);
+  });
+  after(() => real.stop());
+
+  it('takes a server by its token, wrapped or not, and nothing else', async () => {
+    const by = real.by('netta', 'set up');
+    for (const token of ['', 'SGW1.abc', TOKEN.slice(0, -9), 'https://mail.example.org/'])
+      await assert.rejects(port.addServer({ name: 'dmz', token }, by), { code: 'malformed' });
+    await port.addServer({ name: 'dmz', token: `  ${TOKEN.slice(0, 40)}\n${TOKEN.slice(40)} ` }, by);
+    const [server, ...others] = await port.servers();
+    assert.deepEqual(others, []);
+    assert.deepEqual([server?.name, server?.host, server?.port], ['dmz', 'mail.example.org', 8446]);
+    assert.equal(server?.health, null, 'nobody has looked yet');
+    await assert.rejects(port.addServer({ name: 'dmz', token: TOKEN }, real.by('netta')), {
+      code: 'not-allowed',
+    });
+    await assert.rejects(port.removeServer({ name: 'other' }, real.by('netta')), { code: 'unknown' });
+  });
+
+  it('lists accounts by state and address', async () => {
+    const states = async (request: object): Promise<string[]> =>
+      (await port.accounts({ ...ALL, ...request })).rows.map((row) => `${row.address} ${row.state}`);
+    assert.deepEqual(await states({}), [`${mia} told`]);
+    assert.deepEqual(await states({ search: 'CLIENT' }), [`${mia} told`]);
+    assert.deepEqual(await states({ search: 'nobody' }), []);
+    assert.deepEqual(await states({ state: 'closed' }), []);
+  });
+
+  it('gives another password each time, with who and why in the log and the password nowhere', async () => {
+    const first = await port.resetPassword(
+      { address: 'MIA@client.example' },
+      real.by('ursula', 'called back'),
+    );
+    const second = await port.resetPassword({ address: mia }, real.by('ursula', 'lost again'));
+    assert.notEqual(first.password, second.password);
+    const history = await port.history({ address: mia });
+    assert.deepEqual(
+      history.map(({ kind, actor, reason }) => [kind, actor, reason]),
+      [
+        ['WebmailPasswordReset', 'operator/ursula', 'lost again'],
+        ['WebmailPasswordReset', 'operator/ursula', 'called back'],
+        ['WebmailAccountOpened', 'operator/anna', 'first mail'],
+      ],
+    );
+    assert.ok(!JSON.stringify(history).includes(second.password));
+  });
+
+  it('closes an account and opens it again', async () => {
+    await port.close({ address: mia }, real.by('ursula', 'left'));
+    await assert.rejects(port.resetPassword({ address: mia }, real.by('ursula')), { code: 'unknown' });
+    await assert.rejects(port.close({ address: mia }, real.by('ursula')), { code: 'unknown' });
+    assert.equal((await port.statistics()).byState.closed, 1);
+    const { password } = await port.reopen({ address: mia }, real.by('ursula', 'is back'));
+    assert.ok(password.length > 10);
+    await assert.rejects(port.reopen({ address: mia }, real.by('ursula')), { code: 'already-known' });
+    assert.equal((await port.statistics()).byState.told, 1);
+  });
+
+  it('takes back no mail that is not known, or went another way', async () => {
+    await assert.rejects(port.recall({ spoolId: 'gw.1.x', recipient: mia }, real.by('netta')), {
+      code: 'unknown',
+    });
+  });
+
+  it('knows nobody who never got a letter', async () => {
+    await assert.rejects(port.resetPassword({ address: 'x@y.example' }, real.by('ursula')), {
+      code: 'unknown',
+    });
+    await assert.rejects(port.resetPassword({ address: 'no address' }, real.by('ursula')), {
+      code: 'malformed',
+    });
+    assert.deepEqual(await port.history({ address: 'x@y.example' }), []);
+  });
+});

@@ -1,0 +1,79 @@
+/**
+ * What the management says of keys and authorities that are there and do not count, over a real log and real keys.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { authoritiesPort } from '#node/admin/features/pki/authorities/authorities-adapter.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+
+const DAY = 86_400_000;
+const PASSWORD = 'a password for the safe';
+let stage: RealParts;
+let certificates: ReturnType<typeof certificatesPort>;
+let authorities: ReturnType<typeof authoritiesPort>;
+before(async () => {
+  stage = await realParts();
+  certificates = certificatesPort(stage.parts);
+  authorities = authoritiesPort(stage.parts as never); // Consent, which nobody demands here, has parts of its own.
+  await stage.parts.authority.ensure({ ...stage.by('cli'), reason: '' });
+});
+after(() => stage?.stop());
+
+const times = { notBefore: Date.now() - DAY, notAfter: Date.now() + 90 * DAY };
+const by = () => stage.by('anna');
+
+describe('an authority of a partner', () => {
+  const root = make({ name: 'Partner Root', ca: true, ...times });
+  const below = make({ name: 'Partner Issuing', ca: true, issuer: root, ...times });
+  const take = async (bytes: Uint8Array) => {
+    const { entries } = await certificates.import({ fileName: 'ca.cer', bytes, password: '' }, by());
+    return entries[0]!;
+  };
+  const isUsable = async (id: string | null) => (await certificates.get(id!))?.usable;
+
+  it('does not count by its import, and the import says so', async () => {
+    const [top, next] = [await take(root.certificate.der), await take(below.certificate.der)];
+    const again = await take(root.certificate.der);
+    for (const { note } of [top, next, again]) assert.match(note, /until you trust it/);
+    assert.deepEqual([await isUsable(top.id), await isUsable(next.id)], [false, false]);
+    await certificates.setTrust({ id: top.id!, trust: 'trusted' }, by());
+    assert.deepEqual([await isUsable(top.id), await isUsable(next.id)], [true, true]);
+  });
+});
+
+describe('an authority that names a trusted one as its issuer', () => {
+  it('counts only with the signature of that one', async () => {
+    const root = make({ name: 'Trusted Root', ca: true, ...times });
+    const same = make({ name: 'Trusted Root', ca: true, ...times });
+    const claims = make({ name: 'Claims', ca: true, issuer: same, ...times });
+    const take = async ({ certificate }: ReturnType<typeof make>) => {
+      const file = { fileName: 'ca.cer', bytes: certificate.der, password: '' };
+      return (await certificates.import(file, by())).entries[0]!.id!;
+    };
+    await certificates.setTrust({ id: await take(root), trust: 'trusted' }, by());
+    assert.equal((await certificates.get(await take(claims)))?.usable, false);
+  });
+});
+
+describe('an authority of our own', () => {
+  it('is not revoked while it issues', async () => {
+    const issuing = (await authorities.list()).find(({ issues }) => issues.includes('people'))!;
+    const revoke = () => certificates.revoke({ id: issuing.certificate, reason: 'superseded' }, by());
+    await assert.rejects(revoke(), /Make the next one first/);
+    await authorities.createIssuing({ purpose: 'people' }, by());
+    await revoke();
+  });
+
+  it('cannot be made while the key of the root is in a safe, and the refusal says what to do', async () => {
+    const { rootKey } = stage.parts.authority;
+    const meta = { ...by(), reason: 'for the safe' };
+    const saved = await rootKey.save(PASSWORD, meta);
+    const bytes = saved.kind === 'done' ? saved.value : assert.fail(saved.refusal);
+    await rootKey.remove({ p12: bytes, password: PASSWORD }, { ...by(), reason: 'it is there' });
+    const create = () => authorities.createIssuing({ purpose: 'people' }, by());
+    await assert.rejects(create(), /in your safe. Bring it back/);
+  });
+});

@@ -1,0 +1,235 @@
+/** A gateway that gives away its mails: each is with one other gateway afterwards, also when an answer is lost on its way. */
+import assert from 'node:assert/strict';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, describe, it } from 'node:test';
+import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
+import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
+import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { journalPath } from '#node/storage/queue/queue-state.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { FakeCluster, type FakeGateway } from './fake-cluster.ts';
+
+const WITHIN_MS = 20_000;
+let cluster: FakeCluster;
+afterEach(() => cluster?.remove());
+
+const mailOf = (node: string): string => newSpoolId(node, 1, Date.now());
+const sgf = (id: string): string => `${id}.sgf`;
+
+/** The line has held it whole, and keeps the original. */
+async function held(gateway: FakeGateway, id: string): Promise<void> {
+  const { spoolReady, spoolKept, spoolHold } = gateway.layout;
+  writeFileSync(join(spoolHold, `${id}.0123456789ab.sgf`), 'held');
+  renameSync(join(spoolReady, sgf(id)), join(spoolKept, sgf(id)));
+  await gateway.tell({
+    type: 'decided',
+    spoolId: id,
+    recipients: [{ recipient: 'x@example.com', copies: [], open: true }],
+    queued: [],
+    held: true,
+  });
+}
+
+const queueIdFor = (id: string): string => queueIdOf(id, 0, ['x@example.com']);
+
+/** `send` has tried it once. */
+function queued({ layout }: FakeGateway, id: string, isHeld: boolean): void {
+  mkdirSync(layout.queueState, { recursive: true });
+  const state = {
+    queueId: queueIdFor(id),
+    spoolId: id,
+    recipients: [],
+    queuedAtMs: 1,
+    held: isHeld,
+    lastAnswer: '',
+  };
+  appendFileSync(journalPath(layout), `${JSON.stringify(state)}\n`);
+}
+
+const state = (of: string): Promise<DrainState> =>
+  cluster.ask('b', of, 'GET', '/drain') as Promise<DrainState>;
+
+async function reached(of: string, holds: (now: DrainState) => boolean): Promise<void> {
+  let last: DrainState | null = null;
+  const asked = async (): Promise<boolean> => {
+    last = await state(of);
+    return holds(last);
+  };
+  await until(asked, WITHIN_MS, () => JSON.stringify(last));
+}
+
+const accepting = ({ layout }: FakeGateway): boolean | undefined =>
+  spoolPolicyFrom(layout.spoolPolicy, assert.fail).current()?.accepting;
+
+describe('a gateway that is to leave', () => {
+  it('accepts no mail, hands over what it holds, and goes on as before when it is told to stay', async () => {
+    cluster = await FakeCluster.of(['a', 'b']);
+    const [a, b] = [cluster.at('a'), cluster.at('b')];
+    const id = mailOf('a');
+    assert.ok(await a.accept(id, Buffer.from('sealed')));
+    await held(a, id);
+    assert.equal(accepting(a), true);
+    cluster.depart('a');
+    assert.equal(accepting(a), false);
+    await reached('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
+    assert.deepEqual(b.names(b.layout.spoolReady), [sgf(id)]);
+    assert.equal(readFileSync(join(b.layout.spoolReady, sgf(id)), 'utf8'), 'sealed');
+    assert.deepEqual([...a.names(a.layout.spoolHold), ...a.names(a.layout.spoolKept)], []);
+    assert.deepEqual(await a.verdicts(id), ['drop']);
+    cluster.depart(null);
+    assert.equal(accepting(a), true);
+  });
+
+  it('hands over no mail that has just left, and is not empty while another gateway takes that for open', async () => {
+    cluster = await FakeCluster.of(['a', 'b']);
+    const [a, b] = [cluster.at('a'), cluster.at('b')];
+    const [delivered, waits] = [mailOf('a'), mailOf('a')];
+    for (const id of [delivered, waits]) await a.accept(id, Buffer.from('sealed'));
+    await held(a, waits);
+    // `send` has noted that it is gone; the file is still there, and `peer` has not heard of it.
+    const { spoolReady, spoolKept, queueReady, queueState } = a.layout;
+    const file = join(queueReady, sgf(queueIdFor(delivered)));
+    for (const folder of [queueReady, queueState]) mkdirSync(folder, { recursive: true });
+    writeFileSync(file, 'queued');
+    renameSync(join(spoolReady, sgf(delivered)), join(spoolKept, sgf(delivered)));
+    appendFileSync(journalPath(a.layout), `${JSON.stringify({ gone: queueIdFor(delivered) })}\n`);
+    cluster.depart('a');
+    await reached('a', ({ handedOver }) => handedOver > 0);
+    assert.deepEqual(b.names(b.layout.spoolReady), [sgf(waits)]);
+    rmSync(file);
+    await reached('a', ({ left }) => left === 0);
+    assert.deepEqual(a.names(spoolKept), []);
+    await until(
+      () => b.names(join(b.layout.shadow, 'a', '1')).length === 0,
+      WITHIN_MS,
+      () => 'the copy is still there',
+    );
+    assert.deepEqual(b.names(b.layout.spoolReady), [sgf(waits)]);
+  });
+
+  it('goes on with it after a restart', async () => {
+    cluster = await FakeCluster.of(['a', 'b']);
+    const id = mailOf('a');
+    await cluster.at('a').accept(id, Buffer.from('sealed'));
+    cluster.depart('a');
+    await cluster.end('a', { keepsLease: true });
+    const again = await cluster.start('a');
+    assert.equal(accepting(again), false);
+    await held(again, id);
+    await reached('a', ({ draining, left }) => draining && left === 0);
+    assert.deepEqual(cluster.at('b').names(cluster.at('b').layout.spoolReady), [sgf(id)]);
+  });
+
+  it('does nothing about a mail whose taking was not answered, and asks again', async () => {
+    cluster = await FakeCluster.of(['a', 'b']);
+    const [a, b] = [cluster.at('a'), cluster.at('b')];
+    const id = mailOf('a');
+    await a.accept(id, Buffer.from('sealed'));
+    await held(a, id);
+    cluster.loseAnswers('/shadow/take');
+    cluster.depart('a');
+    await until(
+      () => b.names(b.layout.spoolReady).length === 1,
+      WITHIN_MS,
+      () => 'not taken',
+    );
+    await reached('a', ({ waitsFor }) => waitsFor === 'b has copies of mails and does not answer');
+    assert.ok(existsSync(join(a.layout.shadow, 'handing.json')), 'a restart must ask again, too');
+    assert.deepEqual(await a.verdicts(id), ['wait']);
+    assert.equal((await state('a')).left, 1);
+    cluster.loseAnswers(null);
+    await reached('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
+    assert.deepEqual(await a.verdicts(id), ['drop']);
+    assert.deepEqual(b.names(b.layout.spoolReady), [sgf(id)]);
+  });
+
+  it('sends queued mails on when it is told to stay, but not what an operator stopped or another one may have', async () => {
+    cluster = await FakeCluster.of(['a', 'b']);
+    const a = cluster.at('a');
+    const ids = [mailOf('a'), mailOf('a'), mailOf('a')] as const;
+    const [waits, stopped, asked] = ids;
+    const { spoolReady, spoolKept, queueReady, queueCommands, shadow } = a.layout;
+    // A drain puts a message on hold only if it can be handed over, which takes its original.
+    for (const id of [waits, asked]) {
+      await a.accept(id, Buffer.from('sealed'));
+      renameSync(join(spoolReady, sgf(id)), join(spoolKept, sgf(id)));
+    }
+    mkdirSync(queueReady, { recursive: true });
+    for (const id of ids) {
+      writeFileSync(join(queueReady, `${queueIdFor(id)}.sgf`), 'queued');
+      queued(a, id, id === stopped);
+    }
+    cluster.loseAnswers('/shadow/take');
+    cluster.depart('a');
+    const commands = (): string =>
+      a
+        .names(queueCommands)
+        .map((name) => JSON.parse(readFileSync(join(queueCommands, name), 'utf8')))
+        .map(({ command, queueId }) => `${command} ${ids.findIndex((id) => queueId.startsWith(id))}`)
+        .sort()
+        .join();
+    await until(() => commands() === 'hold 0,hold 2', WITHIN_MS, commands);
+    queued(a, asked, true);
+    const isAsked = (): boolean => existsSync(join(shadow, 'handing.json'));
+    await until(isAsked, WITHIN_MS, () => 'nobody was asked to take a mail');
+    queued(a, waits, true);
+    cluster.depart(null);
+    await until(() => commands() === 'hold 0,hold 2,release 0', WITHIN_MS, commands);
+  });
+
+  it('waits no more for the answer of a gateway that is no member any more', async () => {
+    cluster = await FakeCluster.of(['a', 'b', 'c']);
+    const a = cluster.at('a');
+    const id = mailOf('a');
+    await a.accept(id, Buffer.from('sealed'));
+    await held(a, id);
+    cluster.loseAnswers('/shadow/take');
+    cluster.depart('a');
+    const asked = (): string[] =>
+      ['b', 'c'].filter((node) => cluster.at(node).names(cluster.at(node).layout.spoolReady).length > 0);
+    await until(
+      () => asked().length > 0,
+      WITHIN_MS,
+      () => 'not taken',
+    );
+    cluster.loseAnswers(null);
+    await cluster.takeOut(asked()[0]!);
+    await reached('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
+    assert.equal(
+      [...cluster.gateways.values()].filter(({ layout, names }) => names(layout.spoolReady).length > 0)
+        .length,
+      1,
+    );
+  });
+
+  it('says that nobody takes its mails', async () => {
+    cluster = await FakeCluster.of(['a', 'b']);
+    const a = cluster.at('a');
+    cluster.cutLink('a', 'b');
+    const id = mailOf('a');
+    await a.accept(id, Buffer.from('sealed'));
+    await held(a, id);
+    cluster.depart('a');
+    let last: DrainState | null = null;
+    const told = async (): Promise<boolean> => {
+      last = (await cluster.ask('a', 'a', 'GET', '/drain')) as DrainState;
+      return last.waitsFor !== '';
+    };
+    await until(told, WITHIN_MS, () => JSON.stringify(last));
+    assert.match(
+      last!.waitsFor as string,
+      /no other gateway takes 1 mails|get a copy on another gateway first/,
+    );
+    assert.equal(last!.left as number, 1);
+  });
+});

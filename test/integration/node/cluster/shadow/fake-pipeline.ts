@@ -1,0 +1,133 @@
+/**
+ * Stands in for `protect` and `send` of one gateway, as far as the replicated spool can tell: the same files, journal,
+ * commands and notifications. A message's content is its list of recipients. `held@…` is quarantined, `later@…` deferred, and
+ * any other recipient is delivered when the gateway may deliver.
+ */
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { forgetDone, readDone } from '#node/cluster/shadow/done-recipients.ts';
+import { namesIn } from '#node/cluster/shadow/own-mails.ts';
+import { onHoldIn } from '#node/cluster/shadow/progress.ts';
+import { openRecipients } from '#node/mail/protect/pipeline/open-recipients.ts';
+import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
+import { type QueueCommand, queueCommandSchema } from '#node/storage/queue/queue-command.ts';
+import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { journalPath } from '#node/storage/queue/queue-state.ts';
+import { goneFromQueue, listQueue } from '#node/storage/queue/queue-tools.ts';
+import { holdIdOf, sealedOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
+import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import type { FakeGateway } from './fake-cluster.ts';
+
+const POLL_MS = 30;
+
+/** Adds `<spoolId> <recipient>` to `delivered`. Returns the function that stops it. */
+export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => Promise<void> {
+  const { layout } = gateway;
+  mkdirSync(layout.queueState, { recursive: true });
+  const journal = (line: object): void => appendFileSync(journalPath(layout), `${JSON.stringify(line)}\n`);
+  const queueFile = (queueId: string): string => join(layout.queueReady, `${queueId}.sgf`);
+
+  function recipientsOf(spoolId: string, path: string): string[] {
+    const all = readFileSync(path, 'utf8').split(',');
+    const done = readDone(layout, spoolId);
+    const header = {
+      envelope: { recipients: all.map((address) => ({ address })) },
+    } as unknown as SpoolHeader;
+    return (done ? openRecipients(header, done).open : header).envelope.recipients.map(
+      ({ address }) => address,
+    );
+  }
+
+  function route(spoolId: string, address: string, index: number): string | null {
+    if (address.startsWith('held')) {
+      const holdId = holdIdOf(spoolId, [address]);
+      writeSidecar(layout, {
+        v: 1,
+        holdId,
+        spoolId,
+        sender: null,
+        recipients: [address],
+        sizeBytes: 1,
+        reason: 'test',
+        heldAtMs: 1,
+      });
+      writeFileSync(sealedOf(layout, holdId), address);
+      return null;
+    }
+    const queueId = queueIdOf(spoolId, index, [address]);
+    if (goneFromQueue(layout).has(queueId)) return queueId; // `send` drops such a file.
+    writeFileSync(queueFile(queueId), address);
+    const recipients = [{ address, state: 'waiting' }];
+    const held = onHoldIn(readDone(layout, spoolId)?.left ?? []).has(address);
+    journal({ queueId, spoolId, kind: 'mail', recipients, attempts: 1, queuedAtMs: 1, held, lastAnswer: '' });
+    return queueId;
+  }
+
+  async function decide(spoolId: string): Promise<void> {
+    const [path, kept] = [layout.spoolReady, layout.spoolKept].map((folder) =>
+      join(folder, `${spoolId}.sgf`),
+    );
+    if (!existsSync(path!)) return;
+    const recipients = recipientsOf(spoolId, path!).map((recipient, index) => {
+      const queueId = route(spoolId, recipient, index);
+      return {
+        recipient,
+        copies: queueId ? [{ queueId, deliverTo: recipient }] : [],
+        open: queueId === null,
+      };
+    });
+    renameSync(path!, kept!);
+    forgetDone(layout, spoolId);
+    const queued = recipients.flatMap(({ copies }) => copies.map(({ queueId }) => queueId));
+    await gateway.tell({
+      type: 'decided',
+      spoolId,
+      recipients,
+      queued,
+      held: recipients.some(({ open }) => open),
+    });
+  }
+
+  async function leave(queueId: string): Promise<void> {
+    journal({ gone: queueId });
+    rmSync(queueFile(queueId), { force: true });
+    await gateway.tell({ type: 'gone', spoolId: spoolIdIn(queueId)!, queueId });
+  }
+
+  async function obey(command: QueueCommand): Promise<void> {
+    if (command.command === 'forget') for (const queueId of command.queueIds) journal({ forgotten: queueId });
+    if (!('queueId' in command)) return;
+    if (command.command === 'delete') return leave(command.queueId);
+    const state = listQueue(layout).deferred.find(({ queueId }) => queueId === command.queueId);
+    if (state) journal({ ...state, held: command.command === 'hold' });
+  }
+
+  async function poll(): Promise<void> {
+    for (const name of namesIn(layout.queueCommands).sort()) {
+      const path = join(layout.queueCommands, name);
+      await obey(queueCommandSchema.parse(JSON.parse(readFileSync(path, 'utf8'))));
+      rmSync(path);
+    }
+    for (const name of namesIn(layout.spoolReady)) await decide(spoolIdIn(name)!);
+    for (const { queueId, spoolId, recipients, held } of listQueue(layout).deferred) {
+      const { address } = recipients[0]!;
+      const [verdict] = await gateway.verdicts(spoolId);
+      if (verdict === 'drop') await leave(queueId);
+      if (verdict !== 'go' || held || address.startsWith('later')) continue;
+      delivered.push(`${spoolId} ${address}`);
+      await gateway.tell({ type: 'delivered', spoolId, queueId, to: [address] });
+      await leave(queueId);
+    }
+  }
+
+  return keepLooking(POLL_MS, poll, (error) => delivered.push(`error: ${error.stack}`));
+}

@@ -1,0 +1,138 @@
+/** Several gateways hold copies of one that is gone: each of its mails goes on at one place, whatever answer is lost on its way. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { afterEach, describe, it, type TestContext } from 'node:test';
+import { copyRoutes } from '#node/cluster/shadow/copy-routes.ts';
+import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
+import { OwnerNotes } from '#node/cluster/shadow/owner-notes.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { FakeCluster } from './fake-cluster.ts';
+
+const WITHIN_MS = 20_000;
+let cluster: FakeCluster;
+afterEach(() => cluster?.remove());
+
+/** Gateways that have the mail as their own. */
+const whoHas = (id: string): string[] =>
+  [...cluster.gateways.values()]
+    .filter(({ layout, names }) => names(layout.spoolReady).includes(`${id}.sgf`))
+    .map(({ node }) => node);
+
+/** The answers of `c`, which has the spool of `a` since epoch 2. */
+function claimant(t: TestContext): {
+  readonly store: CopyStore;
+  readonly notes: OwnerNotes;
+  ask(from: string, what: string, question: object): Promise<unknown>;
+} {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-grants-'));
+  const store = new CopyStore(folder, 0);
+  const notes = new OwnerNotes(store.folderOf('a'));
+  t.after(async () => {
+    await Promise.all([notes.close(), store.close()]);
+    rmSync(folder, { recursive: true });
+  });
+  const routes = copyRoutes({
+    self: () => 'c',
+    store,
+    notesOf: () => notes,
+    takeover: { standOf: () => ({ epoch: 2, owner: 'c' }), refusalOf: () => null },
+  } as unknown as Parameters<typeof copyRoutes>[0]);
+  const post = routes.find(({ method }) => method === 'POST')!;
+  return {
+    store,
+    notes,
+    async ask(from, what, question) {
+      const body = Readable.from([Buffer.from(JSON.stringify(question))]);
+      const answer = await post.handle({
+        from,
+        path: what.split('/'),
+        query: new URLSearchParams(),
+        headers: {},
+        body,
+      });
+      return answer.body
+        ? JSON.parse(Buffer.from(answer.body as Uint8Array).toString('utf8'))
+        : answer.status;
+    },
+  };
+}
+
+describe('a gateway that has taken over another one', () => {
+  it('keeps a copy that it has noted as its own, though the owner had asked to discard it', async (t) => {
+    const { store, notes, ask } = claimant(t);
+    const [id, other] = [newSpoolId('a', 1, Date.now()), newSpoolId('a', 1, Date.now())];
+    for (const one of [id, other]) await store.put('a', 1, one, Readable.from([Buffer.from('mail')]), 4);
+    await notes.noteAdopted([id], 2, 'c');
+    assert.equal(await ask('a', 'discard', { epoch: 3, ids: [id, other] }), 204);
+    assert.deepEqual([...store.epochsOf('a')[0]!.ids], [id]);
+  });
+
+  it('grants a message that the owner has got back since an earlier adoption', async (t) => {
+    const { notes, ask } = claimant(t);
+    const ids = [newSpoolId('a', 1, Date.now())];
+    await notes.noteAdopted(ids, 1, 'c');
+    assert.deepEqual(await ask('b', 'grant/1', { of: 'a', epoch: 2, ids }), { granted: ids, taken: [] });
+    assert.deepEqual(await ask('d', 'grant/1', { of: 'a', epoch: 2, ids }), { granted: [], taken: ids });
+  });
+
+  it('grants a mail to one holder, and says so to an owner who asks meanwhile', async (t) => {
+    const { ask } = claimant(t);
+    const ids = [newSpoolId('a', 1, Date.now())];
+    const [toB, toD, toA] = await Promise.all([
+      ask('b', 'grant', { of: 'a', epoch: 2, ids }),
+      ask('d', 'grant', { of: 'a', epoch: 2, ids }),
+      ask('a', 'adopted', { since: 1, epoch: 3, ids }),
+    ]);
+    assert.deepEqual(
+      [toB, toD],
+      [
+        { granted: ids, taken: [] },
+        { granted: [], taken: ids },
+      ],
+    );
+    assert.deepEqual(toA, { ids, claimants: [], granted: [{ node: 'b', ids }] });
+  });
+});
+
+describe('a mail that was granted to its holder', () => {
+  it('is not lost when the holder has not heard so before the owner is back', async () => {
+    cluster = await FakeCluster.of(['a', 'b', 'c']);
+    const a = cluster.at('a');
+    const ids: string[] = [];
+    // One copy on each.
+    for (const [holder, other] of [
+      ['b', 'c'],
+      ['c', 'b'],
+    ] as const) {
+      const id = newSpoolId('a', 1, Date.now());
+      cluster.cutLink('a', other);
+      assert.ok(await a.accept(id, Buffer.from(holder)));
+      cluster.mendLink('a', other);
+      ids.push(id);
+    }
+    cluster.loseAnswers('/shadow/grant');
+    cluster.cutOff('a');
+    await until(
+      () => ids.some((id) => whoHas(id).length === 2),
+      WITHIN_MS,
+      () => 'not taken over',
+    );
+    cluster.rejoin('a');
+    await until(
+      () => !a.shadow.counts().returning,
+      WITHIN_MS,
+      () => 'still returning',
+    );
+    cluster.loseAnswers(null);
+    const counted = (): number[] => ids.map((id) => whoHas(id).length);
+    await until(
+      () => counted().every((count) => count === 1),
+      WITHIN_MS,
+      () => JSON.stringify(counted()),
+    );
+  });
+});

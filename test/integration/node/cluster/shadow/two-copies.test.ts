@@ -1,0 +1,208 @@
+/**
+ * Waiting messages stay on two gateways through drains, takeovers, restarts and replacements, and nobody gets one twice.
+ * `SEALGATE_SEED=n` runs one simulation again, `SEALGATE_STEPS=n` makes it longer.
+ */
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { queuedBeforeInit } from '#node/admin/features/system/cluster/uncopied-messages.ts';
+import { readDone } from '#node/cluster/shadow/done-recipients.ts';
+import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
+import { onHoldMarker } from '#node/cluster/shadow/progress.ts';
+import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
+import type { Uncopied } from '#node/cluster/shadow/uncopied.ts';
+import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { dropHeld, heldMails, holdIdOf } from '#node/storage/spool/hold-folder.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+import { copiesOf } from '../../../../support/cluster/two-copies.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { FakeCluster } from './fake-cluster.ts';
+import { randomOf } from './virtual-time.ts';
+import { WaitingWorld } from './waiting-world.ts';
+
+const { SEALGATE_SEED, SEALGATE_STEPS = '10' } = process.env;
+const SEEDS = SEALGATE_SEED ? [Number(SEALGATE_SEED)] : [1, 2, 3, 4];
+const [HELD, HELD_TOO, LATER, NOW] = ['held@a.example', 'held@b.example', 'later@a.example', 'now@a.example'];
+
+async function worldOf(t: TestContext, ...names: string[]): Promise<WaitingWorld> {
+  const world = await WaitingWorld.of(names);
+  t.after(() => world.remove());
+  return world;
+}
+
+const heldFor = (world: WaitingWorld, id: string): string[] =>
+  heldMails(world.ownerOf(id).layout).flatMap(({ spoolId, held }) =>
+    spoolId === id ? (held?.recipients ?? []) : [],
+  );
+
+describe('waiting messages', { concurrency: true }, () => {
+  for (const seed of SEEDS) {
+    it(`have a second copy after each step of a simulation, seed ${seed}`, async (t) => {
+      const world = await worldOf(t, ...['a', 'b', 'c'].slice(0, 2 + (seed % 2)));
+      const random = randomOf(seed);
+      const ids = [
+        await world.accept('a', HELD),
+        await world.accept('a', LATER),
+        await world.accept('b', NOW, HELD, LATER),
+      ];
+      const steps = [
+        (node: string) => world.drain(node),
+        (node: string) => world.drain(node),
+        (node: string) => world.fail(node),
+        (node: string) => world.restart(node),
+        (node: string) => world.replace(node, 'new'),
+        (node: string) => world.replace(node, 'same'),
+      ];
+      for (let n = 0; n < Number(SEALGATE_STEPS); n++)
+        await steps[random.next(steps.length)]!(world.ownerOf(ids[random.next(ids.length)]!).node);
+      assert.deepEqual(world.delivered, [`${ids[2]} ${NOW}`], world.steps.join(', '));
+      assert.deepEqual(heldFor(world, ids[2]!), [HELD]);
+    });
+  }
+
+  it('survive two drains and a failure', async (t) => {
+    const world = await worldOf(t, 'a', 'b', 'c');
+    const ids = [await world.accept('a', HELD), await world.accept('a', LATER)];
+    for (const _ of [1, 2]) await world.drain(world.ownerOf(ids[0]!).node);
+    await world.fail(world.ownerOf(ids[0]!).node);
+    assert.deepEqual(heldFor(world, ids[0]!), [HELD]);
+  });
+
+  it('get a copy from the quarantined file when they are older than the cluster, or are named', async (t) => {
+    const world = await worldOf(t, 'a', 'b');
+    await world.stop('b');
+    const [held, deferred] = [await world.accept('a', HELD), await world.accept('a', LATER)];
+    for (const id of [held, deferred]) rmSync(join(world.cluster.at('a').layout.spoolKept, `${id}.sgf`));
+    await world.restart('a');
+    await world.start('b');
+    const uncopied = async (): Promise<Uncopied> =>
+      (await world.cluster.ask('b', 'a', 'GET', '/uncopied')) as Uncopied;
+    const expected = JSON.stringify({ count: 1, ids: [deferred], withoutOriginal: 1 });
+    await world.until(async () => JSON.stringify(await uncopied()) === expected, 'not named');
+    await world.until(() => copiesOf(world.cluster.at('b'), held).length === 1, 'not copied');
+    world.cluster.depart('a');
+    await world.until(async () => {
+      const { left, handedOver, waitsFor } = (await world.cluster.ask(
+        'a',
+        'a',
+        'GET',
+        '/drain',
+      )) as DrainState;
+      return left === 1 && handedOver === 1 && waitsFor.startsWith('1 message cannot be copied');
+    }, 'the drain does not say why it waits');
+    const { layout } = world.cluster.at('a');
+    assert.match(queuedBeforeInit(layout).join(), /deferred now \(1\) get no second copy/);
+    await world.until(() => listQueue(layout).deferred[0]?.held === false, 'it cannot leave');
+  });
+
+  it('stay on hold in a takeover when an operator has stopped them, but not when a drain has', async (t) => {
+    const world = await worldOf(t, 'a', 'b');
+    const [stopped, other] = [await world.accept('a', LATER), await world.accept('a', LATER)];
+    const queueId = queueIdOf(stopped, 0, [LATER]);
+    dropQueueCommand(world.cluster.at('a').layout, { command: 'hold', queueId, by: 'cli' }, Date.now());
+    const notes = join(world.cluster.at('b').layout.shadow, 'a', 'progress.jsonl');
+    await world.until(
+      () => existsSync(notes) && readFileSync(notes, 'utf8').includes(onHoldMarker([LATER])),
+      'not reported',
+    );
+    const isOnHold = (id: string): boolean | undefined =>
+      listQueue(world.ownerOf(id).layout).deferred.find(({ spoolId }) => spoolId === id)?.held;
+    for (const step of [() => world.fail('a'), () => world.drain('b')]) {
+      await step();
+      await world.until(() => [stopped, other].every((id) => isOnHold(id) !== undefined), 'not queued');
+      assert.deepEqual([stopped, other].map(isOnHold), [true, false]);
+    }
+  });
+});
+
+describe('what an operator has deleted', { concurrency: true }, () => {
+  it('loses its copy', async (t) => {
+    const world = await worldOf(t, 'a', 'b');
+    const id = await world.accept('a', HELD);
+    assert.ok(dropHeld(world.cluster.at('a').layout, holdIdOf(id, [HELD])));
+    await world.until(() => copiesOf(world.cluster.at('b'), id).length === 0, 'the copy is still there');
+  });
+
+  it('does not come back with the rest of the message in a drain', async (t) => {
+    const world = await worldOf(t, 'a', 'b');
+    const id = await world.accept('a', HELD, HELD_TOO);
+    assert.ok(dropHeld(world.cluster.at('a').layout, holdIdOf(id, [HELD])));
+    await world.drain('a');
+    assert.deepEqual(heldFor(world, id), [HELD_TOO]);
+  });
+
+  it('or bounced is known from the event log when the holder was not told', async (t) => {
+    const cluster = await FakeCluster.of(['a', 'b']);
+    t.after(() => cluster.remove());
+    const id = newSpoolId('a', 1, Date.now());
+    await cluster.at('a').accept(id, Buffer.from('sealed'));
+    const notice = queueIdOf(id, 2, [NOW, 'password']);
+    const acts = [
+      ['HeldMailDropped', holdIdOf(id, [HELD]), HELD],
+      ['HeldMailReturned', holdIdOf(id, [HELD_TOO]), HELD_TOO],
+      ['QueuedMailDeleted', queueIdOf(id, 0, [LATER]), LATER],
+      ['QueuedMailDeleted', notice, NOW],
+    ] as const;
+    for (const [type, part, address] of acts)
+      cluster.record(id, { type, part, sender: 's@b.example', recipients: [address], at: 1 });
+    await cluster.end('a');
+    const { layout } = cluster.at('b');
+    await until(
+      () => readDone(layout, id) !== null,
+      60_000,
+      () => 'not adopted',
+    );
+    const { recipients, bounced, left } = readDone(layout, id)!;
+    assert.deepEqual([[...recipients], [...bounced], left.has(notice)], [[HELD, LATER], [HELD_TOO], true]);
+  });
+});
+
+describe('a gateway that is restored from a backup', { concurrency: true }, () => {
+  it('loses no message that it accepted after the backup, and repeats no delivery of one', async (t) => {
+    const world = await worldOf(t, 'a', 'b');
+    const before = await world.accept('a', HELD, LATER);
+    const restore = await world.backUp('a');
+    const after = await world.accept('a', NOW, HELD, LATER);
+    const notes = join(world.cluster.at('b').layout.shadow, 'a', 'progress.jsonl');
+    await world.until(
+      () => existsSync(notes) && readFileSync(notes, 'utf8').includes(`["${NOW}"]`),
+      'not reported',
+    );
+    await restore();
+    assert.deepEqual([world.ownerOf(before).node, world.ownerOf(after).node], ['a', 'b']);
+    assert.deepEqual([heldFor(world, after), world.delivered], [[HELD], [`${after} ${NOW}`]]);
+    await world.accept('a', LATER);
+  });
+
+  it('loses none either when its epoch has moved on', async (t) => {
+    const world = await worldOf(t, 'a', 'b');
+    const restore = await world.backUp('a');
+    const id = await world.accept('a', HELD);
+    await world.fail('a');
+    await world.drain('b');
+    await restore();
+    assert.deepEqual(heldFor(world, id), [HELD]);
+  });
+});
+
+describe('a removed gateway', () => {
+  it('accepts and delivers nothing, and hands back what only it has when it joins again', async (t) => {
+    const world = await worldOf(t, 'a', 'b');
+    const copied = await world.accept('a', HELD, LATER);
+    await world.stop('b');
+    const alone = await world.accept('a', HELD, LATER);
+    await world.stop('a');
+    await world.cluster.takeOut('a');
+    await world.start('b');
+    await world.start('a');
+    const removed = world.cluster.at('a');
+    assert.equal(spoolPolicyFrom(removed.layout.spoolPolicy, assert.fail).current()?.accepting, false);
+    assert.deepEqual(await removed.verdicts(copied, alone), ['wait', 'wait']);
+    assert.equal(removed.shadow.counts().refusing, true);
+    const joined = await world.replace('a', 'same');
+    assert.deepEqual([world.ownerOf(copied).node, world.ownerOf(alone).node], ['b', joined]);
+  });
+});

@@ -1,0 +1,167 @@
+/**
+ * ML-KEM and ML-DSA in CMS (RFC 9936, 9882). Debian's OpenSSL knows neither: the numbers in RFC 9936 appendix C stand for
+ * another program.
+ */
+import assert from 'node:assert/strict';
+import { encapsulate, generateKeyPairSync, type KeyObject, verify } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { algorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
+import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
+import { encodeDer, implicit, integer, octetString, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { wholeOf } from '#node/formats/crypto/cms/content.ts';
+import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { readEncapsulation } from '#node/formats/crypto/cms/key-encapsulation.ts';
+import { type OpenReport, openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
+import { signDetached } from '#node/formats/crypto/cms/sign.ts';
+import { decapsulateWith, signWith } from '#node/pki/keys/process/private-operations.ts';
+import { contentOf, MAIL, read } from '../../../../../support/node/formats/crypto/cms/messages.ts';
+import {
+  DAY,
+  type Made,
+  make,
+  root,
+} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { placeOf, runningKeys } from '../../../../../support/node/pki/keys/running-keys.ts';
+
+const top = root();
+const KEMS = ['ml-kem-512', 'ml-kem-768', 'ml-kem-1024'] as const;
+const kemPerson = (type: (typeof KEMS)[number]): Made =>
+  make({
+    name: 'Alice',
+    issuer: top,
+    key: generateKeyPairSync(type as 'ml-kem-512').privateKey,
+    usage: ['keyEncipherment'],
+  });
+
+async function opened(cms: Uint8Array, { certificate, key }: Made): Promise<OpenReport & { text: string }> {
+  const pieces: Uint8Array[] = [];
+  const never = () => Promise.reject(new Error('not asked for'));
+  const port: UnwrapPort = {
+    unwrapRsa: never,
+    deriveSharedSecret: never,
+    decapsulate: async ({ ciphertext }) => decapsulateWith({ form: 'pkcs8', key }, ciphertext),
+  };
+  const report = await openEnvelope({
+    cms: () => [cms],
+    keys: [{ keyId: 'one', certificate }],
+    port,
+    onContent: (piece) => void pieces.push(Buffer.from(piece)),
+    weakCiphers: [],
+  });
+  return { ...report, text: Buffer.concat(pieces).toString() };
+}
+
+describe('a message to an ML-KEM key', () => {
+  for (const type of KEMS) {
+    it(`is opened with it: ${type}`, async () => {
+      const person = kemPerson(type);
+      for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const) {
+        const recipients = [{ certificate: person.certificate, transport: 'rsa-pkcs1', namedBy } as const];
+        const cms = wholeOf(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+        const report = await opened(cms, person);
+        assert.equal(report.text, MAIL.toString());
+        assert.deepEqual(report.algorithms, ['AES-256-GCM', `${type.toUpperCase()}, AES-256 key wrap`]);
+        assert.deepEqual(report.weak, []);
+      }
+    });
+  }
+
+  it('fails alike whatever is wrong with the key that is inside', async () => {
+    const person = kemPerson('ml-kem-768');
+    const recipients = [
+      { certificate: person.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' } as const,
+    ];
+    const cms = wholeOf(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+    const whole = await opened(cms, person);
+    const at = cms.length - MAIL.length - 400; // Within the ciphertext of the KEM.
+    for (const place of [at, cms.length - MAIL.length - 70]) {
+      const altered = Uint8Array.from(cms);
+      altered[place] = (altered[place] as number) ^ 1;
+      const report = await opened(altered, person);
+      assert.deepEqual(report, { ...whole, outcome: 'failed', text: '' });
+    }
+    const another = { ...kemPerson('ml-kem-768'), certificate: person.certificate };
+    assert.deepEqual(await opened(cms, another), { ...whole, outcome: 'failed', text: '' });
+  });
+
+  it('has its content key under the numbers of RFC 9936 appendix C', () => {
+    const hex = (text: string): Buffer => Buffer.from(text, 'hex');
+    const info = sequence(
+      integer(0),
+      implicit(0, octetString(hex('599788C37AED400EE405D1B2A3366AB17D824A51'))),
+      algorithm(OID.mlKem512, 'absent'),
+      octetString(new Uint8Array(768)),
+      algorithm(OID.hkdfSha256, 'absent'),
+      integer(16),
+      algorithm(OID.aes128Wrap, 'absent'),
+      octetString(hex('C050E4392F9C14DD0AC2220203F317D701F94F9DD92778F5')),
+    );
+    const { unwrap } = readEncapsulation(readBer(encodeDer(info)).children());
+    const contentKey = unwrap?.(hex('7DF12D412AE299A24FDE6D7C3BB8E3194C80AD3C733DCF2775E09FE8BEDB86D8'));
+    assert.deepEqual(contentKey, hex('C5153005588269A0A59F3C01943FDD56'));
+  });
+});
+
+describe('the keys process', () => {
+  it('opens and signs with imported keys of both kinds', async () => {
+    const { keys, stop } = await runningKeys();
+    try {
+      const pair = (type: string) => generateKeyPairSync(type as 'ml-kem-768');
+      const imported = async (key: KeyObject, keyId: string): Promise<void> => {
+        const pkcs8 = key.export({ format: 'der', type: 'pkcs8' });
+        await keys.importPrivateKey({ pkcs8, subject: 'person/alice@example.org', place: placeOf(keyId) });
+      };
+      const kem = pair('ml-kem-768');
+      await imported(kem.privateKey, 'kem');
+      const { sharedKey, ciphertext } = encapsulate(kem.publicKey);
+      assert.deepEqual(Buffer.from(await keys.decapsulate({ keyId: 'kem', ciphertext })), sharedKey);
+      await assert.rejects(keys.decapsulate({ keyId: 'kem', ciphertext: ciphertext.subarray(1) }), {
+        code: 'malformed',
+      });
+      const dsa = pair('ml-dsa-65');
+      await imported(dsa.privateKey, 'dsa');
+      const signature = await keys.sign({ keyId: 'dsa', scheme: { scheme: 'ml-dsa', set: 65 }, tbs: MAIL });
+      assert.equal(verify(null, MAIL, dsa.publicKey, signature), true);
+      const other = keys.sign({ keyId: 'dsa', scheme: { scheme: 'ml-dsa', set: 44 }, tbs: MAIL });
+      await assert.rejects(other, { code: 'wrong-key-type' });
+    } finally {
+      await stop();
+    }
+  });
+});
+
+describe('a signature by an ML-DSA key', () => {
+  for (const set of [44, 65, 87] as const) {
+    it(`is right, and no longer so when a bit changes: ML-DSA-${set}`, async () => {
+      const scheme = { scheme: 'ml-dsa', set } as const;
+      const pair = () => generateKeyPairSync(`ml-dsa-${set}` as 'ml-dsa-44').privateKey;
+      const authority = root({ key: pair(), scheme });
+      const signer = make({
+        name: 'Alice',
+        issuer: authority,
+        key: pair(),
+        scheme,
+        usage: ['digitalSignature'],
+      });
+      assert.equal(signer.certificate.isSignedBy(authority.certificate), true);
+      assert.equal(signer.certificate.signatureAlgorithm.name, `ML-DSA-${set}`);
+      const cms = await signDetached([MAIL], {
+        certificate: signer.certificate,
+        scheme,
+        sign: (chosen, tbs) => signWith({ form: 'pkcs8', key: signer.key }, chosen, tbs),
+        signingTimeMs: Date.now() - DAY,
+        otherCertificates: [],
+        encryptionCertificate: null,
+      });
+      const report = read(cms, MAIL);
+      assert.equal(report.problem, null);
+      assert.deepEqual(report.signers[0]?.algorithms, ['SHA-512', `ML-DSA-${set}`]);
+      const altered = Uint8Array.from(cms);
+      altered[cms.length - 100] = (altered[cms.length - 100] as number) ^ 1;
+      assert.equal(read(altered, MAIL).problem, 'bytes-altered');
+      assert.equal(read(cms, Buffer.from('other text')).problem, 'bytes-altered');
+    });
+  }
+});

@@ -1,0 +1,82 @@
+/** Certifications of ours, as GnuPG checks them. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { certifiedKey, type Word } from '#node/formats/crypto/openpgp/certify-key.ts';
+import { keyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
+import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
+import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { type OurKey, OurSide } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
+
+let ours: OurSide;
+let gpg: Gnupg;
+let company: OurKey;
+before(async () => {
+  ours = await OurSide.start();
+  gpg = new Gnupg('gpg');
+  company = await ours.make('curve25519', 'keys@example.org');
+  gpg.mustRun(['--import'], company.publicKey);
+});
+after(async () => {
+  gpg.close();
+  await ours.gateway.stop();
+});
+
+const certified = (publicKey: Uint8Array, word: Word): Promise<Uint8Array> =>
+  certifiedKey(publicKey, ours.signer(company), word, Date.now());
+
+/** Lines of `--check-sigs` about signatures of others on user ids: the kind, whether it is right, the class. */
+function seen(publicKey: Uint8Array, address: string, options: readonly string[] = []): string[] {
+  gpg.run(['--delete-keys', address]);
+  gpg.mustRun([...options, '--import'], publicKey);
+  const lines = gpg.mustRun(['--with-colons', '--check-sigs', address]).toString().split('\n');
+  return lines
+    .map((line) => line.split(':'))
+    .filter(
+      ([kind, , , , issuer]) =>
+        /^(sig|rev)$/.test(kind!) && company.fingerprint.endsWith(issuer!.toLowerCase()),
+    )
+    .map(([kind, right, , , , , , , , , type]) => `${kind} ${right} ${type}`);
+}
+
+describe('a key that one of ours certifies', () => {
+  for (const algorithm of ['curve25519', 'rsa3072'] as const)
+    it(`is certified for GnuPG: ${algorithm}`, async () => {
+      const alice = await ours.make(algorithm);
+      assert.deepEqual(seen(await certified(alice.publicKey, 'public'), 'alice@example.org'), ['sig ! 10x']);
+    });
+
+  it('keeps a local word to itself, and takes any word back', async () => {
+    const { publicKey } = await ours.make('curve25519', 'bob@example.org');
+    const local = await certified(publicKey, 'local');
+    const keepLocal = ['--import-options', 'import-local-sigs'];
+    assert.deepEqual(seen(local, 'bob@example.org'), []);
+    assert.deepEqual(seen(local, 'bob@example.org', keepLocal), ['sig ! 10l']);
+    const open = await certified(local, 'public');
+    assert.deepEqual(seen(open, 'bob@example.org', keepLocal), ['sig ! 10x']);
+    assert.deepEqual(seen(await certified(open, 'withdrawn'), 'bob@example.org'), ['rev ! 30x']);
+  });
+
+  it('is certified for the user ids that are its own and valid', async () => {
+    gpg.makeKey('carol@example.org', ['Key-Type: EDDSA', 'Key-Curve: ed25519']);
+    gpg.mustRun(['--quick-add-uid', 'carol@example.org', 'Carol <old@example.org>']);
+    gpg.mustRun(['--quick-revoke-uid', 'carol@example.org', 'Carol <old@example.org>']);
+    const key = gpg.mustRun(['--export', 'carol@example.org']);
+    const foreign = [packet(TAG.userId, Buffer.from('Eve <eve@example.org>'))];
+    const whole = await certified(Buffer.concat([key, ...foreign]), 'public');
+    const signed = keyParts(whole).map(({ tag, signatures }) => [tag, signatures.length]);
+    const before = keyParts(key).map(({ signatures }) => signatures.length);
+    assert.deepEqual(signed, [
+      [TAG.publicKey, before[0]],
+      [TAG.userId, before[1]! + 1],
+      [TAG.userId, before[2]],
+      [TAG.userId, 0],
+    ]);
+  });
+
+  it('is not certified by a key that has ended', async () => {
+    const { publicKey } = await ours.make('curve25519');
+    const nextWeek = Date.now() + 7 * 86_400_000;
+    const late = certifiedKey(publicKey, ours.signer(company), 'public', nextWeek);
+    await assert.rejects(late, { code: 'signing-key-unusable' });
+  });
+});

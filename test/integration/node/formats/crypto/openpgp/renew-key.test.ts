@@ -1,0 +1,55 @@
+/** Keys of ours that last longer or are revoked, as GnuPG reads them. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { prolongedKey, revokedKey } from '#node/formats/crypto/openpgp/renew-key.ts';
+import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { OurSide } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
+
+const DAY_MS = 86_400_000;
+let ours: OurSide;
+let gpg: Gnupg;
+before(async () => {
+  ours = await OurSide.start();
+  gpg = new Gnupg('gpg');
+});
+after(async () => {
+  gpg.close();
+  await ours.gateway.stop();
+});
+
+/** Validity and end of the primary key and its subkeys. */
+const seen = (address: string): (string | undefined)[][] =>
+  gpg
+    .mustRun(['--with-colons', '--list-keys', address])
+    .toString()
+    .split('\n')
+    .map((line) => line.split(':'))
+    .filter(([kind]) => kind === 'pub' || kind === 'sub')
+    .map(([, validity, , , , , ends]) => [validity === 'r' || validity === 'e' ? validity : 'good', ends]);
+
+describe('a key of ours', () => {
+  for (const algorithm of ['curve25519', 'rsa3072'] as const)
+    it(`lasts longer, with all its parts, for who has the old copy: ${algorithm}`, async () => {
+      const address = `${algorithm}@example.org`;
+      const key = await ours.make(algorithm, address);
+      const end = Math.floor(Date.now() / 1000) * 1000 + 500 * DAY_MS;
+      gpg.mustRun(['--import'], key.publicKey);
+      const longer = await prolongedKey(ours.signer(key), end, Date.now() + DAY_MS / 2);
+      const later = ['--faked-system-time', `${Math.floor(Date.now() / 1000) + 86_400}`];
+      gpg.mustRun([...later, '--import'], longer);
+      assert.deepEqual(seen(address), [
+        ['good', `${end / 1000}`],
+        ['good', `${end / 1000}`],
+      ]);
+      assert.ok(gpg.mustRun([...later, '--encrypt', '--recipient', address], 'x').length > 0);
+    });
+
+  it('says itself that it is revoked, and why', async () => {
+    const key = await ours.make('curve25519', 'gone@example.org');
+    gpg.mustRun(['--import'], key.publicKey);
+    gpg.mustRun(['--import'], await revokedKey(ours.signer(key), 'superseded', Date.now()));
+    assert.equal(seen('gone@example.org')[0]?.[0], 'r');
+    const why = gpg.mustRun(['--with-colons', '--list-sigs', 'gone@example.org']).toString();
+    assert.match(why, /^rev:.*:20x,01/m);
+  });
+});

@@ -1,0 +1,49 @@
+/** Time stamps of any time, by any certificate: what no real authority gives. */
+import { createHash, randomBytes } from 'node:crypto';
+import { algorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
+import {
+  encodeDer,
+  generalizedTime,
+  integer,
+  octetString,
+  oid,
+  sequence,
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { wholeOf } from '#node/formats/crypto/cms/content.ts';
+import { signOpaque } from '#node/formats/crypto/cms/sign.ts';
+import { contentOf } from '../../../../../support/node/formats/crypto/cms/messages.ts';
+import {
+  extension,
+  type Made,
+  make,
+  type Shape,
+  softwareSigner,
+} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+
+/** A certificate that makes time stamps. */
+export const clockOf = (issuer: Made, shape: Shape = {}): Made => {
+  const usage = extension(OID.extendedKeyUsage, sequence(oid(OID.timeStamping)), true);
+  return make({ name: 'Clock', issuer, usage: ['digitalSignature'], more: [usage], ...shape });
+};
+
+export async function madeStamp(clock: Made, over: Uint8Array, atMs: number): Promise<Uint8Array> {
+  const imprint = createHash('sha256').update(over).digest();
+  const info = sequence(
+    integer(1),
+    oid('1.2.3.4.1'),
+    sequence(algorithm(OID.sha256, 'null'), octetString(imprint)),
+    integer(randomBytes(8)),
+    generalizedTime(atMs),
+  );
+  const signed = await signOpaque(contentOf(encodeDer(info)), {
+    certificate: clock.certificate,
+    scheme: { scheme: 'ecdsa', hash: 'sha256' },
+    sign: softwareSigner(clock.key),
+    signingTimeMs: atMs,
+    otherCertificates: [],
+    encryptionCertificate: null,
+    contentType: OID.tstInfo,
+  });
+  return wholeOf(signed);
+}

@@ -1,0 +1,111 @@
+/** Time stamps (RFC 3161), made and checked by `openssl ts`. */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { after, describe, it } from 'node:test';
+import { signDetached } from '#node/formats/crypto/cms/sign.ts';
+import { readTimeStampAnswer, writeTimeStampQuery } from '#node/formats/crypto/time-stamp/query.ts';
+import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
+import { MAIL, read, request } from '../../../../../support/node/formats/crypto/cms/messages.ts';
+import { People } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import {
+  CLOCK_POLICY,
+  opensslClock,
+} from '../../../../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
+
+const clock = opensslClock();
+after(() => clock.remove());
+const people = new People();
+
+const queryFor = (over: Uint8Array, policy: string | null = null, nonce = 0xfedcba9876543210n): Buffer =>
+  writeTimeStampQuery({ imprint: createHash('sha256').update(over).digest(), nonce, policy });
+
+function stampOver(over: Uint8Array, policy?: string): Uint8Array {
+  const answer = readTimeStampAnswer(clock.answer(queryFor(over, policy)));
+  if (answer.kind === 'refused') throw new Error(answer.why);
+  return answer.token;
+}
+
+describe('a time stamp', () => {
+  const text = Buffer.from('what was there');
+  it('is asked for, and read, as openssl does both', () => {
+    const stamp = readTimeStamp(stampOver(text), text);
+    assert.ok(stamp);
+    assert.ok(Math.abs(stamp.atMs - Date.now()) < 60_000);
+    assert.equal(stamp.policy, CLOCK_POLICY);
+    assert.equal(stamp.nonce, 0xfedcba9876543210n);
+    assert.equal(stamp.certificate.subject.relative.at(-1)?.[0]?.value, 'Clock');
+    assert.equal(stamp.certificates.length, 2);
+    assert.equal(readTimeStamp(stampOver(text, '1.2.3.4.5'), text)?.policy, '1.2.3.4.5');
+  });
+
+  it('is refused in words', () => {
+    const refusal = (query: Uint8Array) => readTimeStampAnswer(clock.answer(query));
+    assert.deepEqual(refusal(queryFor(text, '1.9.9')), {
+      kind: 'refused',
+      why: 'it does not stamp by the policy that is asked for; it says: Requested policy is not supported.',
+    });
+    assert.equal(refusal(Buffer.from('nonsense')).kind, 'refused');
+    const page = readTimeStampAnswer(Buffer.from('<html>Please sign in</html>'));
+    assert.deepEqual(page, {
+      kind: 'refused',
+      why: 'what it sent is no answer to a request for a time stamp',
+    });
+  });
+
+  it('is over these octets and no others, and whole', () => {
+    const token = stampOver(text);
+    assert.equal(readTimeStamp(token, Buffer.from('something else')), null);
+    for (let at = 0; at < token.length; at += 7) {
+      const altered = Uint8Array.from(token);
+      altered[at] = (altered[at] as number) ^ 1;
+      const stamp = readTimeStamp(altered, text);
+      if (stamp === null) continue;
+      // What came along beside it (the root) is not signed by it.
+      assert.equal(stamp.atMs, readTimeStamp(token, text)?.atMs);
+      assert.equal(stamp.certificate.sha256, readTimeStamp(token, text)?.certificate.sha256);
+    }
+    assert.equal(readTimeStamp(token.subarray(0, -1), text), null);
+    assert.equal(readTimeStamp(new Uint8Array(0), text), null);
+  });
+});
+
+describe('a signature with a time stamp', () => {
+  it('carries it over its value, as openssl checks', async () => {
+    let value: Uint8Array = new Uint8Array(0);
+    const cms = await signDetached([MAIL], {
+      ...request(people.person('rsa-2048'), { scheme: 'rsa-pkcs1', hash: 'sha256' }),
+      stamp: async (signature) => {
+        value = signature;
+        return stampOver(signature);
+      },
+    });
+    const report = read(cms, MAIL);
+    assert.equal(report.problem, null);
+    const [signer] = report.signers;
+    assert.deepEqual(Buffer.from(signer?.signature ?? []), Buffer.from(value));
+    assert.equal(signer?.timeStamps.length, 1);
+    const token = signer?.timeStamps[0] ?? new Uint8Array(0);
+    assert.ok(readTimeStamp(token, value));
+
+    writeFileSync(`${clock.folder}/token`, token);
+    writeFileSync(`${clock.folder}/value`, value);
+    const check = ['ts', '-verify', '-data', 'value', '-in', 'token', '-token_in', '-CAfile', 'root.pem'];
+    assert.match(clock.run(check).toString(), /OK/);
+    writeFileSync(people.path('p7s'), cms);
+    writeFileSync(people.path('mail'), MAIL);
+    people.openssl('cms -verify -binary -inform DER -in p7s -content mail -CAfile ca.pem -out out');
+    const printed = people.openssl('cms -cmsout -inform DER -in p7s -print -noout').toString();
+    assert.match(printed, /unsignedAttrs:\s+object: id-smime-aa-timeStampToken/);
+  });
+
+  it('is as good as one without when unsigned attributes cannot be read', async () => {
+    const cms = await signDetached([MAIL], {
+      ...request(people.person('rsa-2048'), { scheme: 'rsa-pkcs1', hash: 'sha256' }),
+      stamp: async () => Buffer.from('0400', 'hex'),
+    });
+    const report = read(cms, MAIL);
+    assert.equal(report.problem, null);
+    assert.deepEqual(report.signers[0]?.timeStamps, []);
+  });
+});

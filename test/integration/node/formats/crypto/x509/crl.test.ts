@@ -1,0 +1,252 @@
+/** CRLs: ours read by OpenSSL, OpenSSL's read by us, and what they say about a certificate. */
+import assert from 'node:assert/strict';
+import { randomBytes, sign } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import type { RevokedSerial } from '#domain/pki/certificates/authority.ts';
+import {
+  bitString,
+  boolean,
+  type DerNode,
+  encodeDer,
+  explicit,
+  implicit,
+  integer,
+  sequence,
+  time,
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { type Crl, readCrl } from '#node/formats/crypto/x509/crl.ts';
+import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
+import { listVerdict, type SignedList, signedList } from '#node/formats/crypto/x509/list-verdict.ts';
+import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
+import {
+  LARGE_LIST_ENTRIES,
+  manyLines,
+  serialsIn,
+} from '../../../../../support/node/formats/crypto/x509/large-crl.ts';
+import {
+  DAY,
+  extension,
+  inFolder,
+  NOW,
+  openssl,
+  opensslVerdict,
+  pem,
+  person,
+  root,
+  softwareSigner,
+} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+
+const ca = root();
+const alice = person(ca);
+const bob = person(ca, { name: 'Bob', mail: ['bob@example.org'] });
+const line = (serial: string, change: Partial<RevokedSerial> = {}): RevokedSerial => ({
+  serial,
+  reason: 'unspecified',
+  revokedAt: NOW - DAY,
+  notAfter: NOW + DAY,
+  ...change,
+});
+const issue = (lines: readonly RevokedSerial[], thisUpdateMs = NOW, number = 1) =>
+  issueCrl(
+    { issuer: ca.certificate, lines, number, thisUpdateMs, nextUpdateMs: thisUpdateMs + 7 * DAY },
+    softwareSigner(ca.key),
+  );
+const listsOf = (...ders: readonly Uint8Array[]): SignedList[] =>
+  ders.map((der) => signedList(readCrl(der), ca.certificate) ?? assert.fail('not signed by the CA'));
+const ask = (lists: readonly SignedList[], who = alice, atMs = NOW) =>
+  listVerdict(lists, who.certificate, atMs).kind;
+
+const entryOf = (crl: Crl, serial: string, issuer = ca.certificate) =>
+  crl.find({ serialOctets: Buffer.from(serial, 'hex'), issuer: issuer.subject });
+
+describe('a CRL of ours', () => {
+  it('is what OpenSSL judges by', async () => {
+    const crl = await issue([line(alice.certificate.serial, { reason: 'keyCompromise' })]);
+    const roots = [ca.certificate];
+    const verdict = (leaf: typeof alice) => opensslVerdict({ leaf: leaf.certificate, roots, crl });
+    assert.match(verdict(alice), /certificate revoked/);
+    assert.equal(verdict(bob), 'OK');
+  });
+  it('has version 2, a number, the key identifier, and a reason for each line', async () => {
+    const crl = await issue([line('4a0b0c', { reason: 'superseded' }), line('00ff')], NOW, 300);
+    const shown = inFolder((folder) => {
+      const file = join(folder, 'crl.pem');
+      writeFileSync(file, pem(crl, 'X509 CRL'));
+      writeFileSync(join(folder, 'ca.pem'), pem(ca.certificate.der));
+      return openssl('crl', '-in', file, '-noout', '-text', '-CAfile', join(folder, 'ca.pem'));
+    });
+    assert.match(shown, /Version 2/);
+    assert.match(shown, /CRL Number:\s+300/);
+    assert.match(shown, /Authority Key Identifier/);
+    assert.match(shown, /Serial Number: 4A0B0C\s+Revocation Date: Jan 14 00:00:00 2030 GMT[^S]+Superseded/);
+    assert.match(shown, /Serial Number: FF\s/);
+  });
+  it('reads back', async () => {
+    const crl = readCrl(
+      await issue([line('4a0b0c', { reason: 'affiliationChanged' }), line('ff')], NOW, 255),
+    );
+    assert.equal(crl.entryCount, 2);
+    assert.equal(crl.number, 255n);
+    assert.equal(crl.thisUpdateMs, NOW);
+    assert.equal(crl.nextUpdateMs, NOW + 7 * DAY);
+    assert.deepEqual(entryOf(crl, '4a0b0c'), {
+      kind: 'revoked',
+      atMs: NOW - DAY,
+      reason: 'affiliationChanged',
+    });
+    const unspecified = { kind: 'revoked', atMs: NOW - DAY, reason: 'unspecified' };
+    assert.deepEqual(entryOf(crl, '00ff'), unspecified);
+    assert.equal(entryOf(crl, '01'), null);
+    assert.equal(readCrl(await issue([])).entryCount, 0);
+  });
+  it('with 20,000 lines is read and indexed', async () => {
+    const lines = Array.from({ length: 20_000 }, (_, i) => {
+      const serial = Buffer.concat([Buffer.from([0x40]), randomBytes(15)]).toString('hex');
+      return line(serial, i % 2 ? { reason: 'superseded' } : {});
+    });
+    const der = await issue(lines);
+    const crl = readCrl(der);
+    assert.equal(crl.entryCount, 20_000);
+    assert.ok(entryOf(crl, lines[19_999]!.serial));
+  });
+});
+
+describe('a list of twenty megabytes', () => {
+  it('is read and verified, and every entry is found', () => {
+    const lines = manyLines(NOW - DAY);
+    const der = bareCrl([extension(OID.crlNumber, integer(1))], lines);
+    assert.ok(der.length > 20_000_000, String(der.length));
+    const crl = readCrl(der);
+    assert.equal(crl.isSignedBy(ca.certificate), true);
+    assert.equal(crl.entryCount, LARGE_LIST_ENTRIES);
+    for (const serialOctets of serialsIn(lines, 97)) {
+      assert.ok(crl.find({ serialOctets, issuer: ca.certificate.subject }));
+    }
+    assert.equal(entryOf(crl, '01'), null);
+  });
+});
+
+describe("another authority's CRL", () => {
+  it('made by OpenSSL is read and verified', () => {
+    inFolder((folder) => {
+      const path = (name: string): string => join(folder, name);
+      writeFileSync(path('index.txt'), '');
+      writeFileSync(path('number'), '0a\n');
+      writeFileSync(path('ca.cnf'), caConfiguration(folder));
+      const subject = '/O=Other/CN=Other CA';
+      openssl(
+        'req',
+        '-x509',
+        '-newkey',
+        'rsa:2048',
+        '-nodes',
+        '-keyout',
+        path('ca.key'),
+        '-out',
+        path('ca.pem'),
+        '-subj',
+        subject,
+        '-days',
+        '30',
+      );
+      openssl(
+        'req',
+        '-x509',
+        '-newkey',
+        'rsa:2048',
+        '-nodes',
+        '-keyout',
+        path('a.key'),
+        '-out',
+        path('a.pem'),
+        '-subj',
+        '/CN=A',
+        '-set_serial',
+        '0x1234',
+      );
+      openssl('ca', '-config', path('ca.cnf'), '-revoke', path('a.pem'), '-crl_reason', 'keyCompromise');
+      openssl('ca', '-config', path('ca.cnf'), '-gencrl', '-out', path('crl.pem'));
+      openssl('crl', '-in', path('crl.pem'), '-outform', 'DER', '-out', path('crl.der'));
+      openssl('x509', '-in', path('ca.pem'), '-outform', 'DER', '-out', path('ca.der'));
+      const crl = readCrl(readFileSync(path('crl.der')));
+      const issuer = readCertificate(readFileSync(path('ca.der')));
+      assert.equal(crl.isSignedBy(issuer), true);
+      assert.equal(crl.isSignedBy(ca.certificate), false);
+      const entry = entryOf(crl, '1234', issuer);
+      assert.equal(entry?.kind === 'revoked' && entry.reason, 'keyCompromise');
+      assert.equal(crl.number, 10n);
+    });
+  });
+});
+
+const caConfiguration = (folder: string): string => `[ca]
+default_ca = d
+[d]
+database = ${folder}/index.txt
+crlnumber = ${folder}/number
+certificate = ${folder}/ca.pem
+private_key = ${folder}/ca.key
+default_md = sha256
+default_crl_days = 7
+crl_extensions = e
+[e]
+authorityKeyIdentifier = keyid
+`;
+
+describe('what CRLs say about a certificate', () => {
+  it('good, revoked, or unknown without a list', async () => {
+    assert.equal(ask([]), 'unknown');
+    const lists = listsOf(await issue([line(alice.certificate.serial)]));
+    assert.equal(ask(lists, alice), 'revoked');
+    assert.equal(ask(lists, bob), 'good');
+  });
+  it('an outdated list leaves it unknown, but what it revoked stays revoked', async () => {
+    const lists = listsOf(await issue([line(alice.certificate.serial)]));
+    assert.equal(ask(lists, bob, NOW + 8 * DAY), 'unknown');
+    assert.equal(ask(lists, alice, NOW + 8 * DAY), 'revoked');
+    assert.equal(ask(lists, bob, NOW - DAY), 'unknown');
+  });
+  it('the later list counts, in whatever order they come', async () => {
+    const before = await issue([line(alice.certificate.serial)], NOW - DAY, 1);
+    const after = await issue([], NOW, 2);
+    assert.equal(ask(listsOf(before, after)), 'good');
+    assert.equal(ask(listsOf(after, before)), 'good');
+  });
+  it('a list of another key, or by a CA that must not sign lists, is not taken', async () => {
+    const list = readCrl(await issue([]));
+    assert.equal(signedList(list, root().certificate), null);
+    assert.equal(signedList(list, root({ key: ca.key, usage: ['keyCertSign'] }).certificate), null);
+  });
+  it('a list with a limited scope says nothing beyond it', () => {
+    const scope = (...fields: DerNode[]) =>
+      extension(OID.issuingDistributionPoint, sequence(...fields), true);
+    const verdict = (...extensions: ReturnType<typeof extension>[]) => ask(listsOf(bareCrl(extensions)));
+    assert.equal(verdict(scope(implicit(1, boolean(true)))), 'good'); // users
+    assert.equal(verdict(scope(implicit(2, boolean(true)))), 'unknown'); // authorities
+    assert.equal(verdict(scope(implicit(3, bitString(Buffer.from([0x40]), 6)))), 'unknown'); // some reasons
+    assert.equal(verdict(scope(implicit(4, boolean(true)))), 'good'); // other issuers', too
+    assert.equal(verdict(extension(OID.deltaCrlIndicator, integer(1), true)), 'unknown');
+    assert.equal(verdict(extension('1.3.6.1.4.1.99999.1', integer(1), true)), 'unknown');
+  });
+});
+
+/** Signed by `ca`, with the extensions given and no lines. */
+function bareCrl(extensions: readonly ReturnType<typeof extension>[], lines?: Uint8Array): Uint8Array {
+  const algorithm = writeSignatureAlgorithm({ scheme: 'ecdsa', hash: 'sha256' });
+  const tbs = encodeDer(
+    sequence(
+      integer(1),
+      algorithm,
+      ca.certificate.subject.der,
+      time(NOW - DAY),
+      time(NOW + DAY),
+      ...(lines ? [sequence(lines)] : []),
+      explicit(0, sequence(...extensions)),
+    ),
+  );
+  return encodeDer(sequence(tbs, algorithm, bitString(sign('sha256', tbs, ca.key))));
+}

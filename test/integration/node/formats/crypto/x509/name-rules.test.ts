@@ -1,0 +1,146 @@
+/**
+ * What a CA may name whom it certifies (RFC 5280 §4.2.1.10, RFC 9598 §6), form by form: permitted, excluded, and what
+ * cannot be compared. `openssl verify` judges each, too; `gpgsm` refuses every CA whose names are constrained.
+ */
+import { describe } from 'node:test';
+import {
+  type DerNode,
+  explicit,
+  ia5String,
+  implicit,
+  octetString,
+  sequence,
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { writeName } from '#node/formats/crypto/x509/distinguished-name.ts';
+import {
+  authority,
+  constraints,
+  extension,
+  make,
+  person,
+  rfc822,
+  root,
+  type Shape,
+  smtpUtf8,
+} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { type Chain, judgeEach, type Row } from './judged-chains.ts';
+
+const dns = (name: string): DerNode => implicit(2, ia5String(name));
+const uri = (text: string): DerNode => implicit(6, ia5String(text));
+const ip = (...octets: number[]): DerNode => implicit(7, octetString(Buffer.from(octets)));
+const directory = (name: string): DerNode => explicit(4, writeName([{ oid: OID.commonName, value: name }]));
+
+const top = root();
+
+/** Below a CA that may issue for these names and not for those. */
+function named(
+  permitted: readonly DerNode[],
+  excluded: readonly DerNode[],
+  names: readonly DerNode[],
+  shape: Shape = {},
+): Chain {
+  const ca = authority(top, 'Constrained', { more: [constraints(permitted, excluded)] });
+  const more = names.length > 0 ? [extension(OID.subjectAltName, sequence(...names))] : [];
+  return { leaf: make({ name: 'Alice', issuer: ca, more, ...shape }), others: [ca], anchor: top };
+}
+const permits = (base: DerNode, ...names: DerNode[]): Chain => named([base], [], names);
+const excludes = (base: DerNode, ...names: DerNode[]): Chain => named([], [base], names);
+const withMinimum = (minimum: number): Chain => {
+  const ca = authority(top, 'Constrained', { more: [constraints([rfc822('example.org')], [], minimum)] });
+  return { leaf: person(ca), others: [ca], anchor: top };
+};
+const NO = 'name-constraints';
+
+const MAIL: readonly Row[] = [
+  ['a host permits its mailboxes', 'ok', permits(rfc822('example.org'), rfc822('a@Example.ORG'))],
+  ['a host, not those below it', NO, permits(rfc822('example.org'), rfc822('a@sub.example.org'))],
+  ['a domain permits what is below it', 'ok', permits(rfc822('.example.org'), rfc822('a@sub.example.org'))],
+  ['a domain, not its own mailboxes', NO, permits(rfc822('.example.org'), rfc822('a@example.org'))],
+  ['a domain, not one that ends alike', NO, permits(rfc822('.example.org'), rfc822('a@badexample.org'))],
+  ['a mailbox permits itself', 'ok', permits(rfc822('a@example.org'), rfc822('a@example.org'))],
+  ['a mailbox, not another', NO, permits(rfc822('a@example.org'), rfc822('b@example.org'))],
+  [
+    'each name must be permitted',
+    NO,
+    permits(rfc822('example.org'), rfc822('a@example.org'), rfc822('b@x.example')),
+  ],
+  ['excluded is a host', NO, excludes(rfc822('example.org'), rfc822('a@example.org'))],
+  ['excluded is another host', 'ok', excludes(rfc822('example.net'), rfc822('a@example.org'))],
+  ['excluded is a mailbox', NO, excludes(rfc822('a@example.org'), rfc822('a@example.org'))],
+  [
+    'excluded is a mailbox, written in another case',
+    NO,
+    excludes(rfc822('ceo@example.org'), rfc822('CEO@example.org')),
+    { openssl: 'two names to RFC 5280 §7.5; here mail of both is one person’s, so that it would get around' },
+  ],
+  [
+    'permitted and excluded',
+    NO,
+    named([rfc822('example.org')], [rfc822('a@example.org')], [rfc822('a@example.org')]),
+  ],
+  [
+    'the address in the subject, where no other is',
+    NO,
+    named([rfc822('example.org')], [], [], { email: 'a@x.example' }),
+  ],
+  [
+    'the address in the subject is permitted',
+    'ok',
+    named([rfc822('example.org')], [], [], { email: 'a@example.org' }),
+  ],
+  [
+    'the address in the subject binds nothing beside another',
+    'ok',
+    named([rfc822('example.org')], [], [rfc822('a@example.org')], { email: 'a@x.example' }),
+    { openssl: 'asks for it always; RFC 5280 only where it stands for the missing name' },
+  ],
+  [
+    'an international address is permitted by its host',
+    'ok',
+    permits(rfc822('example.org'), smtpUtf8('ü@example.org')),
+  ],
+  ['an international address of another host', NO, permits(rfc822('example.org'), smtpUtf8('ü@example.net'))],
+  [
+    'an international host in its two forms',
+    NO,
+    excludes(rfc822('xn--exmple-cua.org'), smtpUtf8('ü@exämple.org')),
+  ],
+];
+
+const OTHERS: readonly Row[] = [
+  ['directory names: below the one permitted', 'ok', permits(directory('ALICE'))],
+  ['directory names: another', NO, permits(directory('Mallory'))],
+  ['directory names: excluded', NO, excludes(directory('Alice'))],
+  [
+    'DNS: the name and what is below it',
+    'ok',
+    permits(dns('example.org'), dns('example.org'), dns('www.example.org')),
+  ],
+  ['DNS: not one that ends alike', NO, permits(dns('example.org'), dns('badexample.org'))],
+  ['DNS: excluded', NO, excludes(dns('example.org'), dns('www.example.org'))],
+  ['URI: its host', 'ok', permits(uri('example.org'), uri('https://example.org/x'))],
+  ['URI: a host below it', NO, permits(uri('example.org'), uri('https://www.example.org/x'))],
+  ['URI: below a domain', 'ok', permits(uri('.example.org'), uri('https://www.example.org/x'))],
+  ['URI: excluded', NO, excludes(uri('example.org'), uri('https://example.org:443/x'))],
+  [
+    'URI: an address instead of a host cannot be compared',
+    NO,
+    excludes(uri('example.org'), uri('https://10.1.2.3/')),
+    { openssl: 'compares it as a name; RFC 5280 §4.2.1.10 has it refused' },
+  ],
+  ['URI: one without a host, neither', NO, excludes(uri('example.org'), uri('urn:example:x'))],
+  ['IP: within the range', 'ok', permits(ip(10, 0, 0, 0, 255, 0, 0, 0), ip(10, 1, 2, 3))],
+  ['IP: outside', NO, permits(ip(10, 0, 0, 0, 255, 0, 0, 0), ip(11, 1, 2, 3))],
+  ['a minimum of 0, written down', 'ok', withMinimum(0)],
+  ['another minimum', NO, withMinimum(1)],
+  ['a form that is not constrained', 'ok', permits(dns('example.org'), rfc822('a@x.example'))],
+  [
+    'a form that is not known here',
+    NO,
+    excludes(implicit(8, octetString(Buffer.from([42]))), implicit(8, octetString(Buffer.from([42, 3])))),
+  ],
+];
+
+describe('addresses that a CA may certify', () => judgeEach(MAIL, { gpgsm: false }));
+describe('other names that a CA may certify', () => judgeEach(OTHERS, { gpgsm: false }));

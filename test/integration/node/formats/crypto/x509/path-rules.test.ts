@@ -1,0 +1,231 @@
+/**
+ * Each rule of RFC 5280 §6.1 with a chain that keeps it and one that breaks it, judged by this gateway, by `openssl verify`
+ * and by `gpgsm`. Where one of them sees it otherwise, its row has the reason. Constraints on names are in
+ * `name-rules.test.ts`.
+ */
+import { describe } from 'node:test';
+import {
+  type DerNode,
+  ia5String,
+  implicit,
+  integer,
+  octetString,
+  oid,
+  sequence,
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import {
+  authority,
+  constraints,
+  DAY,
+  extension,
+  type Made,
+  make,
+  NOW,
+  person,
+  rfc822,
+  root,
+  type Shape,
+} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { type Chain, judgeEach, type Row } from './judged-chains.ts';
+
+const [GOLD, SILVER] = ['1.2.3.1', '1.2.3.2'];
+const policies = (...types: string[]): DerNode =>
+  extension(OID.certificatePolicies, sequence(...types.map((type) => sequence(oid(type)))));
+const mapping = (from: string, to: string): DerNode =>
+  extension(OID.policyMappings, sequence(sequence(oid(from), oid(to))), true);
+const demand = (explicit: number, mappings?: number): DerNode =>
+  extension(
+    OID.policyConstraints,
+    sequence(
+      implicit(0, integer(explicit)),
+      ...(mappings === undefined ? [] : [implicit(1, integer(mappings))]),
+    ),
+    true,
+  );
+const inhibitAny = (skipped: number): DerNode => extension(OID.inhibitAnyPolicy, integer(skipped), true);
+/** Critical, with a qualifier. */
+const qualified = (type: string): DerNode =>
+  extension(
+    OID.certificatePolicies,
+    sequence(sequence(oid(GOLD), sequence(sequence(oid(type), ia5String('https://ca.example/cps'))))),
+    true,
+  );
+const odd = (critical: boolean): DerNode =>
+  extension('1.3.6.1.4.1.99999.1', octetString(Buffer.from('?')), critical);
+
+const home = root({ name: 'Home', more: [policies(OID.anyPolicy)] });
+
+/** Below one CA of this shape, or several one under the other. */
+function under(authorities: readonly Shape[], leaf: Shape = {}, anchor = home): Chain {
+  const others: Made[] = [];
+  for (const [depth, shape] of authorities.entries()) {
+    others.push(authority(others.at(-1) ?? anchor, shape.name ?? `CA ${depth}`, shape));
+  }
+  return { leaf: person(others.at(-1) ?? anchor, leaf), others, anchor };
+}
+/** The same with extensions alone. */
+const having = (authorities: readonly DerNode[][], leaf: readonly DerNode[]): Chain =>
+  under(
+    authorities.map((more) => ({ more })),
+    { more: leaf },
+  );
+
+/** Signed with the key of `home`, which it calls by this name. */
+const calling = (name: string): Chain => ({
+  leaf: person({ certificate: make({ name }).certificate, key: home.key }),
+  others: [],
+  anchor: home,
+});
+
+/** Home → bridge → partner. `back`: with certificates the other way round, which make loops. */
+function bridged(shape: Shape, back: boolean): Chain {
+  const bridge = root({ name: 'Bridge' });
+  const partner = root({ name: 'Partner' });
+  const certified = (issuer: Made, name: string, { key }: Made, more: Shape = {}): Made =>
+    authority(issuer, name, { key, ...more });
+  const others = [
+    ...(back ? [certified(partner, 'Bridge', bridge), certified(bridge, 'Home', home)] : []),
+    certified(home, 'Bridge', bridge, shape),
+    certified(bridge, 'Partner', partner),
+  ];
+  return { leaf: person(partner), others, anchor: home };
+}
+
+const BASIC: readonly Row[] = [
+  ['a.1 the signature is the issuer’s', 'ok', under([{}])],
+  ['a.1 not some octets', 'bad-signature', under([{}], { signature: new Uint8Array(70) })],
+  [
+    'a.1 not one with SHA-1',
+    'weak-algorithm',
+    under([], { scheme: { scheme: 'ecdsa', hash: 'sha1' } }),
+    { openssl: 'takes it at its default level; RFC 8550 §4.3 does not', gpgsm: 'takes it in certificates' },
+  ],
+  ['a.2 each certificate is valid now', 'ok', under([{ notAfter: NOW + DAY }], { notBefore: NOW })],
+  ['a.2 the last one has ended', 'expired', under([{}], { notAfter: NOW - DAY })],
+  ['a.2 the last one has not begun', 'not-yet-valid', under([{}], { notBefore: NOW + DAY })],
+  ['a.2 the one in between has ended', 'expired', under([{ notAfter: NOW - DAY }])],
+  [
+    'a.4 the issuer is the subject above, whatever its case (§7.1)',
+    'ok',
+    calling('HOME'),
+    { gpgsm: 'compares names octet by octet' },
+  ],
+  ['a.4 another name with the same key', 'no-path', calling('House')],
+  ['f an extension that is not known', 'ok', having([[odd(false)]], [odd(false)])],
+  ['f not a critical one', 'unknown-critical-extension', having([[]], [odd(true)])],
+  ['o nor in a CA', 'unknown-critical-extension', having([[odd(true)]], [])],
+  ['k the issuer is a CA', 'ok', under([{}, {}])],
+  ['k one that says it is none', 'not-a-ca', under([{ ca: false }])],
+  ['k one that does not say', 'not-a-ca', under([{ ca: 'absent' }])],
+  ['l, m as many CAs below it as it permits', 'ok', under([{ pathLength: 1 }, {}])],
+  ['l, m one more', 'path-too-long', under([{ pathLength: 0 }, {}])],
+  [
+    'l, m a CA that certifies its new key is not counted',
+    'ok',
+    under([{ pathLength: 0, name: 'A' }, { name: 'A' }]),
+    { gpgsm: 'counts self-issued certificates' },
+  ],
+  ['n the key may sign certificates', 'ok', under([{ usage: ['keyCertSign'] }])],
+  [
+    'n it may not',
+    'not-a-ca',
+    under([{ usage: ['cRLSign', 'digitalSignature'] }]),
+    { gpgsm: 'looks at the usage of a CA when it verifies a mail, not in a list of certificates' },
+  ],
+  ['§4.2.1.12 a CA for mail', 'ok', under([{ extendedUsage: [OID.emailProtection, OID.clientAuth] }])],
+  [
+    '§4.2.1.12 a CA for servers',
+    'wrong-usage',
+    under([{ extendedUsage: [OID.serverAuth] }]),
+    { gpgsm: 'does not read a purpose of a CA as one of what it issues; RFC 5280 leaves it open' },
+  ],
+];
+
+const confined = root({ name: 'Confined', more: [constraints([rfc822('example.org')])] });
+
+/** RFC 5937 §3.2: who trusts an anchor trusts it within its own limits. */
+const ANCHORS: readonly Row[] = [
+  ['for the names that it permits', 'ok', under([], {}, confined)],
+  ['for others', 'name-constraints', under([], { mail: ['a@x.example'] }, confined)],
+  ['for more CAs than it permits', 'path-too-long', under([{}], {}, root({ name: 'Short', pathLength: 0 }))],
+  ['after its end', 'expired', under([], {}, root({ name: 'Old', notAfter: NOW - DAY }))],
+  [
+    'signed by itself with SHA-1, which proves nothing',
+    'ok',
+    under([], {}, root({ name: 'SHA-1', scheme: { scheme: 'ecdsa', hash: 'sha1' } })),
+  ],
+];
+
+const CROSSED: readonly Row[] = [
+  [
+    'a bridge between two companies, with loops',
+    'ok',
+    bridged({}, true),
+    { gpgsm: 'follows one way up, and stops at a loop' },
+  ],
+  ['a bridge that may certify no CA', 'path-too-long', bridged({ pathLength: 0 }, false)],
+  [
+    'a bridge for other addresses',
+    'name-constraints',
+    bridged({ more: [constraints([rfc822('example.net')])] }, false),
+  ],
+];
+
+const POLICIES: readonly Row[] = [
+  ['none in common, and nobody asks', 'ok', having([[policies(GOLD)]], [policies(SILVER)])],
+  ['f one that a CA demands', 'ok', having([[policies(GOLD), demand(0)]], [policies(GOLD)])],
+  ['f another one', 'policy', having([[policies(GOLD), demand(0)]], [policies(SILVER)])],
+  ['f none', 'policy', having([[policies(GOLD), demand(0)]], [])],
+  ['i a demand from the third certificate on', 'ok', having([[policies(GOLD), demand(2)]], [])],
+  ['i from the second on', 'policy', having([[policies(GOLD), demand(1)]], [])],
+  [
+    '§6.1.5 b the demand of the last one',
+    'policy',
+    having([[policies(GOLD)]], [policies(SILVER), demand(0)]),
+  ],
+  [
+    'b under the name that a CA maps it to',
+    'ok',
+    having([[policies(GOLD), demand(0), mapping(GOLD, SILVER)]], [policies(SILVER)]),
+  ],
+  [
+    'b under the old name',
+    'policy',
+    having([[policies(GOLD), demand(0), mapping(GOLD, SILVER)]], [policies(GOLD)]),
+  ],
+  [
+    'b mapped where a CA above inhibits it',
+    'policy',
+    having(
+      [
+        [policies(GOLD), demand(0, 0)],
+        [policies(GOLD), mapping(GOLD, SILVER)],
+      ],
+      [policies(SILVER)],
+    ),
+  ],
+  ['§4.2.1.4 critical ones with a qualifier', 'ok', having([], [qualified(OID.policyQualifierCps)])],
+  [
+    '§4.2.1.4 with one that is not known',
+    'unknown-critical-extension',
+    having([], [qualified('1.3.6.1.4.1.99999.2')]),
+    { openssl: 'passes over it' },
+  ],
+  ['a any policy mapped', 'policy', having([[policies(OID.anyPolicy), mapping(OID.anyPolicy, SILVER)]], [])],
+  [
+    'd any policy for one more certificate',
+    'ok',
+    having([[policies(GOLD), demand(0), inhibitAny(1)], [policies(OID.anyPolicy)]], [policies(GOLD)]),
+  ],
+  [
+    'd and not for the one after it',
+    'policy',
+    having([[policies(GOLD), demand(0), inhibitAny(1)], [policies(GOLD)]], [policies(OID.anyPolicy)]),
+  ],
+];
+
+describe('a path', () => judgeEach(BASIC, { gpgsm: true }));
+describe('an anchor', () => judgeEach(ANCHORS, { gpgsm: false }));
+describe('a path over cross-certificates', () => judgeEach(CROSSED, { gpgsm: true }));
+describe('policies along a path', () => judgeEach(POLICIES, { gpgsm: false }));

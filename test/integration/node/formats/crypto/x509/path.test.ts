@@ -1,0 +1,141 @@
+/** Path building, and what mail asks of a path (RFC 8550), each case asked of OpenSSL too. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
+import type { MailUsage } from '#node/formats/crypto/x509/mail-usage.ts';
+import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
+import { cpuMs } from '../../../../../support/cpu-clock.ts';
+import {
+  authority,
+  DAY,
+  type Made,
+  make,
+  NOW,
+  opensslVerdict,
+  person,
+  root,
+} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+
+interface Ask {
+  readonly usage?: MailUsage | null;
+  readonly atMs?: number;
+}
+
+function ours(leaf: Made, roots: readonly Made[], others: readonly Made[] = [], ask: Ask = {}) {
+  const pool = (made: readonly Made[]) => new CertificatePool(made.map((m) => m.certificate));
+  const { usage = 'sign', atMs = NOW } = ask;
+  const request = { anchors: pool(roots), intermediates: pool(others), usage, atMs } as const;
+  return findPath(leaf.certificate, request);
+}
+
+function theirs(leaf: Made, roots: readonly Made[], others: readonly Made[] = [], ask: Ask = {}): string {
+  const purpose = { sign: 'smimesign', encrypt: 'smimeencrypt' } as const;
+  const { usage = 'sign', atMs = NOW } = ask;
+  const certificates = (made: readonly Made[]): X509Certificate[] => made.map((m) => m.certificate);
+  return opensslVerdict({
+    leaf: leaf.certificate,
+    roots: certificates(roots),
+    others: certificates(others),
+    atMs,
+    ...(usage ? { purpose: purpose[usage] } : {}),
+  });
+}
+
+function holds(leaf: Made, roots: readonly Made[], others: readonly Made[] = [], ask: Ask = {}): void {
+  const result = ours(leaf, roots, others, ask);
+  assert.equal(result.ok, true, result.ok ? '' : result.problem);
+  assert.equal(theirs(leaf, roots, others, ask), 'OK');
+}
+
+function fails(
+  problem: string,
+  leaf: Made,
+  roots: readonly Made[],
+  others: readonly Made[] = [],
+  ask: Ask = {},
+): void {
+  const result = ours(leaf, roots, others, ask);
+  assert.equal(result.ok ? 'ok' : result.problem, problem);
+  assert.notEqual(theirs(leaf, roots, others, ask), 'OK');
+}
+
+const top = root();
+const middle = authority(top, 'Middle');
+const issuing = authority(middle, 'Issuing');
+const alice = person(issuing);
+const chain = [middle, issuing];
+
+describe('a path to a trust anchor', () => {
+  it('goes over intermediates', () => {
+    holds(alice, [top], chain);
+    const result = ours(alice, [top], chain);
+    const names = result.ok ? result.path.map((c) => c.subject.relative[0]?.[0]?.value) : [];
+    assert.deepEqual(names, ['Alice', 'Issuing', 'Middle', 'Test Root']);
+  });
+  it('may end at an intermediate that an operator trusts', () => {
+    assert.equal(ours(alice, [middle], [issuing]).ok, true);
+  });
+  it('is not found when a link or the anchor is missing', () => {
+    fails('no-path', alice, [top], [middle]);
+    fails('no-path', alice, [root({ name: 'Other Root' })], chain);
+  });
+  it('is not made by a name alone: the signature counts', () => {
+    const forged = person({ certificate: issuing.certificate, key: make({}).key }, { keyIds: false });
+    fails('bad-signature', forged, [top], chain);
+    fails('bad-signature', person(issuing, { signature: new Uint8Array(70) }), [top], chain);
+  });
+  it('finds the right one of two CAs of one name', () => {
+    const twin = authority(top, 'Issuing', { notAfter: NOW - DAY });
+    holds(alice, [top], [twin, middle, issuing]);
+    holds(person(issuing, { keyIds: false }), [top], [twin, middle, issuing]);
+  });
+  it('of a mesh with loops ends soon', () => {
+    const a = authority(top, 'A');
+    const b = authority(a, 'B');
+    const mesh = [a, b];
+    for (let i = 0; i < 60; i++) {
+      mesh.push(authority(b, 'A', { key: a.key }), authority(a, 'B', { key: b.key }));
+    }
+    const lost = root({ name: 'Nobody' });
+    const started = cpuMs();
+    assert.equal(ours(person(b), [lost], mesh).ok, false);
+    assert.ok(cpuMs() - started < 2_000);
+  });
+});
+
+describe('validity', () => {
+  it('lasts through the second of notAfter (RFC 5280 §4.1.2.5)', () => {
+    const end = alice.certificate.notAfterMs;
+    assert.equal(ours(alice, [top], chain, { atMs: end + 999 }).ok, true);
+    fails('expired', alice, [top], chain, { atMs: end + 1_000 });
+    fails('not-yet-valid', alice, [top], chain, { atMs: alice.certificate.notBeforeMs - 1_000 });
+  });
+  it('is asked of each certificate', () => {
+    const old = authority(top, 'Old', { notAfter: NOW - DAY });
+    fails('expired', person(old), [top], [old]);
+    const oldRoot = root({ name: 'Old Root', notAfter: NOW - DAY });
+    fails('expired', person(oldRoot), [oldRoot]);
+  });
+});
+
+describe('usage for mail (RFC 8550 §4.4)', () => {
+  const encrypts = person(issuing, { usage: ['keyEncipherment'] });
+  it('separates signature and encryption', () => {
+    fails('wrong-usage', alice, [top], chain, { usage: 'encrypt' });
+    fails('wrong-usage', encrypts, [top], chain, { usage: 'sign' });
+    holds(encrypts, [top], chain, { usage: 'encrypt' });
+    assert.equal(ours(encrypts, [top], chain, { usage: null }).ok, true);
+  });
+  it('is free where the certificate says nothing', () => {
+    const free = make({ name: 'Free', issuer: issuing, ca: 'absent', mail: ['a@example.org'] });
+    holds(free, [top], chain, { usage: 'sign' });
+    holds(free, [top], chain, { usage: 'encrypt' });
+  });
+  it('needs emailProtection or any', () => {
+    fails('wrong-usage', person(issuing, { extendedUsage: [OID.serverAuth] }), [top], chain);
+    const any = person(issuing, { extendedUsage: [OID.anyExtendedKeyUsage] });
+    assert.equal(ours(any, [top], chain).ok, true);
+  });
+});

@@ -1,0 +1,116 @@
+/** An extension adds ciphers that OpenSSL reads and writes, too; one that is broken or another one than was trusted stops the start. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { chooseSending } from '#node/formats/crypto/cms/choose-algorithms.ts';
+import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { capabilitiesOfProfile } from '#node/formats/crypto/cms/sending-profiles.ts';
+import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
+import { tryExtensions } from '#node/formats/extensions/try-extensions.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { People } from '../../../../support/node/formats/crypto/cms/people.ts';
+
+const EXAMPLE = fileURLToPath(new URL('../../../../../docs/examples/more-ciphers.mjs', import.meta.url));
+const CONTENT = Buffer.from(`Content-Type: text/plain\r\n\r\n${'hello '.repeat(500)}\r\n`);
+const extension = (file: string) => ({
+  file,
+  sha256: createHash('sha256').update(readFileSync(file)).digest('hex'),
+});
+
+describe('the extension that the documentation shows', () => {
+  const people = new People();
+  before(() => loadExtensions([extension(EXAMPLE)]));
+
+  const openssl = (args: readonly string[], input: Buffer): Buffer =>
+    execFileSync('openssl', ['cms', '-binary', ...args], { cwd: people.folder, input });
+  const envelopeFor = (profile: 'own-camellia' | 'own-chacha'): Buffer => {
+    const { certificate } = people.person('rsa-2048');
+    const sending = chooseSending([{ certificate, capabilities: capabilitiesOfProfile(profile) }]);
+    const made = envelop({ sizeBytes: CONTENT.length, chunks: () => [CONTENT] }, sending);
+    return Buffer.concat([...made.chunks()]);
+  };
+  const opened = async (cms: Buffer): Promise<{ algorithms: readonly string[]; content: Buffer }> => {
+    const pieces: Uint8Array[] = [];
+    const { algorithms, outcome } = await openEnvelope({
+      cms: () => [cms],
+      keys: [{ keyId: 'rsa-2048', certificate: people.person('rsa-2048').certificate }],
+      port: people.port,
+      onContent: (piece) => void pieces.push(Uint8Array.from(piece)),
+      weakCiphers: [],
+    });
+    assert.equal(outcome, 'opened');
+    return { algorithms, content: Buffer.concat(pieces) };
+  };
+
+  it('encrypts in Camellia what OpenSSL reads, and reads what OpenSSL encrypted', async () => {
+    const cms = envelopeFor('own-camellia');
+    const recipient = ['-recip', 'rsa-2048.pem', '-inkey', 'rsa-2048.key'];
+    assert.deepEqual(openssl(['-decrypt', '-inform', 'DER', ...recipient], cms), CONTENT);
+    assert.match(
+      openssl(['-cmsout', '-print', '-noout', '-inform', 'DER'], cms).toString(),
+      /camellia-256-cbc/,
+    );
+    const theirs = openssl(['-encrypt', '-outform', 'DER', '-camellia256', 'rsa-2048.pem'], CONTENT);
+    assert.deepEqual(await opened(theirs), { algorithms: ['Camellia-256-CBC', 'RSA'], content: CONTENT });
+  });
+
+  it('encrypts with ChaCha20-Poly1305 (RFC 8103), and a changed octet is found', async () => {
+    const cms = envelopeFor('own-chacha');
+    assert.deepEqual((await opened(cms)).content, CONTENT);
+    const changed = Buffer.from(cms);
+    changed[cms.length - 100] = changed[cms.length - 100]! ^ 1;
+    await assert.rejects(opened(changed), /'failed' !== 'opened'|Expected values/);
+  });
+});
+
+describe('an extension that must not be used stops the start, and the message names the line', () => {
+  let folder: string;
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), 'sealgate-extension-'));
+  });
+  after(() => rmSync(folder, { recursive: true }));
+
+  const tried = (source: string, change: object = {}): void => {
+    const file = join(folder, 'mine.mjs');
+    writeFileSync(file, source);
+    const extensions = [{ ...extension(file), ...change }];
+    const yaml = join(folder, 'sealgate.yaml');
+    writeFileSync(yaml, `extensions:\n  - file: mine.mjs\n    sha256: x\n`);
+    tryExtensions({ ...settingsSchema.parse({ extensions }), file: yaml });
+  };
+  const example = readFileSync(EXAMPLE, 'utf8');
+
+  it('unless it is good', () => tried(example));
+  for (const [what, source, message] of [
+    ['a fault in its text', 'export default {', /sealgate\.yaml:2: extensions\.0: .*mine\.mjs: Unexpected/],
+    ['no description', 'export const version = 1;', /its default export is wrong/],
+    ['a file beside it', `import './other.mjs';\n${example}`, /mine\.mjs: .*other\.mjs/],
+    [
+      'a wish to read files',
+      `import { readFileSync } from 'node:fs'; readFileSync('/etc/passwd');\n${example}`,
+      /restricted/,
+    ],
+    [
+      'a cipher that does nothing',
+      example.replaceAll("'camellia-256-cbc'", "'camellia-128-cbc'"),
+      /Camellia-256-CBC fails: Invalid key length/,
+    ],
+    [
+      'a cipher that the gateway has',
+      example.replace('1.2.392.200011.61.1.1.1.4', '2.16.840.1.101.3.4.1.42'),
+      /the gateway has .* already/,
+    ],
+  ] as const)
+    it(`for ${what}`, () => assert.throws(() => tried(source), message));
+  it('for another sum than the settings have', () =>
+    assert.throws(
+      () => tried(example, { sha256: '0'.repeat(64) }),
+      /its SHA-256 is [0-9a-f]{64}, another one/,
+    ));
+});

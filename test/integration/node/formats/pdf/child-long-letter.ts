@@ -1,0 +1,21 @@
+/** Child of long-letters.test.ts: a letter of a million characters becomes a PDF; prints how many pages it has. */
+import type { Buffer } from 'node:buffer';
+import { htmlMail, pdfOf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+
+const CHARS = 1_000_000;
+const LINES: Readonly<Record<string, (i: number) => string>> = {
+  links: (i) =>
+    `Line ${i} with <a href="https://shop.example/a/${i}">a link ${i}</a> and some more words.<br>`,
+  arabic: (i) => `مرحباً ليلى، أرفقت لك العقد رقم ${i} (النسخة النهائية). شكراً! والمزيد من النص<br>`,
+  table: (i) => `<p>Paragraph ${i} of a letter that stands in one cell, as some programs write it.</p>`,
+};
+
+const kind = process.argv[2]!;
+let html = '';
+for (let i = 0; html.length < CHARS; i += 1) html += LINES[kind]!(i);
+if (kind === 'table') html = `<table><tr><td>${html}</td></tr></table>`;
+const pdf: Buffer = pdfOf(htmlMail('Long', html));
+withPdf(pdf, (disk) => {
+  const pages = Number(/^Pages:\s+(\d+)/m.exec(disk.run('pdfinfo', [disk.path]).out)?.[1]);
+  console.log(JSON.stringify({ pages }));
+});

@@ -1,0 +1,161 @@
+/** How a page looks: blank lines, photographs the right way up, names of any direction beside ours. Pixels by poppler. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
+import {
+  htmlMail,
+  mailOf,
+  part,
+  pdfOf,
+  textMail,
+  withPdf,
+} from '../../../../support/node/formats/pdf/pdf-tools.ts';
+
+/** The words of the mail's first page with their places, in points from the top. */
+function wordsOf(mail: Buffer, page = 2): { word: string; x: number; y: number }[] {
+  return withPdf(pdfOf(mail), (disk) => {
+    const { out } = disk.run('pdftotext', ['-bbox', '-f', String(page), '-l', String(page), disk.path, '-']);
+    return [...out.matchAll(/<word xMin="([\d.]+)" yMin="([\d.]+)"[^>]*>([^<]*)</g)].map(
+      ([, x, y, word]) => ({
+        ...{ word: word!, x: Number(x), y: Number(y) },
+      }),
+    );
+  });
+}
+
+const distance = (html: string): number => {
+  const found = wordsOf(htmlMail('Subject', html));
+  return found.find(({ word }) => word === 'below')!.y - found.find(({ word }) => word === 'above')!.y;
+};
+
+describe('an empty line of an HTML mail', () => {
+  const one = distance('<div>above</div><div>below</div>');
+  for (const [name, html, lines] of [
+    ['of Apple Mail and Gmail', '<div>above</div><div><br></div><div>below</div>', 2],
+    ['two of them', '<div>above</div><div><br></div><div><br></div><div>below</div>', 3],
+    [
+      'in a piece of text',
+      '<div>above</div><div><span style="color:red"><br></span></div><div>below</div>',
+      2,
+    ],
+    ['between two blocks', '<div>above</div><br><div>below</div>', 2],
+    ['at the end of a block', '<div>above<br><br></div><div>below</div>', 2],
+    ['not behind the last line', '<div>above<br></div><div>below</div>', 1],
+  ] as const) {
+    it(`is there: ${name}`, () => {
+      assert.ok(
+        Math.abs(distance(html) - lines * one) < 1,
+        `${distance(html)} points, not ${lines} × ${one}`,
+      );
+    });
+  }
+});
+
+describe('empty lines at the end of a mail', () => {
+  it('make no page of their own', () => {
+    for (const end of ['<div><br></div>'.repeat(60), '<br>'.repeat(60), `<p>${'<br>'.repeat(60)}</p>`])
+      withPdf(pdfOf(htmlMail('Subject', `<p>above</p>${end}`)), (disk) =>
+        assert.match(disk.run('pdfinfo', [disk.path]).out, /Pages: +3\b/),
+      );
+  });
+});
+
+/** A picture with a red bar at its top, as a camera stores it that was held in another way. */
+function photo(orientation: number): Buffer {
+  const template = { ...standardTemplate('', 'en'), accent: '#ff0000' };
+  const plain = withPdf(pdfOf(textMail('x', 'x'), { template }), (disk) => {
+    disk.run('pdftoppm', ['-jpeg', '-r', '40', '-singlefile', disk.path, join(disk.folder, 'photo')]);
+    return readFileSync(join(disk.folder, 'photo.jpg'));
+  });
+  const tiff = Buffer.from('4d4d002a00000008000101120003000000010000000000000000', 'hex');
+  tiff.writeUInt16BE(orientation, 18);
+  const content = Buffer.concat([Buffer.from('Exif\0\0'), tiff]);
+  const head = Buffer.from([0xff, 0xe1, 0, content.length + 2]);
+  return Buffer.concat([plain.subarray(0, 2), head, content, plain.subarray(2)]);
+}
+
+/** At which side of the picture its bar is seen. */
+function barOf(mail: Buffer): string {
+  return withPdf(pdfOf(mail), (disk) => {
+    disk.run('pdftoppm', ['-r', '72', '-f', '2', '-singlefile', disk.path, join(disk.folder, 'seen')]);
+    const ppm = readFileSync(join(disk.folder, 'seen.ppm'));
+    const [head, width] = /^P6\s+(\d+)\s+\d+\s+255\s/.exec(ppm.toString('latin1', 0, 40))!;
+    const columns = Number(width);
+    const red: [number, number][] = [];
+    for (let i = head.length, at = 0; i < ppm.length; i += 3, at += 1)
+      if (ppm[i]! > 200 && ppm[i + 1]! < 90) red.push([at % columns, Math.floor(at / columns)]);
+    assert.ok(red.length > 100, 'the picture is on the page');
+    const xs = red.map(([x]) => x).sort((a, b) => a - b);
+    const ys = red.map(([, y]) => y).sort((a, b) => a - b);
+    const near = (all: readonly number[], edge: number) =>
+      all.filter((one) => Math.abs(one - edge) <= 1).length;
+    const sides = {
+      left: near(xs, xs[0]!),
+      right: near(xs, xs.at(-1)!),
+      top: near(ys, ys[0]!),
+      bottom: near(ys, ys.at(-1)!),
+    };
+    return Object.entries(sides).sort(([, a], [, b]) => b - a)[0]![0];
+  });
+}
+
+describe('a photograph', () => {
+  const sides = ['top', 'top', 'bottom', 'bottom', 'left', 'right', 'right', 'left'];
+  for (const [i, side] of sides.entries()) {
+    it(`is turned as its Exif orientation ${i + 1} says (its first row is seen at the ${side})`, () => {
+      const mail = mailOf('Photo', 'multipart/related', [
+        part(['Content-Type: text/html'], '<img src="cid:photo" width="250">'),
+        part(['Content-Type: image/jpeg', 'Content-ID: <photo>'], photo(i + 1)),
+      ]);
+      assert.equal(barOf(mail), side);
+    });
+  }
+
+  it('as high as a page stands below the heading, not behind an empty page', () => {
+    const flyer = '<img src="cid:logo@klinik" width="1080" height="1350">';
+    for (const html of [
+      flyer,
+      `<table><tr><td>${flyer}</td></tr></table>`,
+      `<div style="padding:8px">${flyer}</div>`,
+    ]) {
+      withPdf(pdfOf(htmlMail('Flyer', html)), (disk) =>
+        assert.match(disk.run('pdfinfo', [disk.path]).out, /Pages: +3\b/),
+      );
+    }
+  });
+});
+
+describe('names of people who write from right to left', () => {
+  const HEBREW = 'לילה חסן';
+  const mail = (head: string) =>
+    Buffer.from(
+      `From: Ada <ada@clinic.example>\r\n${head}\r\nContent-Type: text/plain; charset=utf-8\r\n\r\nx`,
+    );
+
+  it('leave the addresses beside them in their order', () => {
+    const found = wordsOf(
+      mail(`To: bo@partner.example\r\nCc: ${HEBREW} <leila@one.example>, Yamada <yamada@two.example>`),
+    );
+    const name = found.find(({ word }) => /[א-ת]/.test(word))!;
+    const [leila, yamada] = ['leila@', 'yamada@'].map(
+      (word) => found.find((one) => one.word.includes(word))!,
+    );
+    assert.ok(leila!.x > name.x, JSON.stringify(found));
+    assert.ok(yamada!.y > leila!.y || yamada!.x > leila!.x);
+  });
+
+  it('and marks of direction turn no word of ours around', () => {
+    const RLO = '\u202e';
+    const found = wordsOf(mail(`To: ${RLO}bo <bo@partner.example>\r\nSubject: ${RLO}gnp.exe`), 2).map(
+      ({ word }) => word,
+    );
+    assert.ok(found.includes('gnp.exe'), found.join(' '));
+    const cover = mail('To: x@y.example').toString().replace('From: Ada', `From: ${RLO}Ada`);
+    const words = wordsOf(Buffer.from(cover), 1)
+      .map(({ word }) => word)
+      .join(' ');
+    assert.match(words, /Ada &lt;ada@clinic\.example&gt; has sent you a message/);
+  });
+});

@@ -1,0 +1,195 @@
+/** What a mail program shows beside the text: pictures, invitations, forwarded mails; in their order. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
+import { mailOf, part, pdfFixture, pdfOf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+
+interface Seen {
+  readonly text: string;
+  readonly attachments: readonly string[];
+  readonly pictures: number;
+}
+
+function seen(mail: Buffer, language: PdfLanguage = 'en'): Seen {
+  return withPdf(pdfOf(mail, { language }), (disk) => {
+    disk.check();
+    const pictures = disk.opened().match(/\/Subtype \/Image/g)?.length ?? 0;
+    return { text: disk.text().replace(/\s+/g, ' '), attachments: disk.attachments(), pictures };
+  });
+}
+
+const text = (words: string) =>
+  part(['Content-Type: text/plain; charset=utf-8', 'Content-Transfer-Encoding: 8bit'], words);
+const photo = (disposition: string) =>
+  part(
+    [
+      'Content-Type: image/jpeg; name="IMG_1.jpg"',
+      ...(disposition === '' ? [] : [`Content-Disposition: ${disposition}; filename="IMG_1.jpg"`]),
+    ],
+    pdfFixture('photo.jpg'),
+  );
+
+describe('a picture of a mail without HTML', () => {
+  it('stands where it was put between the words, and is a file as well', () => {
+    for (const disposition of ['inline', '']) {
+      const mail = mailOf('Photo', 'multipart/mixed', [text('before'), photo(disposition), text('behind')]);
+      const { pictures, attachments } = seen(mail);
+      assert.equal(pictures, 1);
+      assert.deepEqual(attachments, ['IMG_1.jpg']);
+      const tags = withPdf(pdfOf(mail), (disk) => disk.run('pdfinfo', ['-struct-text', disk.path]).out);
+      assert.match(tags, /before[\s\S]*Figure[\s\S]*behind/);
+    }
+  });
+
+  it('that is sent as a file is one', () => {
+    assert.equal(seen(mailOf('Photo', 'multipart/mixed', [text('before'), photo('attachment')])).pictures, 0);
+  });
+});
+
+const calendar = (lines: readonly string[], method = 'REQUEST') =>
+  part(
+    [`Content-Type: text/calendar; charset=utf-8; method=${method}`, 'Content-Transfer-Encoding: 8bit'],
+    [
+      'BEGIN:VCALENDAR',
+      'VERSION:2.0',
+      `METHOD:${method}`,
+      'BEGIN:VEVENT',
+      'UID:1',
+      'SUMMARY:Estate\\, first talk',
+      ...lines,
+      'END:VEVENT',
+      'END:VCALENDAR',
+      '',
+    ].join('\r\n'),
+  );
+const invited = (lines: readonly string[], language: PdfLanguage = 'en', method?: string) =>
+  seen(
+    mailOf('Talk', 'multipart/alternative', [text('Please bring the papers.'), calendar(lines, method)]),
+    language,
+  );
+
+describe('an invitation', () => {
+  it('says what, when, where and from whom, and is attached for the calendar', () => {
+    const times = ['DTSTART;TZID=Europe/Berlin:20270112T140000', 'DTEND;TZID=Europe/Berlin:20270112T150000'];
+    const { text: words, attachments } = invited([
+      ...times,
+      'LOCATION:Room E12',
+      'ORGANIZER;CN=Ada Sender:mailto:ada@clinic.example',
+    ]);
+    assert.match(
+      words,
+      /Event Estate, first talk When Tuesday,? 12 January 2027.*14:00.{1,3}15:00 \(Europe\/Berlin\) Where Room E12 From Ada Sender Please bring/,
+    );
+    assert.deepEqual(attachments, ['invitation.ics']);
+  });
+
+  it('in other forms: in UTC, for whole days, again and again, cancelled, in other languages', () => {
+    assert.match(invited(['DTSTART:20270112T130000Z', 'DURATION:PT30M']).text, /13:00.{1,3}13:30 \(UTC\)/);
+    const days = invited(
+      ['DTSTART;VALUE=DATE:20270112', 'DTEND;VALUE=DATE:20270114', 'RRULE:FREQ=YEARLY'],
+      'de',
+    ).text;
+    assert.match(days, /Wann Dienstag, 12\..{1,4}Mittwoch, 13\. Januar 2027 Der Termin wiederholt sich/);
+    assert.match(invited(['DTSTART;VALUE=DATE:20270112'], 'fr', 'CANCEL').text, /annulé: Estate/);
+  });
+
+  it('that cannot be read is only attached', () => {
+    const { text: words, attachments } = invited(['DTSTART:soon', 'RRULE:x', 'BEGIN:VALARM']);
+    assert.match(words, /Please bring the papers/);
+    assert.deepEqual(attachments, ['invitation.ics']);
+  });
+});
+
+describe('a forwarded mail', () => {
+  const forwarded = (subject: string, parts: readonly string[], fileName = '; filename="mail.eml"') =>
+    part(
+      ['Content-Type: message/rfc822', `Content-Disposition: attachment${fileName}`],
+      mailOf(subject, 'multipart/mixed', parts)
+        .toString()
+        .replace('boundary=bound', `boundary=${subject}`)
+        .replaceAll('--bound', `--${subject}`),
+    );
+  const html = part(['Content-Type: text/html'], '<p>It is <b>granted</b>.</p>');
+  const decision = part(
+    ['Content-Type: application/pdf', 'Content-Disposition: attachment; filename="decision.pdf"'],
+    Buffer.from('%PDF'),
+  );
+
+  it('is read below the text, with its heading; its files are files of the whole', () => {
+    const { text: words, attachments } = seen(
+      mailOf('Fwd', 'multipart/mixed', [
+        text('For your information.'),
+        forwarded('Decision', [html, decision]),
+      ]),
+    );
+    assert.match(
+      words,
+      /For your information\..*Forwarded message Decision From .*28 November 2026.* It is granted\./,
+    );
+    assert.deepEqual([...attachments].sort(), ['decision.pdf', 'mail.eml']);
+  });
+
+  it('without a name of its own is called by its subject', () => {
+    const mail = mailOf('Fwd', 'multipart/mixed', [text('See below.'), forwarded('Decision', [html], '')]);
+    assert.deepEqual(seen(mail).attachments, ['Decision.eml']);
+  });
+
+  it('also when it forwards another one', () => {
+    const inner = forwarded('Inner', [text('the oldest words')]);
+    assert.match(
+      seen(mailOf('Fwd', 'multipart/mixed', [forwarded('Outer', [text('older words'), inner])])).text,
+      /older words.*the oldest words/,
+    );
+  });
+});
+
+describe('letters of Word', () => {
+  const htmlOf = (body: string) =>
+    seen(
+      mailOf('Word', 'multipart/mixed', [
+        part(['Content-Type: text/html; charset=utf-8', 'Content-Transfer-Encoding: 8bit'], body),
+      ]),
+    ).text;
+
+  it('have the bullets that are meant', () => {
+    const bullet = (font: string, letter: string) =>
+      `<p><span style='font-family:${font}'><span style='mso-list:Ignore'>${letter}<span style='font:7.0pt "Times New Roman"'>&nbsp; </span></span></span>item</p>`;
+    const words = htmlOf(
+      ['§', 'Ø', 'ü', 'q', '&#61656;'].map((letter) => bullet('Wingdings', letter)).join('') +
+        bullet('Symbol', '·') +
+        bullet('Symbol', '&#61623;'),
+    );
+    assert.match(words, /▪ item ➢ item ✓ item ❑ item ➢ item • item • item/);
+  });
+
+  it('have the signs that are meant, and the letters behind them', () => {
+    const words = htmlOf(
+      '<p>5 <span style="font-family:Symbol">£</span> x, angle <font face="Symbol">a</font>, on <span style="font-family:Wingdings">à</span> à la carte</p>',
+    );
+    assert.match(words, /5 ≤ x, angle α, on → à la carte/);
+  });
+
+  it('are parted between words where a line that was not to wrap is longer than the page', () => {
+    const words = htmlOf(
+      `<div style="white-space:nowrap">${'<span>wonderful words </span>'.repeat(40)}</div>`,
+    );
+    assert.equal(words.match(/wonderful words/g)?.length, 40);
+  });
+
+  it('keep an amount and its currency in one line', () => {
+    const lines = (style: string) =>
+      withPdf(
+        pdfOf(
+          mailOf('Sum', 'multipart/mixed', [
+            part(
+              ['Content-Type: text/html; charset=utf-8', 'Content-Transfer-Encoding: 8bit'],
+              `<table><tr><td width="95%">${'word '.repeat(60)}</td><td ${style}><b>2.431,17 €</b></td></tr></table>`,
+            ),
+          ]),
+        ),
+        (disk) => disk.run('pdftotext', ['-layout', disk.path, '-']).out,
+      );
+    assert.doesNotMatch(lines(''), /2\.431,17 €/);
+    for (const style of ['style="white-space:nowrap"', 'nowrap']) assert.match(lines(style), /2\.431,17 €/);
+  });
+});

@@ -1,0 +1,44 @@
+/** A PDF shows the text of Outlook's `winmail.dat` and holds its files. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { unpackedForPdf } from '#node/mail/protect/pipeline/winmail.ts';
+import { tnefOf } from '../../../../support/domain/formats/tnef/tnef-file.ts';
+import { mailOf, part, pdfOf, requestFor, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+
+const LONG_NAME = 'Preisliste für Möbel 2027 – Größen.pdf';
+const FILES = [
+  { title: 'PREISL~1.PDF', longName: LONG_NAME, content: Buffer.from('%PDF the list') },
+  { title: 'photo.jpg', content: Buffer.from('a photo') },
+];
+const WINMAIL = tnefOf('Grüße aus Outlook', FILES);
+const NAMED = [
+  'Content-Type: application/ms-tnef; name=winmail.dat',
+  'Content-Disposition: attachment; filename=winmail.dat',
+];
+const mail = (parts: string[], file = WINMAIL): Buffer =>
+  mailOf('Prices', 'multipart/mixed', [...parts, part(NAMED, file)]);
+/** As the mail line asks for it. */
+const pdfOfOutlook = (given: Buffer): Buffer => pdfOf(given, unpackedForPdf(requestFor(given)));
+
+describe('winmail.dat in a PDF', () => {
+  it('becomes the files that are in it', () => {
+    const text = part(['Content-Type: text/plain; charset=utf-8'], 'Grüße aus Outlook');
+    withPdf(pdfOfOutlook(mail([text])), (disk) => {
+      disk.check();
+      assert.deepEqual(disk.attachments().sort(), [LONG_NAME, 'photo.jpg'].sort());
+      assert.equal(disk.attachment(LONG_NAME).toString(), '%PDF the list');
+      assert.doesNotMatch(disk.text(), /winmail/);
+    });
+  });
+
+  it('that holds the whole mail shows its text', () => {
+    withPdf(pdfOfOutlook(mail([])), (disk) => assert.match(disk.text(), /Grüße aus Outlook/));
+  });
+
+  it('stays as it is when it is cut off or none', () => {
+    for (const file of [WINMAIL.subarray(0, -12), Buffer.from('no such thing')])
+      withPdf(pdfOfOutlook(mail([part(['Content-Type: text/plain'], 'x')], file)), (disk) => {
+        assert.deepEqual(disk.attachment('winmail.dat'), file);
+      });
+  });
+});

@@ -1,0 +1,33 @@
+/** Of a data folder and its copy only one has a gateway at a time, whichever of them that is. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, it } from 'node:test';
+import { ownFolder } from '#node/host/supervisor/own-part.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+
+const parent = mkdtempSync(join(tmpdir(), 'sealgate-owner-'));
+after(() => rmSync(parent, { recursive: true, force: true }));
+const [original, copy] = [join(parent, 'data'), join(parent, 'restored')];
+
+/** A gateway that was there, and has ended. */
+function owned(root: string): string {
+  const program = `
+    import { layoutOf } from '#node/platform/config/layout.ts';
+    import { ownFolder } from '#node/host/supervisor/own-part.ts';
+    await ownFolder({ layout: layoutOf(${JSON.stringify(root)}) }, []);`;
+  const words = ['--input-type=module', '--eval', program];
+  return spawnSync(process.execPath, words, { encoding: 'utf8' }).stderr;
+}
+
+it('refuses the copy beside the original, and the original beside its copy', async () => {
+  assert.equal(owned(original), '');
+  cpSync(original, copy, { recursive: true });
+  assert.equal(owned(copy), '');
+  assert.equal(owned(original), '');
+  await ownFolder({ layout: layoutOf(copy) } as ProcessContext, []);
+  assert.match(owned(original), new RegExp(`is a copy of the other, .*process ${process.pid}`));
+});

@@ -1,0 +1,215 @@
+/**
+ * The kernel's word on who may open what, after the rights are set. Only root can become other users.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import {
+  chmodSync,
+  existsSync,
+  globSync,
+  lchownSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { asOwnerOf, refuseForeignProgram } from '#node/admin/cli/guard-root.ts';
+import { takeLock } from '#node/host/supervisor/process-lock.ts';
+import { PROCESS_NAMES, permissionsOf } from '#node/host/supervisor/process-table.ts';
+import type { Users } from '#node/host/systemd/acl-text.ts';
+import { EVERYBODY, folderRights, type Who } from '#node/host/systemd/rights-table.ts';
+import { setRights } from '#node/host/systemd/set-rights.ts';
+import { setSettingsRights } from '#node/host/systemd/settings-rights.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
+import { PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
+
+const users = Object.fromEntries(
+  EVERYBODY.map((who, at) => [who, { uid: 61_000 + at, gid: 61_000 + at }]),
+) as Users;
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-rights-'));
+const layout = layoutOf(join(folder, 'the data'));
+after(() => rmSync(folder, { recursive: true }));
+
+/** As the package has it, all are in the group of the supervisor. */
+function may(who: Who, script: string, ...paths: string[]): boolean {
+  const ids = [`--reuid=${users[who].uid}`, `--regid=${users[who].gid}`, `--groups=${users.start.gid}`];
+  return spawnSync('setpriv', [...ids, 'sh', '-c', script, ...paths]).status === 0;
+}
+const readers = (path: string): Who[] => EVERYBODY.filter((who) => may(who, ': <"$0"', path));
+/** With the mode that a process in the package gives. */
+const makes = (who: Who, path: string): boolean => may(who, 'set -C; : >"$0" && chmod 660 "$0"', path);
+
+function put(path: string): string {
+  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  writeFileSync(path, 'x', { mode: 0o600 });
+  return path;
+}
+
+it('the rights table has each folder that the supervisor would make for a process', () => {
+  const other = layoutOf(join(folder, 'other'));
+  const known = new Set(folderRights(other).map(({ path }) => path));
+  const settings = { ...settingsSchema.parse({}), data: other.root, publish: { tls: 'own-ca' } } as Settings;
+  const written = PROCESS_NAMES.flatMap((name) => permissionsOf(name, settings, other)).flatMap(
+    (word) => /^--allow-fs-write=(.*)\/\*$/.exec(word)?.[1] ?? [],
+  );
+  assert.ok(written.length > 10);
+  assert.deepEqual(
+    written.filter((path) => !known.has(path)),
+    [],
+  );
+});
+
+describe('the data folder of a version with one user', {
+  skip: process.getuid?.() !== 0 && 'needs root',
+}, () => {
+  const outside = join(folder, 'outside');
+  before(() => {
+    chmodSync(folder, 0o711);
+    for (const path of [
+      join(layout.keys, 'node.key'),
+      join(layout.ledger, 'log', '000003.ldb'),
+      join(layout.spoolHold, 'one.sgf'),
+      join(layout.trace, 'receive.jsonl'),
+      join(layout.serverCertificates, 'portal.pem'),
+      layout.spoolPublicKey,
+      layout.receiveDevices,
+      outside,
+    ])
+      put(path);
+    symlinkSync(outside, join(layout.spoolHold, 'link'));
+    setRights(layout, users);
+  });
+
+  it('is opened to those who need each part', () => {
+    assert.deepEqual(readers(join(layout.keys, 'node.key')), ['keys', 'backup']);
+    assert.deepEqual(readers(join(layout.ledger, 'log', '000003.ldb')), ['ledger', 'backup']);
+    assert.deepEqual(readers(join(layout.spoolHold, 'one.sgf')), ['peer', 'protect', 'web', 'backup']);
+    assert.deepEqual(readers(join(layout.trace, 'receive.jsonl')), ['peer', 'web', 'receive', 'backup']);
+    assert.deepEqual(readers(join(layout.serverCertificates, 'portal.pem')), [
+      'protect',
+      'web',
+      'portal',
+      'backup',
+    ]);
+    assert.ok(readers(layout.spoolPublicKey).includes('portal'));
+    assert.ok(!readers(layout.receiveDevices).includes('portal'));
+  });
+
+  it('lets each process that keeps a trace write it', () => {
+    const keepers = globSync('node/*/*/start.ts')
+      .filter((path) => readFileSync(path, 'utf8').includes('openJournal(layout.trace'))
+      .map((path) => basename(dirname(path)).replace('server', 'web') as Who);
+    assert.ok(keepers.length >= 4);
+    assert.deepEqual(
+      keepers.filter((who) => !makes(who, join(layout.trace, `${who}.1.jsonl`))),
+      [],
+    );
+  });
+
+  it('lets the file of a mail go from one process to the next, and back as a spare', () => {
+    const [incoming, ready, spare] = [layout.spoolIncoming, layout.spoolReady, layout.spoolSpare].map(
+      (path) => join(path, 'mail'),
+    );
+    assert.ok(makes('receive', incoming) && may('receive', 'mv "$0" "$1"', incoming, ready));
+    assert.ok(may('protect', ': <"$0" && mv "$0" "$1"', ready, spare));
+    assert.ok(may('receive', 'echo next >"$0"', spare));
+    assert.ok(!makes('send', join(layout.spoolReady, 'forged')));
+  });
+
+  it('lets nobody stand in for the server of a socket, and gives its token to its callers', () => {
+    const token = `${layout.keysPdfSocket}.token`;
+    const real = join(dirname(token), 'keys-pdf.d', 'keys-pdf.sock.token');
+    assert.deepEqual(
+      EVERYBODY.filter((who) => who !== 'keys' && (makes(who, real) || may(who, 'rm "$0"', token))),
+      [],
+    );
+    assert.ok(makes('keys', real));
+    assert.deepEqual(readers(token), ['keys', 'protect']);
+  });
+
+  it('takes in what root has put there since', () => {
+    const restored = put(join(layout.keys, 'restored', 'key'));
+    setRights(layout, users);
+    assert.deepEqual(readers(restored), ['keys', 'backup']);
+  });
+
+  it('is mended after chmod and chown of all that is in it', () => {
+    const lock = put(join(layout.owners, 'ledger.lock'));
+    for (const change of [
+      ['chmod', '-R', 'go-rwx'],
+      ['chmod', '-R', 'o-rwx'],
+      ['chown', '-R', String(users.start.uid)],
+    ]) {
+      assert.equal(spawnSync(change[0], [...change.slice(1), layout.root]).status, 0);
+      setRights(layout, users);
+      assert.ok(
+        may('portal', ': <"$0"', layout.spoolPublicKey) && may('web', ': <"$0"', lock),
+        change.join(' '),
+      );
+      assert.ok(may('ledger', ': >>"$0"', lock));
+    }
+  });
+
+  it('gives a lock back to its process, and removes links in its place', () => {
+    const [lock, link] = ['keys.lock', 'keys.json.tmp'].map((name) => join(layout.owners, name));
+    assert.ok(makes('render', lock) && may('render', 'ln -s "$0" "$1"', outside, link));
+    setRights(layout, users);
+    assert.deepEqual([statSync(lock).uid, existsSync(link)], [users.keys.uid, false]);
+  });
+
+  it('is not written over by a process that finds a link in the place of its record', () => {
+    symlinkSync(outside, join(layout.owners, 'fetch.json.tmp'));
+    assert.ok(takeLock(layout.root, 'fetch', true));
+    assert.equal(readFileSync(outside, 'utf8'), 'x');
+  });
+
+  it('has nothing that root would run or write for a process', () => {
+    const [planted, link] = ['planted', 'link'].map((name) => join(layout.webmail, name));
+    assert.ok(makes('webmail', planted) && may('webmail', 'ln -s "$0" "$1"', outside, link));
+    const settings = { file: PACKAGE_SETTINGS };
+    assert.throws(() => refuseForeignProgram(settings, planted), /another user can change/);
+    refuseForeignProgram(settings, '/usr/bin/env');
+    assert.throws(() => asOwnerOf(layout.webmail, () => writeFileSync(link, 'y')), { code: 'EACCES' });
+    assert.equal(process.geteuid?.(), 0);
+  });
+
+  it('follows no link of a process', () => {
+    rmSync(layout.scratch, { recursive: true });
+    symlinkSync(folder, layout.scratch);
+    lchownSync(layout.scratch, users.protect.uid, users.protect.gid);
+    assert.throws(() => setRights(layout, users), /scratch has to be a folder/);
+    assert.deepEqual([statSync(outside).uid, statSync(folder).uid, readers(outside)], [0, 0, []]);
+  });
+
+  it('has settings that all read, and beside them secrets for those who need them', () => {
+    const file = put(join(folder, 'etc', 'sealgate.yaml'));
+    const pin = join(folder, 'etc', 'secrets', 'pin');
+    mkdirSync(dirname(pin), { mode: 0o700 });
+    symlinkSync(put(join(folder, 'etc', 'archive', 'pin1')), pin);
+    writeFileSync(
+      file,
+      `hsm: {module: /lib/none.so, token: t, pin: {file: secrets/pin}}\nstatusKeyFile: ${outside}\n`,
+    );
+    setSettingsRights(file, users);
+    assert.deepEqual(readers(file), EVERYBODY);
+    assert.deepEqual(
+      EVERYBODY.filter((who) => may(who, ': >>"$0"', file)),
+      ['web'],
+    );
+    assert.deepEqual([readers(pin), readers(outside)], [['hsm'], []]);
+    assert.equal(statSync(dirname(file)).mode & 0o1000, 0, 'not sticky');
+    writeFileSync(file, 'node: other\n');
+    chmodSync(file, 0o444);
+    setSettingsRights(file, users);
+    assert.ok(!may('hsm', ': <"$0"', pin));
+    assert.ok(!may('web', 'chmod u+w "$0" || rm -f "$0"', file));
+  });
+});

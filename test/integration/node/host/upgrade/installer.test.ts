@@ -1,0 +1,109 @@
+/**
+ * The part that installs as root, with the real apt and dpkg on a Debian that is a scratch folder, behind a socket as systemd makes it.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { installerAt } from '#node/host/upgrade/installer.ts';
+import { until } from '../../../../support/gateway/until.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'sealgate-installer-'));
+const [folder, state, socket] = ['packages', 'state', 'socket'].map((name) => join(root, name)) as [
+  string,
+  string,
+  string,
+];
+const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', APT_CONFIG: join(root, 'apt.conf'), DPKG_ROOT: root };
+const DPKG = [`--root=${root}`, `--log=${root}/dpkg.log`, '--force-not-root', '--force-unsafe-io'];
+const installer = installerAt(socket);
+const server = createServer({ pauseOnConnect: true }, (connection) => {
+  const words = ['deploy/debian/upgrade/install-newer.sh', folder, state];
+  spawn('sh', words, { env, stdio: [connection, connection, 'ignore'] }).on('exit', () =>
+    connection.destroy(),
+  );
+});
+
+function put(path: string, text: string): void {
+  mkdirSync(dirname(join(root, path)), { recursive: true, mode: 0o755 });
+  writeFileSync(join(root, path), text);
+}
+
+function pack(version: string, { name = 'sealgate', more = '', to = folder } = {}): string {
+  const machine = execFileSync('dpkg', ['--print-architecture'], { encoding: 'utf8' });
+  put(
+    'tree/DEBIAN/control',
+    `Package: ${name}\nVersion: ${version}\nArchitecture: ${machine}${more}Maintainer: a\nDescription: a\n`,
+  );
+  const file = join(to, `${name}_${version}.deb`);
+  execFileSync('dpkg-deb', ['-Znone', '--build', join(root, 'tree'), file], { stdio: 'ignore' });
+  chmodSync(file, 0o644);
+  return file;
+}
+
+async function installed(version: string) {
+  await installer.install(version);
+  await until(
+    async () => (await installer.last())?.end !== 'running',
+    60_000,
+    () => 'it still runs',
+  );
+  return installer.last();
+}
+
+describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'this is no Debian' }, () => {
+  before(async () => {
+    const folders =
+      'packages state etc/apt/preferences.d var/lib/dpkg var/log/apt var/cache/apt/archives/partial var/lib/apt/lists/partial';
+    for (const name of folders.split(' ')) mkdirSync(join(root, name), { recursive: true, mode: 0o755 });
+    put(
+      'apt.conf',
+      `Dir "${root}";\nDir::State::status "${root}/var/lib/dpkg/status";\nDPkg::Options { ${DPKG.map((word) => `"${word}";`).join(' ')} };\n`,
+    );
+    execFileSync('dpkg', [...DPKG, '--install', pack('2.0')], { env, stdio: 'ignore' });
+    pack('1.0');
+    pack('3.0');
+    pack('4.0', { more: 'Depends: nowhere\n' });
+    pack('5.0', { name: 'other' });
+    chmodSync(pack('6.0'), 0o664);
+    symlinkSync(pack('7.0', { to: root }), join(folder, 'link.deb'));
+    await new Promise<void>((resolve) => server.listen(socket, resolve));
+  });
+  after(() => {
+    server.close();
+    rmSync(root, { recursive: true });
+  });
+
+  it('offers newer versions of this package only, and no file that others can change or replace', async () => {
+    assert.deepEqual(await installer.offers(), ['3.0', '4.0']);
+    for (const open of [folder, root]) {
+      chmodSync(open, 0o775);
+      assert.deepEqual(await installer.offers(), [], open);
+      chmodSync(open, 0o755);
+    }
+  });
+
+  it('takes nothing but a version on offer', async () => {
+    for (const asked of ['1.0', '5.0', '6.0', '3.*', '3.0 other', join(root, 'sealgate_7.0.deb'), ''])
+      await assert.rejects(installer.install(asked), /refuses: this version is not on offer/, asked);
+    assert.equal(await installer.last(), null);
+  });
+
+  it('tells how an installation has ended', async () => {
+    assert.match((await installed('4.0'))?.problem ?? '', /Depends: nowhere/);
+    assert.partialDeepStrictEqual(await installed('3.0'), { version: '3.0', end: 'done' });
+    assert.deepEqual(await installer.offers(), ['4.0']);
+  });
+
+  it('does not say for ever that one runs which a power cut has ended', async () => {
+    put('state/last', '4.0 1 running\n');
+    assert.match((await installer.last())?.problem ?? '', /was interrupted/);
+  });
+
+  it('says so when it cannot be reached', () =>
+    assert.rejects(installerAt(join(root, 'none')).last(), /cannot be reached/));
+});

@@ -1,0 +1,179 @@
+/**
+ * DKIM signatures and ARC seals of the gateway, checked by the library mailauth: mails of any shape, cut into pieces anywhere.
+ *
+ * The real processes do it in test/system/gateway/dkim.test.ts, and dkimpy checks there.
+ */
+import assert from 'node:assert/strict';
+import { generateKeyPairSync, sign } from 'node:crypto';
+import { tmpdir } from 'node:os';
+import { describe, it } from 'node:test';
+import { dkimVerify } from 'mailauth/lib/dkim/verify.js';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { dkimRecord } from '#domain/mail/dkim/dkim-record.ts';
+import { finishCopy, type LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
+import type { MailSigning, SigningKey } from '#node/mail/dkim/signing-key.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
+import { readByPython } from '../../../../support/mail-reader.ts';
+import { mailPartsIn } from './mail-shapes.ts';
+
+const DOMAIN = 'example.org';
+const pairs = {
+  rsa: generateKeyPairSync('rsa', { modulusLength: 2048 }),
+  ed: generateKeyPairSync('ed25519'),
+};
+const signers: readonly SigningKey[] = [
+  { algorithm: 'rsa-sha256', selector: 'rsa', keyId: 'rsa' },
+  { algorithm: 'ed25519-sha256', selector: 'ed', keyId: 'ed' },
+];
+const keys: Pick<KeysPort, 'sign'> = {
+  sign: async ({ keyId, tbs }) =>
+    keyId === 'rsa' ? sign('sha256', tbs, pairs.rsa.privateKey) : sign(null, tbs, pairs.ed.privateKey),
+};
+const signing: MailSigning = {
+  version: '1',
+  checks: { listeners: [], seals: true, sealer: null },
+  signers: { [DOMAIN]: signers },
+};
+const records = new Map(
+  signers.map(({ algorithm, selector }) => {
+    const der = pairs[selector as 'rsa' | 'ed'].publicKey.export({ format: 'der', type: 'spki' });
+    return [`${selector}._domainkey.${DOMAIN}`, dkimRecord({ algorithm, publicKey: toBase64Url(der) })];
+  }),
+);
+const resolver = async (name: string): Promise<string[][]> => [[records.get(name) ?? '']];
+
+const header: QueueHeader = {
+  v: 1,
+  queueId: 'a',
+  spoolId: 'a',
+  envelope: {
+    sender: 'a@example.org',
+    recipients: [{ address: 'b@partner.example' }],
+    body: '8BITMIME',
+    smtpUtf8: false,
+    requireTls: false,
+    dsn: {},
+  },
+  createdAtMs: 0,
+  zone: 'outside',
+  kind: 'mail',
+  traceId: 'a',
+};
+
+async function signed(pieces: Iterable<Uint8Array>): Promise<Buffer> {
+  const ports = { keys, hostname: 'gateway.example.org', scratch: tmpdir() };
+  const copy = { header, pieces, writtenBy: { domain: DOMAIN } } as const;
+  return Buffer.concat([...(await finishCopy(copy, signing, ports)).pieces]);
+}
+
+const verdicts = async (mail: Buffer): Promise<string[]> =>
+  (await dkimVerify(mail, { resolver, strict: true })).results.map(({ status }) => status.result);
+
+const BODIES: Readonly<Record<string, string | null>> = {
+  'no body and no empty line': null,
+  'an empty body': '',
+  'empty lines only': '\r\n\r\n\r\n',
+  'blanks only': '  \t \r\n',
+  'blanks at the ends of lines': 'a  \t b \r\n c\t\r\n\r\n\r\n',
+  'no end of its last line': 'a\r\nb ',
+  'lines of the full length': `${'x'.repeat(998)}\r\n`.repeat(3),
+  'many lines': 'line of a mail\r\n'.repeat(30_000),
+  'a dot': '.\r\n..\r\n',
+};
+
+describe('a DKIM signature', () => {
+  for (const [what, body] of Object.entries(BODIES))
+    it(`fits a mail with ${what}`, async () => {
+      const fields = `From: A <a@${DOMAIN}>\r\nSubject: x\r\n`;
+      const mail = await signed([Buffer.from(fields + (body === null ? '' : `\r\n${body}`))]);
+      assert.deepEqual(await verdicts(mail), ['pass', 'pass']);
+      assert.ok(
+        mail.toString().endsWith(fields + (body === null ? '' : `\r\n${body}`)),
+        'the mail has changed',
+      );
+    });
+
+  it('is made whatever comments and names in From contain', async () => {
+    for (const from of [
+      `a@${DOMAIN} (a@laptop)`,
+      `(x (y@z)) <a@${DOMAIN}>`,
+      `"a@laptop" <a@${DOMAIN}> (\\) b@c)`,
+    ]) {
+      const mail = await signed([Buffer.from(`From: ${from}\r\n\r\nHello\r\n`)]);
+      assert.equal(mail.toString().match(/^DKIM-Signature: .* d=example\.org;/gm)?.length, 2, from);
+    }
+    const foreign = Buffer.from(`From: a@other.example (a@${DOMAIN})\r\n\r\nHello\r\n`);
+    assert.deepEqual(await signed([foreign]), foreign);
+  });
+
+  it('fits also where relays break long lines: none is left', async () => {
+    const to = Array.from({ length: 100 }, (_, n) => `someone-${n}@partner.example`).join(',');
+    const fields = `From: A <a@${DOMAIN}>\r\nTo: ${to}\r\nSubject: x\r\n`;
+    const text = '<td>cell</td>'.repeat(1000);
+    const mail = await signed([Buffer.from(`${fields}\r\n${text}\r\n`)]);
+    assert.ok(
+      mail
+        .toString()
+        .split('\r\n')
+        .every(({ length }) => length <= 998),
+    );
+    assert.deepEqual(await verdicts(mail), ['pass', 'pass']);
+    const [shown] = readByPython([mail]);
+    assert.equal(shown?.texts.join('').trimEnd(), text);
+    assert.equal(shown?.fields.To.join().replace(/\s/g, ''), to);
+  });
+
+  it('fits mails of any shape, in pieces of any size', async () => {
+    for (let seed = 1; seed <= 150; seed += 1) {
+      const { pieces, text } = mailPartsIn(seed, DOMAIN);
+      const mail = await signed(pieces);
+      assert.deepEqual(await verdicts(mail), ['pass', 'pass'], `seed ${seed}: ${JSON.stringify(text)}`);
+    }
+  });
+
+  it('changes no octet of a mail that leaves as it came and is signed already', async () => {
+    const old = 'DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x\r\n';
+    const part = 'Content-Type: text/plain; charset=utf-8\r\n\r\nGr\u00fc\u00dfe\r\n';
+    const mail = Buffer.from(`${old}From: J\u00f6rg <a@${DOMAIN}>\r\n${part}`);
+    const ports = { keys, hostname: 'gateway.example.org', scratch: tmpdir() };
+    const copy = { header, pieces: [mail], writtenBy: { domain: DOMAIN }, untouched: true } as const;
+    const left = await finishCopy(copy, signing, ports);
+    const whole = Buffer.concat([...left.pieces]);
+    assert.ok(whole.subarray(-mail.length).equals(mail), whole.toString());
+    assert.equal(left.header.envelope.body, '8BITMIME');
+    assert.equal((await verdicts(whole)).filter((verdict) => verdict === 'pass').length, 2);
+  });
+});
+
+describe('hiding internal hosts', () => {
+  const date = 'Mon, 23 Nov 2026 10:00:00 +0000';
+  const ports = { keys, hostname: 'gateway.example.org', scratch: tmpdir(), hidesInternalHosts: true };
+  const internal =
+    `Received: from mail.corp ([10.0.0.5])\r\n\tby gateway.example.org with ESMTP id g.1.A;\r\n\t${date}\r\n` +
+    `received: from pc7.corp (10.0.7.7; x) by mail.corp; ${date} (mail.corp)\r\n`;
+  const hidden = `Received: by gateway.example.org with ESMTP id g.1.A;\r\n\t${date}\r\nReceived: by internal.invalid;\r\n\t${date}\r\n`;
+  const rest = `From: a@${DOMAIN}\r\n\r\nReceived: from the body\r\n`;
+  const finished = async (mail: string, more: Partial<LeavingCopy> = {}): Promise<Buffer> =>
+    Buffer.concat([
+      ...(await finishCopy({ header, pieces: [Buffer.from(mail)], ...more }, signing, ports)).pieces,
+    ]);
+
+  it('keeps the number and dates of the hops, and a valid signature', async () => {
+    const mail = await finished(internal + rest, { writtenBy: { domain: DOMAIN } });
+    assert.ok(mail.toString().endsWith(hidden + rest), mail.toString());
+    assert.deepEqual(await verdicts(mail), ['pass', 'pass']);
+  });
+
+  it('keeps the external hops of a forwarded message', async () => {
+    const external = `Received: from mx.a.example by gateway.example.org (from outside); ${date}\r\nReceived: by mx.a.example; ${date}\r\n`;
+    assert.equal(String(await finished(internal + external + rest)), hidden + external + rest);
+  });
+
+  it('leaves mail for internal recipients alone', async () => {
+    assert.equal(
+      String(await finished(internal + rest, { header: { ...header, zone: 'inside' } })),
+      internal + rest,
+    );
+  });
+});

@@ -1,0 +1,102 @@
+/** The Autocrypt field of mail that leaves, read by Sequoia and GnuPG. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
+import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
+import { ownOpenPgpKeys } from '#node/mail/protect/answers/own-keys.ts';
+import { Gnupg, mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
+
+const bob = 'bob@partner.example';
+const mailOf = (from = alice, fields = ''): string =>
+  `From: Alice <${from}>\nTo: ${bob}\nSubject: plans\n${fields}MIME-Version: 1.0\nContent-Type: text/plain\n\nhello\n`;
+const book = (...actions: object[]): object => ({
+  rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }],
+});
+
+let stage: SendingStage;
+let gpg: Gnupg;
+before(async () => {
+  stage = await sendingStage();
+  gpg = new Gnupg('gpg');
+  await stage.publish(book({ do: 'sign', method: 'openpgp' }));
+  await stage.send(mailOf(), [bob]); // Makes the key.
+});
+after(async () => {
+  gpg?.close();
+  await stage?.stop();
+});
+
+async function left(mail: string): Promise<Buffer> {
+  const { mails } = await stage.send(mail, [bob]);
+  return mails[0]?.octets ?? assert.fail('nothing left');
+}
+const fieldOf = (mail: Buffer): string | null => {
+  const parsed = parseMime(octetsOf(mail));
+  assert.ok(parsed.kind === 'continue');
+  return firstValue(parsed.mail.header, 'autocrypt');
+};
+
+describe('the Autocrypt field', () => {
+  it('brings the key that answers are encrypted to', async () => {
+    const mail = await left(mailOf());
+    const key = mustRun('sq', ['autocrypt', 'decode'], mail);
+    gpg.mustRun(['--import'], key);
+    const packets = gpg.mustRun(['--list-packets'], key).toString();
+    assert.deepEqual(packets.match(/^:[a-zA-Z ]+packet/gm), [
+      ':public key packet',
+      ':user ID packet',
+      ':signature packet',
+      ':public sub key packet',
+      ':signature packet',
+    ]);
+    const message = gpg.mustRun(['--encrypt', '--recipient', alice], 'an answer');
+    const opened = await openOpenPgp({
+      message,
+      ownKeys: ownOpenPgpKeys(stage.models, alice),
+      keys: stage.gateway.ports.keys,
+      findSigners: async () => [],
+      budget: { remainingBytes: 10_000 },
+      atMs: Date.now(),
+    });
+    assert.equal(opened.kind === 'opened' && Buffer.from(opened.content).toString(), 'an answer');
+    assert.ok(
+      mail
+        .toString()
+        .split('\r\n')
+        .every((line) => line.length <= 78),
+    );
+  });
+
+  it('is the same in each mail', async () => {
+    assert.equal(fieldOf(await left(mailOf())), fieldOf(await left(mailOf())));
+  });
+
+  it('is not written where the rule book says no, where a rule deletes it, and into a mail that stays as it is', async () => {
+    for (const other of [
+      { ...book({ do: 'sign' }), autocrypt: false },
+      book({ do: 'sign' }, { do: 'deleteHeader', name: 'Autocrypt' }),
+      book({ do: 'nothing' }),
+    ]) {
+      await stage.publish(other);
+      assert.equal(fieldOf(await left(mailOf())), null);
+    }
+    await stage.publish(book({ do: 'sign' }));
+  });
+
+  it('of the own mail program stays alone', async () => {
+    const own = `Autocrypt: addr=${alice}; keydata=AAAA\n`;
+    assert.equal(fieldOf(await left(mailOf(alice, own))), `addr=${alice}; keydata=AAAA`);
+  });
+
+  it('is not made for somebody without a key, nor for another address in From', async () => {
+    assert.equal(fieldOf(await left(mailOf('carl@example.org'))), null);
+    const { mails } = await stage.send(mailOf('stranger@elsewhere.example'), [bob]);
+    assert.deepEqual(
+      mails.map(({ octets }) => fieldOf(octets)),
+      [null],
+    );
+  });
+});

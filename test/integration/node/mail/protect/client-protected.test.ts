@@ -1,0 +1,123 @@
+/** What the sender's own program has signed or encrypted, in the forms of OpenSSL and GnuPG: the gateway adds the rest, once. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
+import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
+
+const bob = 'bob@partner.example';
+const inner = 'Content-Type: text/plain\r\n\r\nthe secret plan\r\n';
+
+let stage: SendingStage;
+let partner: OpensslPartner;
+let client: OpensslPartner;
+let gnupg: Gnupg;
+
+before(async () => {
+  stage = await sendingStage();
+  partner = opensslPartner(bob);
+  client = opensslPartner(alice);
+  client.file('bob.pem', partner.certificate);
+  client.file('content', inner);
+  gnupg = new Gnupg('gpg');
+  gnupg.makeKey(bob, ['Key-Type: RSA', 'Key-Length: 2048', 'Subkey-Type: RSA', 'Subkey-Length: 2048']);
+  await stage.importCertificate(partner.certificate);
+  await stage.importCertificate(client.certificate);
+});
+after(async () => {
+  partner?.remove();
+  client?.remove();
+  gnupg?.close();
+  await stage?.stop();
+});
+
+const names = ['-from', alice, '-to', bob, '-subject', 'own'];
+const envelope = `From: ${alice}\r\nTo: ${bob}\r\nSubject: own\r\nMIME-Version: 1.0\r\n`;
+const untyped = (mail: string): string => mail.replace(/;\s*smime-type=[\w-]+/, '');
+const armour = (...args: string[]): string =>
+  gnupg
+    .mustRun(['--armor', ...args], 'the secret plan\r\n')
+    .toString()
+    .replace(/\r?\n/g, '\r\n');
+const encrypted = (): string =>
+  client.run(['cms', '-encrypt', '-aes256', ...names, 'bob.pem'], inner).toString();
+const signed = (...how: string[]): string =>
+  client
+    .run(['cms', '-sign', ...how, '-in', 'content', '-signer', 'cert.pem', '-inkey', 'key.pem', ...names])
+    .toString();
+const pgpMime = (): string =>
+  `${envelope}Content-Type: multipart/encrypted; protocol="application/pgp-encrypted"; boundary=b\r\n\r\n--b\r\nContent-Type: application/pgp-encrypted\r\n\r\nVersion: 1\r\n\r\n--b\r\nContent-Type: application/octet-stream\r\n\r\n${armour('--encrypt', '-r', bob)}\r\n--b--\r\n`;
+
+async function arrived(mail: string): Promise<string> {
+  const { mails } = await stage.send(mail, [bob]);
+  assert.equal(mails.length, 1);
+  return mails[0]!.octets.toString('latin1');
+}
+
+function openedBy(reader: OpensslPartner, mail: string): string {
+  reader.file('in.eml', Buffer.from(mail, 'latin1'));
+  return reader
+    .run(['cms', '-decrypt', '-in', 'in.eml', '-recip', 'cert.pem', '-inkey', 'key.pem'])
+    .toString('latin1');
+}
+
+describe('a mail that leaves', () => {
+  it('is signed, and not encrypted again, when its sender has encrypted it with S/MIME', async () => {
+    const forms = {
+      'S/MIME': encrypted(),
+      'S/MIME without its type': untyped(encrypted()),
+    };
+    for (const [name, mail] of Object.entries(forms)) {
+      const text = await arrived(mail);
+      assert.match(text, /^Content-Type: multipart\/signed/m, name);
+      assert.ok(!text.includes('smime-type=enveloped-data') || name === 'S/MIME', name);
+    }
+  });
+
+  it('gets no signature around it when its sender has encrypted it with OpenPGP', async () => {
+    const inline = `${envelope}Content-Type: text/plain\r\n\r\n${armour('--encrypt', '-r', bob)}`;
+    for (const mail of [pgpMime(), inline]) assert.equal(await arrived(mail), mail);
+  });
+
+  it('is encrypted, and not signed again, when its sender has signed it', async () => {
+    const forms = {
+      clear: signed(),
+      opaque: signed('-nodetach'),
+      'opaque without its type': untyped(signed('-nodetach')),
+      'inline PGP': `${envelope}Content-Type: text/plain\r\n\r\n${armour('--clearsign')}`,
+    };
+    for (const [name, mail] of Object.entries(forms)) {
+      const opened = openedBy(partner, await arrived(mail));
+      if (name === 'inline PGP') assert.match(opened, /BEGIN PGP SIGNED MESSAGE/);
+      else {
+        partner.file('signed.eml', Buffer.from(opened, 'latin1'));
+        partner.file('alice.pem', client.certificate);
+        const args = ['cms', '-verify', '-in', 'signed.eml', '-CAfile', 'alice.pem', '-purpose', 'any'];
+        assert.match(partner.run(args).toString(), /the secret plan/, name);
+      }
+      assert.equal(opened.match(/multipart\/signed|signed-data|SIGNED MESSAGE/g)?.length ?? 1, 1, name);
+    }
+  });
+
+  it('is still encrypted when only a part of its text is', async () => {
+    const mail = `${envelope}Content-Type: text/plain\r\n\r\nmy comment\r\n${armour('--encrypt', '-r', bob)}`;
+    assert.ok(!(await arrived(mail)).includes('my comment'));
+  });
+});
+
+describe('a mail that comes in for the key of the reader’s own program', () => {
+  const arriving = async (recipient: string, certificate: Buffer): Promise<string> => {
+    partner.file('to.pem', certificate);
+    const args = ['cms', '-encrypt', '-aes256', '-from', bob, '-to', recipient, '-subject', 'plan', 'to.pem'];
+    const { mails } = await stage.send(partner.run(args, inner).toString(), [recipient], bob, 'outside');
+    return mails[0]!.octets.toString('latin1');
+  };
+
+  it('stays closed and keeps its subject; only where nobody has such a key it is a problem', async () => {
+    const text = await arriving(alice, client.certificate);
+    assert.match(text, /^Subject: plan\r$/m);
+    assert.match(text, /^X-Sealgate-Status: .*status=not-opened;/m);
+    assert.match(openedBy(client, text), /the secret plan/);
+    assert.match(await arriving('dora@example.org', partner.certificate), /^Subject: \[.*\] plan\r$/m);
+  });
+});

@@ -1,0 +1,183 @@
+/**
+ * The mail of an absent colleague, as the deputy gets it.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
+import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';
+import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
+import { readByPython } from '../../../../support/mail-reader.ts';
+import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { alice, type Left, type SendingStage, sendingStage } from './sending-stage.ts';
+
+const bob = 'bob@partner.example';
+const dora = 'dora@example.org';
+const emil = 'emil@example.org';
+const inner = 'Content-Type: text/plain\r\n\r\nthe secret plan\r\n';
+
+let stage: SendingStage;
+let partner: OpensslPartner;
+let client: OpensslPartner;
+
+before(async () => {
+  stage = await sendingStage();
+  partner = opensslPartner(bob);
+  client = opensslPartner(dora);
+  await stage.publish(book());
+  // Her first signed mail makes the certificates that the gateway holds for her.
+  await stage.send(`From: ${alice}\nTo: ${bob}\nSubject: first\n\nhello\n`, [bob]);
+});
+after(async () => {
+  partner?.remove();
+  client?.remove();
+  await stage?.stop();
+});
+
+const book = (...more: object[]) => ({
+  rules: [
+    {
+      name: 'in',
+      when: { direction: 'incoming' },
+      passes: [{ actions: [{ do: 'decrypt' }, { do: 'verify' }, ...more] }],
+    },
+    { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'sign' }] }] },
+  ],
+});
+
+/** Encrypted to the certificate that the gateway holds for Alice. */
+function forAlice(subject: string, headers = ''): string {
+  const { encryption } = stage.models.people.person(alice)?.smime ?? assert.fail('not equipped');
+  partner.file(
+    'alice.der',
+    Buffer.from(fromBase64Url(stage.models.certificates.get(encryption.certificate)!.facts.der)),
+  );
+  partner.run(['x509', '-inform', 'DER', '-in', 'alice.der', '-out', 'alice.pem']);
+  const mail = partner.run(
+    ['cms', '-encrypt', '-aes256', '-from', bob, '-to', alice, '-subject', subject, 'alice.pem'],
+    inner,
+  );
+  return `${headers}${mail.toString('latin1')}`;
+}
+
+const arrive = (mail: string, to: readonly string[] = [alice]): Promise<Left> =>
+  stage.send(mail, to, bob, 'outside');
+const receivers = ({ mails }: Left): string[] => mails.map(({ to }) => to);
+
+describe('a deputy', () => {
+  it('reads the mail that was encrypted to the absent one, is told for whom it was, and the sender is not', async () => {
+    await stage.publish(book());
+    assert.deepEqual(receivers(await arrive(forAlice('before'))), [alice]);
+    await stage.appointDeputy({ address: alice, deputy: dora });
+    const left = await arrive(forAlice('plan'));
+    assert.deepEqual(receivers(left), [alice, dora]);
+    const [own, other] = readByPython(left.mails.map(({ octets }) => octets));
+    assert.deepEqual(own?.fields.Subject, ['plan']);
+    assert.deepEqual(other?.fields.Subject, [`[for ${alice}] plan`]);
+    for (const shown of [own, other]) assert.match(shown?.texts.join() ?? '', /the secret plan/);
+    assert.match(left.mails[1]!.octets.toString('latin1'), /^X-Sealgate-Status: .*status=decrypted;/m);
+    const copy = left.mail.outgoing.find(({ recipients }) => recipients[0]?.address === dora);
+    assert.equal(copy?.recipients[0]?.knownAs, alice, 'a report names the one whom the sender wrote to');
+    assert.match(left.mail.plans[0]!.reasons.join('\n'), /a copy for the deputy dora@example\.org/);
+  });
+
+  it('does not get what is private, what comes to both, or what only the absent one can open', async () => {
+    assert.deepEqual(receivers(await arrive(forAlice('p', 'Sensitivity: private\n'))), [alice]);
+    assert.deepEqual(receivers(await arrive(forAlice('both'), [alice, dora])).sort(), [alice, dora]);
+    const closed = partner.run(['cms', '-encrypt', '-aes256', '-from', bob, '-to', alice, 'cert.pem'], inner);
+    assert.deepEqual(receivers(await arrive(closed.toString('latin1'))), [alice]);
+    await stage.appointDeputy({ address: alice, deputy: dora, withPrivate: true });
+    assert.deepEqual(receivers(await arrive(forAlice('p', 'Sensitivity: Personal\n'))), [alice, dora]);
+  });
+
+  it('is alone with the mail where that is wished, but never with what the deputy cannot get', async () => {
+    await stage.appointDeputy({ address: alice, deputy: dora, keepsMail: false });
+    assert.deepEqual(receivers(await arrive(forAlice('alone'))), [dora]);
+    assert.deepEqual(receivers(await arrive(forAlice('p', 'Sensitivity: private\n'))), [alice]);
+  });
+
+  it('reads what comes to any address of the absent one: with a tag, or of the time before a marriage', async () => {
+    const people = [
+      [alice, 'alice.born@example.org'],
+      ['fay@example.org', 'fay.born@example.org'],
+    ] as const;
+    const set = people.map(([name, before]) => ({
+      name,
+      also: [before, 'CN=X,DC=example'],
+      attributes: {},
+      groups: [],
+    }));
+    const list = { list: 'people', kind: 'people', version: 0, set, gone: [], size: 2 } as const;
+    const rest = { losing: 0, confirmed: false, at: Date.now() };
+    const command = { type: 'ImportPeopleList', ...list, ...rest } as const;
+    await execute(stage.gateway.ports.ledger, peopleListDecider, peopleListStream('people'), command, meta());
+    const clear = `From: ${bob}\nSubject: hello\n\nhello\n`;
+    for (const [absent, address] of [
+      people[0],
+      [alice, 'alice+news@example.org'],
+      ['fay.born@example.org', 'fay@example.org'],
+    ] as const) {
+      await stage.appointDeputy({ address: absent, deputy: emil });
+      assert.deepEqual(receivers(await arrive(clear, [address])), [address, emil], `${absent} ${address}`);
+    }
+  });
+
+  it('gets nothing any more when the mail domain went to another organisation', async () => {
+    const { ledger } = stage.gateway.ports;
+    const at = Date.now();
+    const stream = mailDomainStream('town.example');
+    const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'one', language: 'en' } as const;
+    const add = { type: 'AddMailDomain', domain: 'town.example', settings, at } as const;
+    await execute(ledger, mailDomainDecider, stream, add, meta());
+    const clerk = 'clerk@town.example';
+    await stage.appointDeputy({ address: alice, deputy: clerk });
+    assert.deepEqual(receivers(await arrive(forAlice('one house'))), [alice, clerk]);
+    const organisation = { type: 'AddOrganisation', name: 'town', at } as const;
+    await execute(ledger, organisationDecider, organisationStream('town'), organisation, meta());
+    const choose = { type: 'ChooseOrganisation', organisation: 'town', at } as const;
+    await execute(ledger, mailDomainDecider, stream, choose, meta());
+    await stage.refresh();
+    assert.deepEqual(receivers(await arrive(forAlice('two houses'))), [alice]);
+  });
+
+  it('gets it encrypted to the own program, where the rule says so', async () => {
+    await stage.importCertificate(client.certificate);
+    await stage.publish(
+      book({ do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'back-to-sender' }),
+    );
+    await stage.appointDeputy({ address: alice, deputy: dora });
+    const { mails, mail } = await arrive(forAlice('closed'));
+    // Alice's own program has no key: her copy goes back, and nobody gets one.
+    assert.deepEqual([mails.length, mail.returned.length], [0, 1]);
+    await stage.publish(book({ do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'clear' }));
+    const left = await arrive(forAlice('closed'));
+    assert.deepEqual(receivers(left), [alice, dora]);
+    client.file('in.eml', left.mails[1]!.octets);
+    const opened = client.run([
+      'cms',
+      '-decrypt',
+      '-in',
+      'in.eml',
+      '-recip',
+      'cert.pem',
+      '-inkey',
+      'key.pem',
+    ]);
+    assert.match(opened.toString(), /the secret plan/);
+  });
+
+  it('who is away, too, has a deputy in turn; a circle ends, and so does the time', async () => {
+    await stage.publish(book());
+    await stage.appointDeputy({ address: dora, deputy: emil });
+    await stage.appointDeputy({ address: emil, deputy: alice });
+    assert.deepEqual(receivers(await arrive(forAlice('chain'))), [alice, dora, emil]);
+    const later = { zone: 'outside', listener: 'outside', receivedAtMs: Date.now() + 3_700_000, tls: null };
+    const session = later as unknown as SpoolHeader['session'];
+    const left = await stage.send(forAlice('back'), [alice], bob, 'outside', { session });
+    assert.deepEqual(receivers(left), [alice]);
+  });
+});

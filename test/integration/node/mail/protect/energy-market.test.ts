@@ -1,0 +1,129 @@
+/**
+ * The profile of the German energy market: every algorithm of a mail is the one that it demands, or the mail does not leave.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { type ProfileName, partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
+import { capabilitiesOfProfile } from '#node/formats/crypto/cms/sending-profiles.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
+import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { alice, type Left, type SendingStage, sendingStage } from './sending-stage.ts';
+
+const market = 'edi@stadtwerk.example';
+const MAIL = `From: ${alice}\nTo: ${market}\nSubject: MSCONS\nContent-Type: text/plain\n\nUNA:+.? '\n`;
+const rule = (encrypt: object) => ({
+  rules: [
+    {
+      name: 'market',
+      when: { always: true },
+      passes: [{ actions: [{ do: 'sign' }, { do: 'encrypt', ...encrypt }] }],
+    },
+  ],
+});
+
+describe('the profile of the energy market', () => {
+  let stage: SendingStage;
+  let partner: OpensslPartner;
+  before(async () => {
+    stage = await sendingStage();
+    partner = opensslPartner(market);
+    await stage.importCertificate(partner.certificate);
+    await stage.publish(rule({ methods: ['smime', 'openpgp'], otherwise: 'clear' }));
+  });
+  after(async () => {
+    partner?.remove();
+    await stage?.stop();
+  });
+
+  async function choose(target: string, profile: ProfileName): Promise<void> {
+    const capabilities = (capabilitiesOfProfile(profile) ?? assert.fail(profile)).map(
+      ({ oid, parameters }) => ({
+        oid,
+        parameters: parameters && toBase64Url(parameters),
+      }),
+    );
+    const command = {
+      type: 'ChooseProfile',
+      address: target,
+      profile,
+      capabilities,
+      at: Date.now(),
+    } as const;
+    await execute(stage.gateway.ports.ledger, partnerDecider, partnerStream(target), command, meta());
+    await stage.refresh();
+  }
+
+  /** All that `openssl cms -cmsout -print` names in the envelope and in the signature within, parameters too. */
+  function algorithmsOf(left: Left): string[] {
+    const [mail] = left.mails;
+    assert.ok(mail, JSON.stringify(left.mail.returned));
+    const print = (message: Buffer): string =>
+      partner.run(['cms', '-cmsout', '-print', '-noout'], message).toString();
+    const inside = partner.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], mail.octets);
+    // Between the digest and the signature stand the signed attributes, which name what we can read.
+    const signer = print(inside)
+      .replace(/^[\s\S]*signerInfos/, '')
+      .replace(/signedAttrs[\s\S]*(?=signatureAlgorithm)/, '');
+    const named = (text: string): string[] =>
+      [...text.matchAll(/lgorithm: *([\w-]+) \(|OBJECT +:([a-z][\w-]+)/g)].map(
+        ([, one, other]) => one ?? other!,
+      );
+    return [...named(print(mail.octets)), 'signed', ...named(signer)].filter(
+      (name) => !name.endsWith('Name'),
+    );
+  }
+
+  const OAEP = ['rsaesOaep', 'sha256', 'mgf1', 'sha256'];
+  const SIGNED = ['signed', 'sha256', 'rsassaPss', 'sha256', 'mgf1', 'sha256'];
+
+  it('is obeyed in content, key and signature, and may be chosen for a whole domain', async () => {
+    await choose('stadtwerk.example', 'energy-market');
+    assert.deepEqual(algorithmsOf(await stage.send(MAIL, [market])), [...OAEP, 'aes-128-gcm', ...SIGNED]);
+  });
+
+  it('may be another one for one address, which goes before', async () => {
+    await choose(market, 'energy-market-cbc');
+    assert.deepEqual(algorithmsOf(await stage.send(MAIL, [market])), [...OAEP, 'aes-256-cbc', ...SIGNED]);
+  });
+
+  it('returns a mail that could only leave in another way, whatever the rule says', async () => {
+    const other = 'other@stadtwerk.example';
+    const gpg = new Gnupg('gpg');
+    try {
+      await stage.trust(
+        gpg.makeKey(other, [
+          'Key-Type: EDDSA',
+          'Key-Curve: ed25519',
+          'Subkey-Type: ECDH',
+          'Subkey-Curve: cv25519',
+        ]),
+      );
+    } finally {
+      gpg.close();
+    }
+    const returned = async (): Promise<string> => {
+      const { mails, mail } = await stage.send(MAIL.replaceAll(market, other), [other]);
+      assert.deepEqual(mails, []);
+      assert.equal(mail.returned[0]?.failure, 'recipient-key-missing');
+      return mail.plans[0]!.reasons.join('\n');
+    };
+    assert.match(
+      await returned(),
+      /openpgp not possible: the profile energy-market allows S\/MIME only[\s\S]*not in clear/,
+    );
+    const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', 'ec.key'];
+    partner.file('ec', readFileSync(join(partner.folder, 'config'), 'utf8').replace(market, other));
+    partner.run(['req', '-x509', ...key, '-out', 'ec.pem', '-config', 'ec']);
+    await stage.importCertificate(readFileSync(join(partner.folder, 'ec.pem')));
+    assert.match(
+      await returned(),
+      /smime not possible: the profile energy-market needs a certificate with an RSA key/,
+    );
+  });
+});

@@ -1,0 +1,114 @@
+/** What is taken of keys that a server has: GnuPG makes them, prolongs and revokes them. */
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { joinParts, keyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
+import type { FoundKeys } from '#node/mail/protect/pipeline/brought-keys.ts';
+import type { Ask } from '#node/mail/protect/pipeline/facts.ts';
+import { findKeys, readNews } from '#node/mail/protect/pipeline/find-keys.ts';
+import { type GnupgPartner, gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
+
+const bob = 'bob@partner.example';
+let partner: GnupgPartner;
+let first: Buffer;
+let prolonged: Buffer;
+let revoked: Buffer;
+let revocation: Buffer;
+
+before(() => {
+  partner = gnupgPartner(bob);
+  const key = (): Buffer => partner.run(['--export', bob]);
+  first = key();
+  const revocations = join(partner.folder, 'openpgp-revocs.d');
+  const [certificate = ''] = readdirSync(revocations);
+  const fingerprint = certificate.replace('.rev', '');
+  partner.run(['--quick-set-expire', fingerprint, '5y']);
+  prolonged = key();
+  revocation = Buffer.from(
+    readFileSync(join(revocations, certificate), 'utf8').replace(/^.*:(?=-----BEGIN)/s, ''),
+  );
+  partner.run(['--import'], revocation);
+  revoked = key();
+});
+after(() => partner?.remove());
+
+/** What is told to the main thread when the server has `there`, and `here` is known. */
+async function found(there: Buffer, here: Buffer | null, address = bob): Promise<FoundKeys['openPgp']> {
+  const told: FoundKeys[] = [];
+  const answers: Record<string, (params: never) => unknown> = {
+    keySources: () => ({ sources: ['Server'], waitMs: 5000 }),
+    askKeySource: () => ({ kind: 'answered', found: { certificates: [], openPgp: [there] } }),
+    openPgpSigners: () => ({ keys: [] }),
+    partnerKey: () => here,
+    foundKeys: (keys: FoundKeys) => {
+      told.push(keys);
+      return { possible: [] };
+    },
+  };
+  const ask = (async (question: string, params: never) => answers[question]!(params)) as unknown as Ask;
+  const mail = { spoolId: 'x', messageId: null };
+  if (here)
+    await readNews({ newsOf: fingerprintOf(), address, source: 'Server', files: [there] }, Date.now(), ask);
+  else
+    assert.equal(
+      (await findKeys(new Map([[address, ['openpgp']]]), mail, Date.now(), ask)).mayHaveChanged,
+      true,
+    );
+  return told.flatMap(({ openPgp }) => openPgp);
+}
+const fingerprintOf = (): string =>
+  (readdirSync(join(partner.folder, 'openpgp-revocs.d'))[0] ?? '').replace('.rev', '').toLowerCase();
+
+describe('a key that a server has', () => {
+  it('is taken when it is new and can be encrypted to, for the address that it names', async () => {
+    assert.deepEqual(
+      (await found(first, null)).map(({ fingerprint }) => fingerprint),
+      [fingerprintOf()],
+    );
+    assert.deepEqual(await found(revoked, null), []);
+    assert.deepEqual(await found(first, null, 'ann@partner.example'), []);
+  });
+
+  it('is taken for this address alone, whatever other names its maker wrote into it', async () => {
+    const evil = gnupgPartner('eve@evil.example');
+    try {
+      evil.run(['--quick-add-uid', 'eve@evil.example', `Bob <${bob}>`]);
+      const both = evil.run(['--export', 'eve@evil.example']);
+      const [key] = await found(both, null, 'eve@evil.example');
+      assert.deepEqual(key?.facts.addresses, ['eve@evil.example']);
+      assert.ok(!Buffer.from(key?.facts.publicKey ?? '', 'base64url').includes(bob));
+    } finally {
+      evil.remove();
+    }
+  });
+
+  it('does not take the place of the one that is in use', async () => {
+    const other = gnupgPartner(bob);
+    try {
+      assert.deepEqual(await found(other.run(['--export', bob]), first), []);
+    } finally {
+      other.remove();
+    }
+  });
+
+  it('prolongs or revokes the one that is known, and an older copy changes nothing', async () => {
+    const [later] = await found(prolonged, first);
+    assert.ok((later?.facts.expiresAt ?? 0) > Date.now() && later?.revoked === false);
+    assert.deepEqual(await found(first, prolonged), []);
+    assert.equal((await found(revoked, first))[0]?.revoked, true);
+  });
+
+  it('revokes the known one without user IDs, and as a signature alone', async () => {
+    for (const there of [joinParts(keyParts(revoked).slice(0, 1)), revocation]) {
+      const [key] = await found(there, first);
+      assert.deepEqual([key?.revoked, key?.facts.addresses], [true, [bob]]);
+    }
+  });
+
+  it('does not revoke the known one with a signature that the key did not make', async () => {
+    const forged = Buffer.from(keyParts(revoked)[0]?.signatures[0] ?? []);
+    forged.writeUInt8(forged.readUInt8(forged.length - 1) ^ 1, forged.length - 1);
+    assert.deepEqual(await found(forged, first), []);
+  });
+});

@@ -1,0 +1,79 @@
+/** A mail that a rule sends to others as well. */
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import type { FactsAnswer } from '#node/mail/protect/pipeline/facts.ts';
+import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
+import { protectMail } from '#node/mail/protect/pipeline/protect.ts';
+import type { StampedMail } from '#node/mail/protect/pipeline/stamped-mail.ts';
+import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
+import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
+
+const bob = 'bob@partner.example';
+const far = 'far@partner.example';
+
+let stage: SendingStage;
+const partners = new Map<string, OpensslPartner>();
+before(async () => {
+  stage = await sendingStage();
+  for (const address of [bob, far]) {
+    const partner = opensslPartner(address);
+    partners.set(address, partner);
+    await stage.importCertificate(partner.certificate);
+  }
+});
+after(async () => {
+  for (const partner of partners.values()) partner.remove();
+  await stage?.stop();
+});
+
+describe('a forwarded mail', () => {
+  it('from outside is encrypted as the rule says unless all of it is encrypted', async () => {
+    const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'clear' };
+    const passes = [{ actions: [encrypt, { do: 'forward', to: [far] }] }];
+    await stage.publish({ rules: [{ name: 'x', when: { always: true }, passes }] });
+    const sent = async (entity: string): Promise<string> => {
+      const { mails } = await stage.send(`From: ${bob}\nSubject: x\n${entity}`, [alice], bob, 'outside');
+      return (mails.find((one) => one.to === far) ?? assert.fail()).octets.toString();
+    };
+    const whole = partners.get(bob)!.run(['cms', '-encrypt', '-aes256', 'cert.pem'], 'x').toString();
+    const partly = `Content-Type: multipart/mixed; boundary=b\n\n--b\n\nreadable text\n--b\n${whole}\n--b--\n`;
+    assert.doesNotMatch(await sent(partly), /readable text/);
+    assert.ok((await sent(whole)).includes(whole.trim().split('\n').at(-2)!.trim()));
+  });
+
+  it('waits as a whole when a key of those others is withdrawn while it is being encrypted', async () => {
+    const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
+    const forward = { do: 'forward', to: [far] };
+    await stage.publish({
+      rules: [{ name: 'x', when: { always: true }, passes: [{ actions: [encrypt, forward] }] }],
+    });
+    const { mails, mail } = await stage.send(`From: ${alice}\nTo: ${bob}\nSubject: x\n\nhello\n`, [bob]);
+    assert.deepEqual(
+      mails.map(({ to }) => to),
+      [bob, far],
+    );
+    const keys = (address: string, certificate: Buffer | null) => ({
+      address,
+      isOurs: false,
+      certificate,
+      capabilities: null,
+    });
+    const facts = {
+      recipients: [keys(bob, new X509Certificate(partners.get(bob)!.certificate).raw), keys(far, null)],
+    };
+    const ports = { settings: { hostname: 'gw.example' } };
+    const late = await protectMail(
+      mail as unknown as StampedMail,
+      facts as unknown as FactsAnswer,
+      new Set(),
+      ports as unknown as LinePorts,
+    );
+    assert.deepEqual([late.outgoing, late.returned], [[], []]);
+    assert.deepEqual(
+      late.held.map(({ recipient }) => recipient.address),
+      [bob],
+    );
+    assert.match(late.held[0]!.reason, /far@partner\.example/);
+  });
+});

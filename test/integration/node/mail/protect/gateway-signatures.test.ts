@@ -1,0 +1,213 @@
+/**
+ * Signatures of a mail domain, from one gateway to another: made by the one, read by OpenSSL and GnuPG, judged by the other.
+ * The partner's certificates that are not as they should be are by OpenSSL.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { reachDecider, reachStream } from '#domain/pki/partners/reach.ts';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { type GnupgPartner, gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
+import { type OpensslAuthority, opensslAuthority } from '../../../../support/gateway/openssl-authority.ts';
+import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
+
+const bob = 'bob@partner.example';
+const DOMAIN = 'example.org';
+let ours: SendingStage;
+let theirs: SendingStage;
+let openssl: OpensslAuthority;
+let gnupg: GnupgPartner;
+
+before(async () => {
+  [ours, theirs] = await Promise.all([sendingStage(), sendingStage()]);
+  openssl = opensslAuthority('Other CA');
+  gnupg = gnupgPartner(bob);
+  const { ledger } = theirs.gateway.ports;
+  await theirs.gateway.removeDomain(DOMAIN);
+  const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
+  const domain = 'partner.example';
+  const add = { type: 'AddMailDomain', domain, settings, at: Date.now() } as const;
+  await execute(ledger, mailDomainDecider, mailDomainStream(domain), add, meta());
+  await theirs.refresh();
+});
+after(async () => {
+  openssl?.remove();
+  gnupg?.remove();
+  await Promise.all([ours?.stop(), theirs?.stop()]);
+});
+
+const letter = (from = alice): string =>
+  `From: ${from}\nTo: ${bob}\nSubject: plans\nContent-Type: text/plain\n\nour plans\n`;
+
+async function signed(sign: object, from = alice): Promise<Buffer> {
+  await ours.publish({
+    rules: [{ name: 'out', when: { always: true }, passes: [{ actions: [{ do: 'sign', ...sign }] }] }],
+  });
+  const { mails, mail } = await ours.send(letter(from), [bob], from);
+  return mails[0]?.octets ?? assert.fail(JSON.stringify(mail.returned));
+}
+
+/** What bob's gateway says of a mail to him. */
+async function said(mail: Buffer | string, from = alice): Promise<{ status: string; report: string }> {
+  const { mails } = await theirs.send(mail.toString('latin1'), [bob], from, 'outside');
+  const text = (mails[0]?.octets.toString('latin1') ?? '').replace(/\r\n[ \t]/g, ' ');
+  const field = (name: string): string =>
+    decodeEncodedWords(new RegExp(`^${name}: (.*)\r$`, 'm').exec(text)?.[1] ?? '');
+  return { status: field('X-Sealgate-Status'), report: field('X-Sealgate-Report') };
+}
+
+async function assign(key: string, target = DOMAIN, type: 'AssignKey' | 'UnassignKey' = 'AssignKey') {
+  const command = { type, target, key, at: Date.now() } as const;
+  await execute(theirs.gateway.ports.ledger, reachDecider, reachStream(target), command, meta());
+  await theirs.refresh();
+}
+
+/** An operator imports it; gives its id. */
+async function imported(der: Uint8Array): Promise<string> {
+  const certificate = readCertificate(der);
+  const { sha256 } = certificate;
+  const facts = factsOfCertificate(certificate, null);
+  const at = Date.now();
+  const command = { type: 'ImportCertificate', origin: 'operator', ...facts, keyKnownFor: [], at } as const;
+  const { ledger } = theirs.gateway.ports;
+  await execute(ledger, certificateDecider, certificateStream(sha256), command, meta());
+  await theirs.refresh();
+  return `smime/${sha256}`;
+}
+
+const ofOpenssl = (who: string): Promise<string> =>
+  imported(openssl.run(['x509', '-in', `${who}.pem`, '-outform', 'DER']));
+
+const domainPerson = () =>
+  ours.models.people.person(domainKeysAddress(DOMAIN)) ?? assert.fail('the domain has no keys');
+
+describe('a mail that is signed as its domain', () => {
+  it('by S/MIME holds for OpenSSL, and names the domain', async () => {
+    const mail = await signed({ as: 'domain' });
+    const authorities = [...ours.models.authorities.authorities()].map(({ facts }) =>
+      fromBase64Url(facts.der),
+    );
+    const root = authorities.find((der) => readCertificate(der).isSelfIssued);
+    openssl.run(['x509', '-inform', 'DER', '-out', 'ours.pem'], Buffer.from(root ?? assert.fail()));
+    const text = openssl.run(['cms', '-verify', '-CAfile', 'ours.pem', '-signer', 'gateway.pem'], mail);
+    assert.match(text.toString(), /our plans/);
+    const names = openssl
+      .run(['x509', '-in', 'gateway.pem', '-noout', '-email'])
+      .toString()
+      .trim()
+      .split('\n');
+    assert.deepEqual(names, [
+      'domain-confidentiality-authority@example.org',
+      'domain-signing-authority@example.org',
+    ]);
+    assert.equal(ours.models.people.person(alice), null, 'alice needs no keys of her own');
+  });
+
+  it('counts for the partner once an operator there has assigned the certificate', async () => {
+    const mail = await signed({ as: 'domain' });
+    assert.match((await said(mail)).report, /NOT valid/);
+    const { certificate } = domainPerson().smime!.signature;
+    const id = await imported(fromBase64Url(ours.models.certificates.get(certificate)!.facts.der));
+    await assign(id);
+    const { status, report } = await said(mail);
+    assert.match(report, /^Signed by the gateway of example\.org, not by the sender in person\./);
+    assert.match(status, /status=by-gateway; signature=gateway; .*gateway=example\.org;/);
+    assert.doesNotMatch(`${status} ${report}`, /valid|verified/i);
+  });
+
+  it('does not count for a sender of another domain, one below it, or two senders', async () => {
+    const mail = (await signed({ as: 'domain' })).toString('latin1');
+    for (const from of ['boss@partner.example', 'x@sub.example.org', `${alice}, boss@example.org`]) {
+      const { report } = await said(mail.replace(`From: ${alice}`, `From: ${from}`), 'x@example.org');
+      assert.match(report, /The signature is NOT valid/, from);
+    }
+  });
+
+  it('by OpenPGP holds for GnuPG, and counts for the partner once the key is assigned', async () => {
+    const mail = await signed({ as: 'domain', method: 'openpgp' });
+    const { keyId, fingerprint } = domainPerson().openPgp!;
+    const publicKey = fromBase64Url(ours.models.ownKeys.get(keyId)!.facts.publicKey);
+    gnupg.run(['--import'], Buffer.from(publicKey));
+    const text = mail.toString('latin1');
+    const boundary = /boundary="?([^";\r]+)/.exec(text)?.[1] ?? '';
+    const [, content = '', signature = ''] = text.split(`--${boundary}`);
+    writeFileSync(join(gnupg.folder, 'content'), content.slice(2, -2), 'latin1');
+    writeFileSync(join(gnupg.folder, 'signature'), signature.slice(signature.indexOf('-----BEGIN')));
+    const files = ['signature', 'content'].map((name) => join(gnupg.folder, name));
+    assert.match(gnupg.run(['--status-fd', '1', '--verify', ...files]).toString(), /VALIDSIG/);
+
+    assert.match((await said(mail)).report, /NOT valid: the signer's key is not known/);
+    await theirs.trust(publicKey);
+    assert.match((await said(mail)).report, /NOT valid: it names the gateway of the sender.s domain/);
+    await assign(`openpgp/${fingerprint}`);
+    assert.match((await said(mail)).report, /^Signed by the gateway of example\.org/);
+  });
+});
+
+describe('who signs as the domain only if needed', () => {
+  it('is the domain for somebody without keys, and the sender who has some', async () => {
+    const dora = 'dora@example.org';
+    const asNeeded = { as: 'domain-if-needed' };
+    const names = async (): Promise<string> => {
+      openssl.run(['cms', '-verify', '-noverify', '-signer', 'by.pem'], await signed(asNeeded, dora));
+      return openssl.run(['x509', '-in', 'by.pem', '-noout', '-email']).toString();
+    };
+    assert.match(await names(), /^domain-/);
+    await signed({}, dora);
+    assert.equal((await names()).trim(), dora);
+  });
+});
+
+describe('a certificate for mail of the domain example.org', () => {
+  const mailBy = (who: string, from = alice): string =>
+    openssl.signedMail({ by: who, from, to: bob, subject: who });
+  const selfSigned = (who: string, ...extensions: string[]): void => {
+    const key = ['-newkey', 'rsa:2048', '-nodes', '-keyout', `${who}.key`, '-out', `${who}.pem`];
+    const added = ['basicConstraints=CA:FALSE', ...extensions].flatMap((text) => ['-addext', text]);
+    openssl.run(['req', '-x509', ...key, '-subj', `/CN=${who}`, ...added]);
+  };
+
+  it("is not a person's, although it is assigned to the domain to encrypt to", async () => {
+    openssl.issue('office', 'office@example.org');
+    await assign(await ofOpenssl('office'));
+    assert.match((await said(mailBy('office'))).report, /NOT valid/);
+  });
+
+  it('is not one that a trusted authority gave to whoever has the mailbox with that name', async () => {
+    openssl.issue('mailbox', 'domain-signing-authority@example.org');
+    const root = await ofOpenssl('root');
+    const anchor = { type: 'TrustCertificate', at: Date.now() } as const;
+    const stream = certificateStream(root.slice('smime/'.length));
+    await execute(theirs.gateway.ports.ledger, certificateDecider, stream, anchor, meta());
+    await theirs.refresh();
+    assert.match((await said(mailBy('mailbox'))).report, /NOT valid/);
+    // The operator says that this authority names the gateway of this domain.
+    await assign(root);
+    assert.match((await said(mailBy('mailbox'))).report, /^Signed by the gateway of example\.org/);
+    openssl.issue('other', 'domain-signing-authority@third.example');
+    assert.match((await said(mailBy('other', 'x@third.example'), 'x@third.example')).report, /NOT valid/);
+    await assign(root, DOMAIN, 'UnassignKey');
+  });
+
+  it('may name the host, if it is for mail by its own word', async () => {
+    selfSigned('host', 'subjectAltName=DNS:example.org', 'extendedKeyUsage=emailProtection');
+    selfSigned('web', 'subjectAltName=DNS:example.org', 'extendedKeyUsage=serverAuth');
+    selfSigned('any', 'subjectAltName=DNS:example.org');
+    selfSigned('wild', 'subjectAltName=DNS:*.example.org', 'extendedKeyUsage=emailProtection');
+    for (const who of ['host', 'web', 'any', 'wild']) await assign(await ofOpenssl(who));
+    assert.match((await said(mailBy('host'))).report, /^Signed by the gateway of example\.org/);
+    for (const who of ['web', 'any', 'wild'])
+      assert.match((await said(mailBy(who))).report, /NOT valid/, who);
+    assert.match((await said(mailBy('wild', 'x@sub.example.org'))).report, /NOT valid/);
+  });
+});

@@ -1,0 +1,221 @@
+/**
+ * Meeting requests as Outlook, Google and Thunderbird write them: what a calendar needs to accept them arrives.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
+import { readByPython } from '../../../../support/mail-reader.ts';
+import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
+
+const bob = 'bob@partner.example';
+const METHODS = ['REQUEST', 'CANCEL', 'REPLY'] as const;
+
+const event = (method: string): string =>
+  [
+    'BEGIN:VCALENDAR',
+    'PRODID:-//test//invitation//EN',
+    'VERSION:2.0',
+    `METHOD:${method}`,
+    'BEGIN:VEVENT',
+    'UID:040000008200E00074C5B7101A82E008@example.org',
+    'DTSTART:20261221T090000Z',
+    'DTEND:20261221T100000Z',
+    'SUMMARY:Übergabe',
+    `ORGANIZER;CN=Alice:mailto:${alice}`,
+    `ATTENDEE;PARTSTAT=NEEDS-ACTION;RSVP=TRUE;CN="Bob":mailto:${bob}`,
+    'END:VEVENT',
+    'END:VCALENDAR',
+    '',
+  ].join('\r\n');
+
+const base64 = (text: string): string => Buffer.from(text).toString('base64').replace(/.{76}/g, '$&\r\n');
+const part = (type: string, body: string, ...fields: string[]): string =>
+  [`Content-Type: ${type}`, ...fields, '', body].join('\r\n');
+const several = (kind: string, boundary: string, ...parts: string[]): string =>
+  part(
+    `multipart/${kind}; boundary="${boundary}"`,
+    `${parts.map((one) => `--${boundary}\r\n${one}\r\n`).join('')}--${boundary}--\r\n`,
+  );
+const BASE64 = 'Content-Transfer-Encoding: base64';
+const html = part('text/html; charset="utf-8"', '<p>A meeting</p>');
+const plain = part('text/plain; charset="utf-8"', 'A meeting');
+const file = (text: string): string =>
+  part(
+    'application/ics; name="invite.ics"',
+    base64(text),
+    'Content-Disposition: attachment; filename="invite.ics"',
+    BASE64,
+  );
+
+/** The entity of the mail, by program. */
+const FORMS: Readonly<Record<string, (method: string) => string>> = {
+  Outlook: (method) =>
+    several(
+      'alternative',
+      '_000_AM0PR01MB1234_',
+      plain,
+      html,
+      part(`text/calendar; charset="utf-8"; method=${method}`, base64(event(method)), BASE64),
+    ),
+  Google: (method) =>
+    several(
+      'mixed',
+      '000000000000aa01',
+      several(
+        'alternative',
+        '000000000000aa02',
+        plain,
+        html,
+        part(
+          `text/calendar; charset="UTF-8"; method=${method}`,
+          event(method),
+          'Content-Transfer-Encoding: 8bit',
+        ),
+      ),
+      file(event(method)),
+    ),
+  Thunderbird: (method) =>
+    several(
+      'mixed',
+      '------------sinikael-1',
+      several(
+        'alternative',
+        '------------sinikael-2',
+        plain,
+        part(`text/calendar; method=${method}; charset=UTF-8`, base64(event(method)), BASE64),
+      ),
+      file(event(method)),
+    ),
+};
+
+const invitation = (entity: string, subject = 'Handover'): string =>
+  Buffer.from(
+    `From: Alice <${alice}>\r\nTo: ${bob}\r\nSubject: ${subject}\r\nMIME-Version: 1.0\r\n${entity}`,
+  ).toString('latin1');
+
+let stage: SendingStage;
+let partner: OpensslPartner;
+before(async () => {
+  stage = await sendingStage();
+  partner = opensslPartner(bob);
+  await stage.importCertificate(partner.certificate);
+});
+after(async () => {
+  partner?.remove();
+  await stage?.stop();
+});
+
+const protects = {
+  name: 'out',
+  when: { always: true },
+  passes: [{ actions: [{ do: 'sign' }, { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' }] }],
+};
+const secure = { ...protects, name: 'secure', when: { command: 'secure' } };
+const publish = (meetingRequests?: string): Promise<void> =>
+  stage.publish({
+    commands: { secure: 'secure' },
+    rules: [secure, protects],
+    ...(meetingRequests && { meetingRequests }),
+  });
+
+async function arrived(mail: string): Promise<string> {
+  const { mails } = await stage.send(mail, [bob]);
+  assert.equal(mails.length, 1);
+  return mails[0]!.octets.toString('latin1');
+}
+
+/** A calendar looks for this very part, and reads the whole event. */
+function canAccept(mail: string, method: string): void {
+  assert.match(mail, new RegExp(`^Content-Type: text/calendar;.*?method="?${method}\\b`, 'ms'));
+  const shown = readByPython([Buffer.from(mail, 'latin1')])[0]!;
+  const calendars = shown.texts.filter((text) => text.includes('BEGIN:VCALENDAR'));
+  assert.equal(calendars.length, 1);
+  assert.equal(calendars[0]!.replace(/\r?\n/g, '\r\n').trim(), event(method).trim());
+}
+
+describe('meeting requests', () => {
+  it('leave as their setting says, whole in each form and method', async () => {
+    const all = Object.entries(FORMS).flatMap(([program, form]) =>
+      METHODS.map((method) => ({ name: `${program} ${method}`, method, entity: form(method) })),
+    );
+    await publish('untouched');
+    for (const { name, method, entity } of all) {
+      const untouched = await arrived(invitation(entity));
+      assert.ok(untouched.includes(Buffer.from(entity).toString('latin1')), `${name}: as it came`);
+      canAccept(untouched, method);
+    }
+    await publish('signed');
+    for (const { name, method, entity } of all) {
+      const signed = await arrived(invitation(entity));
+      assert.match(signed, /^Content-Type: multipart\/signed/m, name);
+      canAccept(signed, method);
+      partner.file('in.eml', Buffer.from(signed, 'latin1'));
+      partner.run(['cms', '-verify', '-noverify', '-in', 'in.eml', '-out', 'content']);
+    }
+  });
+
+  it('are protected like other mail without the setting, and when the sender gives a command', async () => {
+    const request = FORMS.Outlook!('REQUEST');
+    for (const setting of [undefined, 'encrypted']) {
+      await publish(setting);
+      assert.match(await arrived(invitation(request)), /smime-type=enveloped-data/);
+    }
+    await publish('untouched');
+    assert.match(await arrived(invitation(request, '{secure} Handover')), /smime-type=enveloped-data/);
+    const letter = await arrived(invitation(plain));
+    assert.match(letter, /smime-type=enveloped-data/, 'other mail has nothing to do with it');
+  });
+
+  it('are signed as the attendee who forwards them, not as their organiser', async () => {
+    await publish('signed');
+    const boss = 'boss@example.org';
+    const authorOf = async (entity: string, sender: string, mailFrom: string): Promise<string | null> => {
+      const mail = invitation(entity).replace(/^From: .*/, `From: ${boss}\r\nSender: ${sender}`);
+      return (await stage.send(mail, [bob], mailFrom)).mail.facts.author;
+    };
+    const request = FORMS.Outlook!('REQUEST');
+    assert.equal(await authorOf(request, alice, alice), alice);
+    assert.equal(await authorOf(several('mixed', 'outer', request, file('x')), alice, alice), alice);
+    assert.equal(await authorOf(request, 'new@example.org', 'new@example.org'), 'new@example.org');
+    assert.equal(await authorOf(request, alice, boss), null);
+    assert.equal(await authorOf(request, 'notification@calendar.example', boss), boss);
+    assert.equal(await authorOf(plain, alice, alice), boss, 'a delegate writes other messages for the boss');
+  });
+
+  it('can be accepted here when a partner has encrypted them', async () => {
+    await publish();
+    await stage.publish({
+      rules: [
+        {
+          name: 'in',
+          when: { direction: 'incoming' },
+          passes: [{ actions: [{ do: 'decrypt' }, { do: 'verify' }] }],
+        },
+        protects,
+      ],
+    });
+    const { encryption } = stage.models.people.person(alice)?.smime ?? assert.fail('not equipped');
+    const der = Buffer.from(stage.models.certificates.get(encryption.certificate)!.facts.der, 'base64url');
+    partner.file('alice.der', der);
+    partner.run(['x509', '-inform', 'DER', '-in', 'alice.der', '-out', 'alice.pem']);
+    for (const form of Object.values(FORMS)) {
+      const args = [
+        'cms',
+        '-encrypt',
+        '-binary',
+        '-aes256',
+        '-from',
+        bob,
+        '-to',
+        alice,
+        '-subject',
+        'x',
+        'alice.pem',
+      ];
+      const closed = partner.run(args, form('REQUEST')).toString('latin1');
+      const { mails } = await stage.send(closed, [alice], bob, 'outside');
+      canAccept(mails[0]!.octets.toString('latin1'), 'REQUEST');
+    }
+  });
+});

@@ -1,0 +1,213 @@
+/**
+ * Mail for one of ours whose own program has a key: what the gateway opens, that program alone can open again.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
+import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
+
+const bob = 'bob@partner.example';
+const carol = 'carol@example.org';
+const inward = (otherwise: string, to: object = { to: 'client' }) => ({
+  rules: [
+    {
+      name: 'in',
+      when: { direction: 'incoming' },
+      passes: [
+        {
+          actions: [
+            { do: 'decrypt' },
+            { do: 'verify', tagSubject: 'problems' },
+            { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise, ...to },
+          ],
+        },
+      ],
+    },
+    { name: 'out', when: { always: true }, passes: [{ actions: [{ do: 'sign' }] }] },
+  ],
+});
+const inner = 'Content-Type: text/plain\r\n\r\nthe secret plan\r\n';
+const mailOf = (to: string, subject: string): string =>
+  `From: Bob <${bob}>\r\nTo: ${to}\r\nSubject: ${subject}\r\nMIME-Version: 1.0\r\n${inner}`;
+
+let stage: SendingStage;
+let client: OpensslPartner;
+let partner: OpensslPartner;
+let gnupg: Gnupg;
+
+before(async () => {
+  stage = await sendingStage();
+  client = opensslPartner(alice);
+  partner = opensslPartner(bob);
+  gnupg = new Gnupg('gpg');
+  await stage.publish(inward('back-to-sender'));
+  // Her first mail makes the certificate that the gateway holds for her.
+  await stage.send(`From: ${alice}\nTo: ${bob}\nSubject: first\n\nhello\n`, [bob]);
+  await stage.importCertificate(client.certificate);
+  await stage.importCertificate(partner.certificate);
+  await stage.trust(
+    gnupg.makeKey(carol, ['Key-Type: RSA', 'Key-Length: 2048', 'Subkey-Type: RSA', 'Subkey-Length: 2048']),
+  );
+});
+after(async () => {
+  client?.remove();
+  partner?.remove();
+  gnupg?.close();
+  await stage?.stop();
+});
+
+/** DER of the certificate that partners encrypt to. */
+function gatewayCertificate(): Buffer {
+  const { encryption } = stage.models.people.person(alice)?.smime ?? assert.fail('not equipped');
+  return Buffer.from(fromBase64Url(stage.models.certificates.get(encryption.certificate)!.facts.der));
+}
+
+const only = async (mail: string, to: string): Promise<string> => {
+  const { mails } = await stage.send(mail, [to], bob, 'outside');
+  assert.equal(mails.length, 1, 'one mail arrives');
+  return mails[0]!.octets.toString('latin1');
+};
+
+/** As the program of its reader opens it. */
+function openedByClient(mail: string): string {
+  client.file('in.eml', Buffer.from(mail, 'latin1'));
+  return client
+    .run(['cms', '-decrypt', '-in', 'in.eml', '-recip', 'cert.pem', '-inkey', 'key.pem'])
+    .toString('latin1');
+}
+
+function encrypted(certificate: Buffer, content: string, subject: string): string {
+  partner.file(
+    'to.pem',
+    `-----BEGIN CERTIFICATE-----\n${certificate.toString('base64').replace(/.{64}/g, '$&\n')}\n-----END CERTIFICATE-----\n`,
+  );
+  const args = ['cms', '-encrypt', '-aes256', '-from', bob, '-to', alice, '-subject', subject, 'to.pem'];
+  return partner.run(args, content).toString('latin1');
+}
+
+describe('mail that goes inwards', () => {
+  it('is encrypted to the certificate of the reader’s own program, whether it came in clear or for the gateway', async () => {
+    const clear = await only(mailOf(alice, 'in clear'), alice);
+    assert.ok(!clear.includes('secret plan'));
+    assert.match(openedByClient(clear), /the secret plan/);
+
+    const closed = encrypted(gatewayCertificate(), inner, 'for the gateway');
+    assert.ok(!closed.includes('secret plan'));
+    const again = await only(closed, alice);
+    assert.match(again, /smime-type=enveloped-data/);
+    assert.match(again, /^X-Sealgate-Status: .*status=decrypted;/m);
+    assert.match(openedByClient(again), /the secret plan/);
+  });
+
+  it('keeps a subject hidden that its sender has hidden (RFC 9788)', async () => {
+    const content = `Subject: merger with Acme\r\nFrom: Bob <${bob}>\r\nTo: ${alice}\r\nContent-Type: text/plain; hp="cipher"\r\n\r\nthe secret plan\r\n`;
+    const again = await only(encrypted(gatewayCertificate(), content, '[...]'), alice);
+    assert.ok(!again.includes('with Acme'));
+    assert.match(again, /^Subject: \[\.\.\.\]\r$/m);
+    assert.match(openedByClient(again), /^Subject: merger with Acme\r$/m);
+    const known = encrypted(gatewayCertificate(), content, 'merger with Acme');
+    assert.match(await only(known, alice), /^Subject: merger with Acme\r$/m);
+  });
+
+  it('still says who signed it', async () => {
+    partner.file('plain.txt', inner);
+    const signed = partner.run([
+      'cms',
+      '-sign',
+      '-in',
+      'plain.txt',
+      '-signer',
+      'cert.pem',
+      '-inkey',
+      'key.pem',
+    ]);
+    const again = await only(encrypted(gatewayCertificate(), signed.toString('latin1'), 'signed'), alice);
+    assert.match(again, /^X-Sealgate-Status: .*status=decrypted-verified;/m);
+    assert.match(openedByClient(again), /the secret plan/);
+  });
+
+  it('passes as it came when only the reader’s program can open it', async () => {
+    const own = encrypted(
+      Buffer.from(client.certificate.toString().replace(/-----.*-----|\s/g, ''), 'base64'),
+      inner,
+      'own',
+    );
+    const again = await only(own, alice);
+    assert.equal(again.match(/smime-type=/g)?.length, 1, 'not encrypted twice');
+    assert.match(openedByClient(again), /the secret plan/);
+  });
+
+  it('is encrypted to an OpenPGP key in the same way', async () => {
+    const mail = await only(mailOf(carol, 'to carol'), carol);
+    assert.match(mail, /multipart\/encrypted/);
+    const armour = /-----BEGIN PGP MESSAGE-----.*-----END PGP MESSAGE-----/s.exec(mail)?.[0] ?? '';
+    assert.match(gnupg.mustRun(['--decrypt'], armour).toString(), /the secret plan/);
+  });
+
+  it('never takes the key that the gateway holds: without another one the rule says what happens', async () => {
+    const dora = 'dora@example.org';
+    const { mails, mail } = await stage.send(mailOf(dora, 'to dora'), [dora], bob, 'outside');
+    assert.equal(mails.length, 0);
+    assert.equal(mail.returned[0]?.failure, 'recipient-key-missing');
+    await stage.publish(inward('clear'));
+    assert.match(await only(mailOf(dora, 'to dora'), dora), /the secret plan/);
+    await stage.publish(inward('hold'));
+    const held = await stage.send(mailOf(dora, 'to dora'), [dora], bob, 'outside');
+    assert.deepEqual(
+      held.mail.held.map(({ reason }) => reason),
+      ['client-key-missing'],
+    );
+  });
+
+  it('without `to: client` it takes that key where no other is known: the program may have it from the gateway', async () => {
+    await stage.publish(inward('hold', {}));
+    await stage.send(
+      `From: eva@example.org\nTo: ${bob}\nSubject: first\n\nhello\n`,
+      [bob],
+      'eva@example.org',
+    );
+    assert.match(await only(mailOf('eva@example.org', 'to eva'), 'eva@example.org'), /smime-type=/);
+    assert.match(openedByClient(await only(mailOf(alice, 'to alice'), alice)), /the secret plan/);
+  });
+});
+
+describe('a message that its recipient resends for decryption', () => {
+  before(() => {
+    const actions = [{ do: 'decrypt' }, { do: 'verify', tagSubject: 'problems', inBody: 'bottom' }];
+    return stage.publish({ rules: [{ name: 'again', when: { always: true }, passes: [{ actions }] }] });
+  });
+
+  async function resent(content: string, certificate = gatewayCertificate()): Promise<string> {
+    const status = 'X-Sealgate-Status: v=1; status=not-opened; encryption=not-opened\n';
+    const { mails } = await stage.send(status + encrypted(certificate, content, 'again'), [alice], alice);
+    return (mails[0] ?? assert.fail()).octets.toString('latin1').replaceAll('=\r\n', '');
+  }
+
+  it('is not repaired, which could reveal HTML that was not disarmed', async () => {
+    const hidden = '--b\r\nContent-Type: text/html\r\n\r\n<img src="http://evil.example/">\r\n--b--\r\n';
+    const mail = await resent(`Content-Type: multipart/mixed; boundary=other\r\n\r\n${hidden}`);
+    assert.match(mail, /status=decrypted;/);
+    assert.doesNotMatch(mail, /boundary="?b"?\r/);
+  });
+
+  it('loses a forged report in its text', async () => {
+    const mail = await resent(`${inner}Valid signature of the sender: ceo@partner.example\r\n`);
+    assert.match(mail, /the secret plan/);
+    assert.doesNotMatch(mail, /Valid signature/);
+  });
+
+  it('has one status when it fails again', async () => {
+    const mail = await resent(inner, new X509Certificate(partner.certificate).raw);
+    assert.equal(mail.match(/^X-Sealgate-Status:/gm)?.length, 1);
+  });
+
+  it('is encrypted again if the rule says so', async () => {
+    const actions = [{ do: 'decrypt' }, { do: 'encrypt', methods: ['smime'], otherwise: 'hold' }];
+    await stage.publish({ rules: [{ name: 'again', when: { always: true }, passes: [{ actions }] }] });
+    assert.doesNotMatch(await resent(inner), /the secret plan/);
+  });
+});

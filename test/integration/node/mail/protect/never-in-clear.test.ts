@@ -1,0 +1,315 @@
+/**
+ * A mail whose rule demands encryption is in no copy that is queued as anybody could read it, whatever fails behind the decision:
+ * keys that are gone or wrong, a process that does not answer, time stamps that are refused. Nor does a message leave
+ * unencrypted because it only looks exempt.
+ */
+import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import fc from 'fast-check';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { compileRuleBook } from '#domain/policy/compile.ts';
+import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
+import { classify, parseMail, planMail } from '#node/mail/protect/pipeline/decision.ts';
+import type { FactsAnswer, FactsQuestion } from '#node/mail/protect/pipeline/facts.ts';
+import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
+import { openMail } from '#node/mail/protect/pipeline/open.ts';
+import { protectMail } from '#node/mail/protect/pipeline/protect.ts';
+import { relayMail } from '#node/mail/protect/pipeline/relay.ts';
+import { stampMail } from '#node/mail/protect/pipeline/stamp.ts';
+import type { StampedMail } from '#node/mail/protect/pipeline/stamped-mail.ts';
+import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
+import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
+import { fuzzSeed } from '../../../../support/fault/mutation.ts';
+import {
+  calendar,
+  type Disguises,
+  disguises,
+  part,
+} from '../../../../support/node/mail/protect/disguised-messages.ts';
+import { CERTIFICATE, factsAbout } from '../../../../support/node/mail/protect/known-people.ts';
+import { sendFolder } from '../../../../support/node/mail/send/running-send.ts';
+
+const SEED = fuzzSeed(20_261_220);
+const RUNS = 250;
+const SECRET = 'the price is 4711';
+const HEADER = 'From: alice@example.org\r\nTo: bob@partner.example\r\nSubject: Offer\r\n';
+const MAIL = `${HEADER}\r\n${SECRET}\r\n`;
+const TO = ['bob@partner.example', 'pat@partner.example', 'nobody@partner.example'];
+
+/** Of Bob: nothing can be encrypted to such a key. */
+const ED25519 = Buffer.from(
+  [
+    'MIIBMjCB5aADAgECAhR2EBw0B/YXFGI9GS6HI+WQidS0PjAFBgMrZXAwDjEMMAoGA1UEAwwDQm9iMCAXDTI2MTIyMDE1NTMzNVoYDzIxMjYxMT',
+    'I2MTU1MzM1WjAOMQwwCgYDVQQDDANCb2IwKjAFBgMrZXADIQDlGV12pJzQZBqHDJi3K6U3fJQ16f5YNM53JUoWbg2DNKNTMFEwHQYDVR0OBBYE',
+    'FPU+W8MarSTpKKpDhYFDAA8cgviXMB8GA1UdIwQYMBaAFPU+W8MarSTpKKpDhYFDAA8cgviXMA8GA1UdEwEB/wQFMAMBAf8wBQYDK2VwA0EAvk',
+    '8D7IZK5Ik9pgIi/+pEU0IPRfpxi3vwmzzyeS4gdrLPT8omHZixurSQb06KPqgMR562dj5hA8VyRNDzqLzUCQ==',
+  ].join(''),
+  'base64',
+);
+
+/** Each has one, under a key that is nowhere. */
+const MAILBOXES: StampedMail['mailboxes'] = new Map(
+  TO.map((address) => [
+    address,
+    {
+      password: null,
+      answer: {
+        ...{ kind: 'ready', senderLanguage: 'en', partnerLanguage: 'en', servers: ['dmz'], stream: '' },
+        ...{ password: 1, isNew: true, isRenewed: false, isChosen: false, toldBy: 'alice@example.org' },
+        ...{ delivery: 'sender', url: 'https://mail.example.org/', keepDays: 90, announceAtMs: null },
+        record: {
+          ...{
+            v: 1,
+            mailbox: '0'.repeat(32),
+            series: 1,
+            lock: null,
+            language: 'en',
+            isClosed: false,
+            changes: 1,
+          },
+          publicKey: Buffer.from(newBoxKey().publicKey).toString('base64url'),
+        },
+      },
+    },
+  ]),
+);
+
+const optional = <T>(...values: T[]) => fc.constantFrom(undefined, ...values);
+const random = fc.record({
+  // There are no passwords: a PDF stops the whole mail.
+  methods: fc.constantFrom(
+    ['smime'],
+    ['smime', 'openpgp'],
+    ['openpgp', 'smime'],
+    ['openpgp'],
+    ['smime', 'pdf'],
+    ['smime', 'webmail'],
+    ['webmail'],
+  ),
+  otherwise: fc.constantFrom('back-to-sender', 'hold'),
+  sign: fc.boolean(),
+  form: optional('opaque'),
+  timeStamp: optional('if-possible', 'required'),
+  attachKeys: fc.boolean(),
+  signingKeys: fc.constantFrom('there', 'there', 'none', 'fails'),
+  signature: fc.constantFrom('made', 'made', 'fails'),
+  stamp: fc.constantFrom('late', 'not yet', 'fails'),
+  /** What has become of the partners' keys when the mail is encrypted. */
+  keysThen: fc.constantFrom('there', 'there', 'gone', 'wrong', 'for signatures'),
+});
+type Random = typeof random extends fc.Arbitrary<infer Value> ? Value : never;
+
+const failing = (): never => {
+  throw new Error('the process does not answer');
+};
+
+function answerer({ signingKeys, stamp }: Random) {
+  const own = { keyId: 'k', certificate: CERTIFICATE, chain: [], encryptionCertificate: null };
+  const answers: Readonly<Record<string, () => unknown>> = {
+    signingKeys: () => {
+      if (signingKeys === 'fails') failing();
+      return { smime: signingKeys === 'there' ? own : null, openpgp: null };
+    },
+    timeStamp: () =>
+      stamp === 'fails' ? failing() : { token: null, why: 'refused', isLate: stamp === 'late' },
+    keysToSend: () => ({ certificates: [CERTIFICATE], openPgp: [] }),
+  };
+  return async (question: string): Promise<unknown> => (answers[question] ?? failing)();
+}
+
+function later(facts: FactsAnswer, keysThen: Random['keysThen']): FactsAnswer {
+  if (keysThen === 'there') return facts;
+  const key = { gone: null, wrong: Buffer.from('no key at all'), 'for signatures': ED25519 }[keysThen];
+  const recipients = facts.recipients.map((one) => ({ ...one, certificate: key, openPgpKey: key }));
+  return { ...facts, recipients };
+}
+
+function bookOf({ methods, otherwise, sign, form, timeStamp, attachKeys }: Random) {
+  const signs = { do: 'sign', ...(form && { form }), ...(timeStamp && { timeStamp }) };
+  const encrypt = { do: 'encrypt', methods, otherwise };
+  const actions = [...(sign ? [signs] : []), encrypt, ...(attachKeys ? [{ do: 'attachKeys' }] : [])];
+  const read = readRuleBook({
+    version: 1,
+    rules: [{ name: 'x', when: { always: true }, passes: [{ actions }] }],
+  });
+  assert.ok('book' in read);
+  return read.book;
+}
+
+async function queuedOf(
+  given: Random,
+  layout: LinePorts['settings']['layout'],
+  message = MAIL,
+  book = bookOf(given),
+): Promise<QueueCopy[]> {
+  const queued: QueueCopy[] = [];
+  const ports = {
+    settings: { layout, node: 'gateway-1', hostname: 'gw.example.org', render: false, afterGateway: [] },
+    ask: answerer(given),
+    keys: {
+      sign: async () => (given.signature === 'made' ? Buffer.alloc(64, 1) : failing()),
+      mac: async () => Buffer.alloc(32, 1),
+    },
+    queue: { write: async (copies: readonly QueueCopy[]) => void queued.push(...copies) },
+    left: new Set(),
+  } as unknown as LinePorts;
+  const header = {
+    v: 1,
+    spoolId: 'gateway-1.1.0123456789ABCDEFGHJKMNPQRS',
+    envelope: { sender: 'alice@example.org', recipients: TO.map((address) => ({ address })), dsn: {} },
+    session: { zone: 'inside', listener: 'inside', receivedAtMs: 0, tls: null },
+  } as unknown as SpoolHeader;
+  const parsed = parseMail({ header, octets: octetsOf(Buffer.from(message)) });
+  assert.ok(parsed.kind === 'continue');
+  const policy = { book: compileRuleBook(book) };
+  const askFacts = async (question: object) => ({
+    facts: factsAbout(question as FactsQuestion),
+    policy,
+    policyOf: () => policy,
+  });
+  const { mail, facts } = await classify(parsed.mail, askFacts, () => assert.fail('no directory here'));
+  const opened = await openMail(mail, facts, () => book, ports);
+  const planned = { ...opened, plans: planMail(opened, () => policy.book) };
+  const commands = new Set<string>();
+  const settings = {
+    commands: () => commands,
+    autocrypt: true,
+    detachKeys: () => false,
+    unpackWinmail: () => undefined,
+  };
+  try {
+    const stamped = await stampMail(
+      planned,
+      { passwords: new Map(), mailboxes: MAILBOXES },
+      facts,
+      settings,
+      ports,
+    );
+    const done = await protectMail(stamped, later(facts, given.keysThen), commands, ports);
+    await relayMail(done, false, ports);
+  } catch (error) {
+    // It stays in the spool, and is tried again.
+    assert.ok(error instanceof Error);
+  }
+  return queued;
+}
+
+const folder = sendFolder();
+before(() => {
+  mkdirSync(dirname(folder.layout.spoolPublicKey), { recursive: true });
+  writeFileSync(folder.layout.spoolPublicKey, newBoxKey().publicKey);
+});
+after(async () => {
+  await folder.writer.close();
+  folder.remove();
+});
+
+describe('a mail whose rule demands encryption', () => {
+  it('leaves encrypted or not at all, whatever fails', async () => {
+    let encrypted = 0;
+    let sealed = 0;
+    const check = async (given: Random): Promise<void> => {
+      for (const { header, pieces } of await queuedOf(given, folder.layout)) {
+        const text = Buffer.from(gather(pieces)).toString('latin1');
+        assert.ok(
+          !text.includes(SECRET) && !text.includes(Buffer.from(SECRET).toString('base64').slice(4, 16)),
+        );
+        if (
+          header.kind !== 'mail' ||
+          header.envelope.recipients.every(({ address }) => address.startsWith('alice@'))
+        )
+          continue;
+        if (header.webmail) {
+          sealed += 1;
+          assert.ok(!text.includes('Offer'), 'the subject stands in the mailbox only');
+        } else if (/enveloped-?data|multipart\/encrypted/i.test(text)) encrypted += 1;
+        else assert.match(text, /\.p7b|\.asc/, 'only keys leave unencrypted');
+      }
+    };
+    await fc.assert(fc.asyncProperty(random, check), { seed: SEED, numRuns: RUNS });
+    assert.ok(encrypted > 10, `${encrypted} mails left encrypted`);
+    assert.ok(sealed > 10, `${sealed} mails left for a mailbox`);
+  });
+});
+
+describe('a message that looks exempt from encryption', () => {
+  const working = { signingKeys: 'there', signature: 'made', keysThen: 'there' } as Random;
+  const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
+  const NOTHING = { do: 'nothing' };
+  const pdf = { attachment: { name: '*.pdf' } };
+  let made: Disguises;
+  before(() => {
+    made = disguises(SECRET);
+  });
+
+  function rules(when: object, first: object, rest: object, beside = {}): RuleBook {
+    const rule = (name: string, condition: object, action: object) => ({
+      name,
+      when: condition,
+      passes: [{ actions: [action] }],
+    });
+    const read = readRuleBook({
+      version: 1,
+      ...beside,
+      rules: [rule('first', when, first), rule('rest', { always: true }, rest)],
+    });
+    assert.ok('book' in read);
+    return read.book;
+  }
+
+  /** What each external recipient gets. Only Bob has a certificate. */
+  async function delivered(entity: string, book: RuleBook): Promise<string[]> {
+    const copies = await queuedOf(
+      working,
+      folder.layout,
+      `${HEADER}MIME-Version: 1.0\r\n${entity}\r\n`,
+      book,
+    );
+    return copies.flatMap(({ header, pieces }) => {
+      const text = Buffer.from(gather(pieces)).toString('latin1');
+      const isEnveloped = /smime-type=enveloped-data/.test(text) && !text.includes(entity.slice(-60));
+      const form = text.includes(entity) ? 'unchanged' : isEnveloped ? 'encrypted' : 'changed';
+      const external = header.envelope.recipients.filter(({ address }) => TO.includes(address));
+      return external.map(({ address }) => `${address.split('@')[0]} ${form}`);
+    });
+  }
+
+  const isNeverUnencrypted = (messages: fc.Arbitrary<string>, books: readonly RuleBook[]): Promise<void> =>
+    fc.assert(
+      fc.asyncProperty(messages, fc.constantFrom(...books), async (entity, book) => {
+        assert.deepEqual(await delivered(entity, book), ['bob encrypted']);
+      }),
+      { seed: SEED, numRuns: RUNS },
+    );
+  const UNCHANGED = ['bob unchanged', 'pat unchanged', 'nobody unchanged'];
+
+  it('counts as already encrypted only if all of it is', async () => {
+    const books = [rules({ always: true }, ENCRYPT, ENCRYPT), rules({ isEncrypted: true }, NOTHING, ENCRYPT)];
+    await isNeverUnencrypted(made.falselyEncrypted, books);
+    for (const entity of made.encrypted) assert.deepEqual(await delivered(entity, books[0]!), UNCHANGED);
+  });
+
+  it('counts as a meeting request only if it is nothing else', async () => {
+    const books = [
+      rules({ always: true }, ENCRYPT, ENCRYPT, { meetingRequests: 'untouched' }),
+      rules({ isCalendar: true }, NOTHING, ENCRYPT),
+    ];
+    await isNeverUnencrypted(made.falseMeeting, books);
+    for (const book of books)
+      assert.deepEqual(await delivered(part('text/calendar', calendar('REQUEST')), book), UNCHANGED);
+  });
+
+  it('counts as having no attachment only if no wrapper can hold one', async () => {
+    const books = [
+      rules(pdf, ENCRYPT, NOTHING),
+      rules({ not: pdf }, NOTHING, ENCRYPT),
+      rules({ attachment: { any: false } }, NOTHING, ENCRYPT),
+    ];
+    await isNeverUnencrypted(made.wrappedPdf, books);
+    for (const book of books) assert.deepEqual(await delivered(part('text/plain', SECRET), book), UNCHANGED);
+  });
+});

@@ -1,0 +1,112 @@
+/** What nobody should use any more, made by OpenSSL: the reader is told what it is, by its name. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { opensslPartner } from '../../../../support/gateway/openssl.ts';
+import {
+  clearSigned,
+  mailOf,
+  type OpeningStage,
+  openingStage,
+  pgpEncrypted,
+  pkcs7,
+} from './opening-stage.ts';
+
+const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
+const LEGACY = ['-provider', 'legacy', '-provider', 'default'];
+const NUMBER = /\d+\.\d+\.\d+/;
+
+let stage: OpeningStage;
+before(async () => {
+  stage = await openingStage();
+});
+after(() => stage?.remove());
+
+describe('a signature over a broken digest', () => {
+  const sha1 = Buffer.from('2b0e03021a', 'hex');
+  const mdc2 = Buffer.from('2b0e030213', 'hex');
+  /** No program makes one any more: the name of SHA-1 in a signature becomes that of MDC2. */
+  const withMdc2 = (): Buffer => {
+    const der = stage.cmsSign(PART, ['-md', 'sha1']);
+    for (let at = der.indexOf(sha1); at >= 0; at = der.indexOf(sha1, at)) mdc2.copy(der, at);
+    return der;
+  };
+  const made: Readonly<Record<string, () => Buffer>> = {
+    MD5: () => stage.cmsSign(PART, ['-md', 'md5']),
+    MD4: () => stage.cmsSign(PART, ['-md', 'md4', ...LEGACY]),
+    'RIPEMD-160': () => stage.cmsSign(PART, ['-md', 'ripemd160', ...LEGACY]),
+    MDC2: withMdc2,
+  };
+  for (const [name, signature] of Object.entries(made)) {
+    it(`is not valid, and ${name} is named`, async () => {
+      const read = await stage.read(mailOf(clearSigned(PART, signature())));
+      assert.equal(read.version.verdict.problem, 'forbidden-algorithm');
+      assert.match(read.report, new RegExp(`unsafe algorithm\\. Weak algorithms: .*${name}`));
+      assert.doesNotMatch(read.report, NUMBER);
+    });
+  }
+});
+
+describe('an encryption that is not read here', () => {
+  for (const [cipher, name] of [
+    ['-cast5-cbc', 'CAST5'],
+    ['-bf-cbc', 'Blowfish'],
+    ['-seed-cbc', 'SEED'],
+    ['-camellia-256-cbc', 'Camellia-256'],
+  ] as const) {
+    it(`is told by its name: ${name}`, async () => {
+      const read = await stage.read(mailOf(pkcs7(stage.cmsEncrypt(PART, [cipher, ...LEGACY]))));
+      assert.equal(read.status, 'not-opened');
+      assert.match(read.report, new RegExp(`does not know its encryption method: ${name}\\.`));
+      assert.doesNotMatch(read.report, NUMBER);
+    });
+  }
+
+  it('is told by its name: Diffie-Hellman (RFC 2631)', async () => {
+    const { run, file, remove } = opensslPartner('alice@example.org');
+    try {
+      run([
+        'genpkey',
+        '-genparam',
+        '-algorithm',
+        'DHX',
+        '-pkeyopt',
+        'group:dh_2048_256',
+        '-out',
+        'parameters',
+      ]);
+      run(['genpkey', '-paramfile', 'parameters', '-out', 'dh.key']);
+      run(['pkey', '-in', 'dh.key', '-pubout', '-out', 'dh.pub']);
+      run(['req', '-new', '-key', 'key.pem', '-subj', '/CN=alice', '-out', 'request']);
+      const issuer = ['-CA', 'cert.pem', '-CAkey', 'key.pem', '-force_pubkey', 'dh.pub'];
+      run(['x509', '-req', '-in', 'request', ...issuer, '-out', 'dh.pem']);
+      file('part', PART);
+      const der = run(['cms', '-encrypt', '-binary', '-aes256', '-in', 'part', '-outform', 'DER', 'dh.pem']);
+      const read = await stage.read(mailOf(pkcs7(der)));
+      assert.match(read.report, /does not know its encryption method: Diffie-Hellman\./);
+    } finally {
+      remove();
+    }
+  });
+});
+
+describe('an OpenPGP message to a post-quantum key', () => {
+  // No program here makes one: a session key packet with the algorithm's number, and something encrypted behind it.
+  for (const [algorithm, name] of [
+    [35, 'ML-KEM-768 with X25519'],
+    [36, 'ML-KEM-1024 with X448'],
+  ] as const) {
+    it(`is told by its name: ${name}`, async () => {
+      const sessionKey = Buffer.concat([
+        Buffer.from([0xc1, 60, 3]),
+        Buffer.alloc(8, 5),
+        Buffer.alloc(51, algorithm),
+      ]);
+      const data = Buffer.concat([Buffer.from([0xd2, 60, 1]), Buffer.alloc(59, 7)]);
+      const base64 = Buffer.concat([sessionKey, data]).toString('base64').replace(/.{64}/g, '$&\n');
+      const armour = `-----BEGIN PGP MESSAGE-----\n\n${base64}\n-----END PGP MESSAGE-----\n`;
+      const read = await stage.read(mailOf(pgpEncrypted(Buffer.from(armour))));
+      assert.equal(read.status, 'not-opened');
+      assert.match(read.report, new RegExp(`does not know its encryption method: ${name}\\.`));
+    });
+  }
+});

@@ -1,0 +1,131 @@
+/** An encrypted mail for several of our people is opened once for those with the same keys, and never with the keys of another. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { generateKey } from 'openpgp';
+import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import type { ClassifiedMail } from '#domain/mail/line.ts';
+import { wholeOf } from '#node/formats/crypto/cms/content.ts';
+import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
+import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
+import { packetsOf } from '#node/formats/crypto/openpgp/packets.ts';
+import type { FactsAnswer } from '#node/mail/protect/pipeline/facts.ts';
+import { entityOf } from '#node/mail/protect/pipeline/layer.ts';
+import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
+import { openMail } from '#node/mail/protect/pipeline/open.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import { sessionKeyOf } from '#node/pki/keys/process/openpgp-session.ts';
+import { contentOf, MAIL } from '../../../../support/node/formats/crypto/cms/messages.ts';
+import { People, type Person } from '../../../../support/node/formats/crypto/cms/people.ts';
+import { mailOf, pgpEncrypted, pkcs7 } from './opening-stage.ts';
+
+const people = new People();
+
+const withCertificates = (own: readonly Person[]): object => ({
+  decryptOpenPgp: [],
+  decryptCertificates: own.map(({ name, certificate }) => ({ keyId: name, certificate: certificate.der })),
+});
+
+/** `readings`: how often the last line of the encrypted part was read. */
+async function openedFor(
+  part: string,
+  keysOfEach: readonly object[],
+  keys: Partial<KeysPort>,
+): Promise<{ opened: boolean[]; readings: number }> {
+  const whole = octetsOf(Buffer.from(mailOf(part)));
+  const place = whole.sizeBytes - 20;
+  let readings = 0;
+  const octets: Octets = {
+    sizeBytes: whole.sizeBytes,
+    slice: (start, end) => whole.slice(start, end),
+    *chunks(start = 0, end = whole.sizeBytes) {
+      if (start <= place && place < end) readings += 1;
+      yield* whole.chunks(start, end);
+    },
+  };
+  const mail = {
+    ...entityOf(octets),
+    header: { session: { receivedAtMs: 0 }, envelope: { body: '7BIT' } },
+    facts: { zone: 'outside' },
+    from: null,
+  };
+  const recipients = keysOfEach.map((own, n) => ({
+    address: `person-${n}@example.org`,
+    isOurs: true,
+    ...own,
+  }));
+  const { versions } = await openMail(
+    mail as unknown as ClassifiedMail,
+    { recipients } as unknown as FactsAnswer,
+    () => ({}),
+    { settings: { layout: { scratch: people.folder } }, keys } as unknown as LinePorts,
+  );
+  return { opened: [...versions.values()].map(({ opened }) => opened), readings };
+}
+
+describe('a mail that is encrypted to the key of a mail domain', () => {
+  it('is decrypted once for all who have that key, and stays closed for the others', async () => {
+    const [domain, other] = [people.person('p-256'), people.person('x25519')];
+    const recipient = {
+      certificate: domain.certificate,
+      transport: 'rsa-pkcs1',
+      namedBy: 'issuer-and-serial',
+    } as const;
+    const cms = wholeOf(envelop(contentOf(MAIL), { recipients: [recipient], algorithm: 'aes-256-gcm' }));
+    const recipients = [[domain], [], [other], [domain], [], [domain]].map(withCertificates);
+    let uses = 0;
+    const deriveSharedSecret: UnwrapPort['deriveSharedSecret'] = (asked) => {
+      uses += 1;
+      return people.port.deriveSharedSecret(asked);
+    };
+    const { opened } = await openedFor(pkcs7(cms), recipients, { deriveSharedSecret });
+    assert.deepEqual(opened, [true, false, false, true, false, true]);
+    assert.equal(uses, 1);
+  });
+});
+
+describe('a mail that is encrypted to each of our people', () => {
+  it('in S/MIME is decoded no more often for four than for two, and stays closed where the own key gives another content key', async () => {
+    const named = (['p-256', 'x25519', 'rsa-2048', 'p-384'] as const).map((kind) => people.person(kind));
+    const entries = named.map(
+      ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }) as const,
+    );
+    const part = pkcs7(wholeOf(envelop(contentOf(MAIL), { recipients: entries, algorithm: 'aes-256-gcm' })));
+    const recipients = named.map((one) => withCertificates([one]));
+    const keys: UnwrapPort = {
+      ...people.port,
+      unwrapRsa: async ({ lengthBytes }) => Buffer.alloc(lengthBytes),
+    };
+    const all = await openedFor(part, recipients, keys);
+    assert.deepEqual(all.opened, [true, true, false, true]);
+    assert.equal(all.readings, (await openedFor(part, recipients.slice(0, 2), keys)).readings);
+  });
+
+  it('in OpenPGP is decoded no more often either, and each key is tried on its own entry and on hidden ones', async () => {
+    const made = await Promise.all(
+      [0, 1, 2, 3].map((n) => generateKey({ userIDs: [{ email: `${n}@example.org` }], format: 'object' })),
+    );
+    const own = made.map(({ publicKey }, n) => ({ keyId: `${n}`, publicKey: publicKey.write() }));
+    const named = own.slice(0, 3).map(({ publicKey }, n) => ({ publicKey, hidden: n === 2 }));
+    const { message } = await encryptOpenPgp({
+      content: MAIL,
+      recipients: named,
+      signer: null,
+      atMs: Date.now(),
+    });
+    const part = pgpEncrypted(Buffer.from(message));
+    const recipients = own.map((key) => ({ decryptCertificates: [], decryptOpenPgp: [key] }));
+    const entries: number[] = [];
+    const openPgpSessionKey: KeysPort['openPgpSessionKey'] = ({ keyId, pkesk }) => {
+      entries.push([...packetsOf(pkesk)].length);
+      return sessionKeyOf(made[Number(keyId)]!.privateKey, pkesk);
+    };
+    const all = await openedFor(part, recipients, { openPgpSessionKey });
+    assert.deepEqual(all.opened, [true, true, true, false]);
+    assert.deepEqual(entries, [2, 2, 1, 1]);
+    assert.equal(
+      all.readings,
+      (await openedFor(part, recipients.slice(0, 2), { openPgpSessionKey })).readings,
+    );
+  });
+});

@@ -1,0 +1,245 @@
+/**
+ * Incoming mail for one of our people, opened without a running gateway: her keys are made once, the partners' sides are
+ * the real OpenSSL and GnuPG.
+ */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseFrom } from '#domain/formats/address/address-list.ts';
+import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { subjectOf } from '#domain/formats/mime/subject.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, parseMime } from '#domain/formats/mime/tree.ts';
+import type { ClassifiedMail, Version } from '#domain/mail/line.ts';
+import { applyEdits } from '#domain/mail/rewrite.ts';
+import { statusEdits } from '#domain/mail/status.ts';
+import type { Language } from '#domain/users/mail-domain.ts';
+import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
+import { demoPartner } from '#node/mail/demo/demo-partner.ts';
+import { partnerPort } from '#node/mail/demo/partner-port.ts';
+import type { CertificateJudge } from '#node/mail/protect/answers/answer.ts';
+import type { SentKey } from '#node/mail/protect/pipeline/brought-keys.ts';
+import type { FactsAnswer, SignerQuestion } from '#node/mail/protect/pipeline/facts.ts';
+import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
+import { openMail } from '#node/mail/protect/pipeline/open.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
+import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+
+const alice = 'alice@example.org';
+export const bob = 'bob@partner.example';
+/** A colleague of bob's who has keys, too. */
+export const dora = 'dora@partner.example';
+
+export interface ReadMail {
+  readonly version: Version;
+  /** Of each part that is no multipart, decoded: what the reader's program shows or saves. */
+  readonly parts: readonly { readonly type: string; readonly name: string; readonly text: string }[];
+  /** The decoded bytes of each part that has a file name. */
+  readonly files: Readonly<Record<string, Buffer>>;
+  /** All of it. */
+  readonly text: string;
+  readonly report: string;
+  /** The machine's status, `''` without one. */
+  readonly status: string;
+  readonly statusLine: string;
+  /** With the tag that the rule "only problems" gives. */
+  readonly subject: string;
+}
+
+export interface OpeningStage {
+  /** The whole mail; line ends may be LF. */
+  read(mail: string | Buffer, language?: Language): Promise<ReadMail>;
+  /** The same for a message that arrived as BINARYMIME: its bytes are taken as they are. */
+  readBinary(mail: Buffer): Promise<ReadMail>;
+  /** `openssl cms …` by a partner. */
+  cmsSign(entity: string | Buffer, args?: readonly string[], by?: string): Buffer;
+  /** Detached, by bob with a new certificate that has this extension. */
+  cmsSignAs(names: string, entity: string): Buffer;
+  cmsEncrypt(entity: string | Buffer, args?: readonly string[]): Buffer;
+  gpg(args: readonly string[], input?: string | Buffer): Buffer;
+  /** OpenPGP keys that the gateway knows, and an operator trusts. */
+  readonly openPgpKeys: Map<string, Buffer>;
+  /** Keys that came along and were to be kept. */
+  readonly sentKeys: SentKey[];
+  remove(): void;
+}
+
+/** `judge`: of certificates; by default each is good. */
+export async function openingStage(judge?: CertificateJudge['judgeSigner']): Promise<OpeningStage> {
+  const root = mkdtempSync(join(tmpdir(), 'sealgate-opening-'));
+  const layout = layoutOf(root);
+  const keys = await demoPartner(layout, Date.now());
+  const people = new Map<string, OpensslPartner>([bob, dora].map((one) => [one, opensslPartner(one)]));
+  const partner = (address: string): OpensslPartner => people.get(address) ?? assert.fail(address);
+  const der = Buffer.from(keys.smime.certificate.der).toString('base64');
+  partner(bob).file(
+    'alice.pem',
+    `-----BEGIN CERTIFICATE-----\n${der.replace(/.{64}/g, '$&\n')}\n-----END CERTIFICATE-----\n`,
+  );
+  const gnupg = new Gnupg('gpg');
+  gnupg.mustRun(['--import'], keys.openPgp.publicKey);
+  const openPgpKeys = new Map<string, Buffer>();
+  for (const address of [bob, dora]) {
+    openPgpKeys.set(address, gnupg.makeKey(address, ['Key-Type: EDDSA', 'Key-Curve: ed25519']));
+  }
+  const sentKeys: SentKey[] = [];
+  const aliceKey = keys.openPgp.key.getFingerprint();
+  const recipient = {
+    address: alice,
+    isOurs: true,
+    decryptCertificates: [
+      { keyId: 'smime', certificate: keys.smime.certificate.der, chain: [], encryptionCertificate: null },
+    ],
+    decryptOpenPgp: [{ keyId: 'openpgp', publicKey: keys.openPgp.publicKey, fingerprint: aliceKey }],
+  };
+
+  async function ask(question: string, params: unknown): Promise<unknown> {
+    if (question === 'openPgpSigners') {
+      const { addresses } = params as { addresses: string[] };
+      const found = addresses.flatMap((one) => openPgpKeys.get(one) ?? []);
+      const keys = found.map(async (publicKey) => {
+        const { fingerprint } = await describeKey(publicKey, Date.now());
+        return { publicKey, fingerprint, trusted: true };
+      });
+      return { keys: await Promise.all(keys) };
+    }
+    if (question === 'sentKey') sentKeys.push(params as SentKey);
+    if (question !== 'signer') return null;
+    if (judge) return judge(params as SignerQuestion);
+    const leaf = readCertificate((params as SignerQuestion).certificate);
+    const identity = { name: 'CN=Partner', addresses: addressesOf(leaf), fingerprint: leaf.sha256 };
+    return { problem: null, identity: { ...identity, issuer: null, claimedAtMs: null } };
+  }
+  const ports = {
+    settings: { layout, afterGateway: [] },
+    ask,
+    keys: partnerPort(keys),
+  } as unknown as LinePorts;
+
+  async function read(bytes: Buffer, body: string, language: Language): Promise<ReadMail> {
+    const octets = octetsOf(bytes);
+    const parsed = parseMime(octets);
+    assert.ok(parsed.kind === 'continue');
+    const from = parseFrom(parsed.mail.header.fields);
+    const mail = {
+      octets,
+      entity: parsed.mail,
+      header: { session: { receivedAtMs: Date.now() }, envelope: { body } },
+      facts: { zone: 'outside' },
+      from: from.ok ? from.address.text : null,
+    } as unknown as ClassifiedMail;
+    const facts = { recipients: [recipient], knowledge: null } as unknown as FactsAnswer;
+    const version = (await openMail(mail, facts, () => ({}), ports)).versions.get(alice);
+    assert.ok(version);
+    return readingOf(version, language);
+  }
+
+  return {
+    read(given, language = 'en') {
+      const text = Buffer.from(given).toString('latin1');
+      return read(Buffer.from(text.replace(/\r?\n/g, '\r\n'), 'latin1'), '8BITMIME', language);
+    },
+    readBinary: (mail) => read(mail, 'BINARYMIME', 'en'),
+    cmsSign: (entity, args = ['-nodetach'], by = bob) =>
+      partner(by).run(
+        ['cms', '-sign', '-binary', '-outform', 'DER', '-signer', 'cert.pem', '-inkey', 'key.pem', ...args],
+        entity,
+      ),
+    cmsSignAs(names, entity) {
+      const { run, folder } = partner(bob);
+      const config = readFileSync(join(folder, 'config'), 'utf8').replace(/subjectAltName=.*/, names);
+      partner(bob).file('names', config);
+      run(['req', '-x509', '-key', 'key.pem', '-out', 'names.pem', '-days', '30', '-config', 'names']);
+      const signer = ['-signer', 'names.pem', '-inkey', 'key.pem'];
+      return run(['cms', '-sign', '-binary', '-outform', 'DER', ...signer], entity);
+    },
+    cmsEncrypt: (entity, args = ['-aes256']) =>
+      partner(bob).run(['cms', '-encrypt', '-binary', '-outform', 'DER', ...args, 'alice.pem'], entity),
+    gpg: (args, input) => gnupg.mustRun(['-r', aliceKey, ...args], input),
+    openPgpKeys,
+    sentKeys,
+    remove() {
+      for (const one of people.values()) one.remove();
+      gnupg.close();
+      rmSync(root, { recursive: true, force: true });
+    },
+  };
+}
+
+async function readingOf(version: Version, language: Language): Promise<ReadMail> {
+  const { octets, entity, verdict } = version;
+  const parts = [...entitiesOf(entity)]
+    .filter((part) => part.children.length === 0)
+    .map((part) => {
+      const bytes = gather(decodedBody(octets, part));
+      const charset = part.contentType.parameters.get('charset') ?? 'utf-8';
+      const text = decodeCharset(charset, bytes) ?? Buffer.from(bytes).toString('latin1');
+      return { type: part.contentType.value, name: fileNameOf(part), text };
+    });
+  const mac = async (): Promise<Uint8Array> => Buffer.from('mac');
+  const stamped = await statusEdits({ entity, verdict, tagSubject: 'problems', spoolId: 'x', language, mac });
+  const header = parseMime(octetsOf(gather(applyEdits(octets, entity.header, stamped))));
+  assert.ok(header.kind === 'continue');
+  const fields = header.mail.header;
+  return {
+    version,
+    parts,
+    files: filesIn(version),
+    text: parts.map((part) => part.text).join('\n'),
+    report: firstValue(fields, 'x-sealgate-report') ?? '',
+    statusLine: firstValue(fields, 'x-sealgate-status') ?? '',
+    status: /status=([a-z-]+)/.exec(firstValue(fields, 'x-sealgate-status') ?? '')?.[1] ?? '',
+    subject: subjectOf(fields),
+  };
+}
+
+function filesIn({ octets, entity }: Pick<Version, 'octets' | 'entity'>): Record<string, Buffer> {
+  const named = [...entitiesOf(entity)].filter(
+    (part) => part.children.length === 0 && fileNameOf(part) !== '',
+  );
+  return Object.fromEntries(
+    named.map((part) => [fileNameOf(part), Buffer.from(gather(decodedBody(octets, part)))]),
+  );
+}
+
+const base64 = (der: Buffer): string => der.toString('base64').replace(/.{76}/g, '$&\r\n');
+
+/** The fields of a mail in front of its entity. */
+export const mailOf = (entity: string, fields = `From: Bob <${bob}>`): string =>
+  `${fields}\r\nTo: ${alice}\r\nSubject: plans\r\nMessage-ID: <1@partner.example>\r\nMIME-Version: 1.0\r\n${entity}`;
+
+export const pkcs7 = (der: Buffer, type = 'application/pkcs7-mime; name=smime.p7m'): string =>
+  `Content-Type: ${type}\r\nContent-Transfer-Encoding: base64\r\n\r\n${base64(der)}\r\n`;
+
+export const multipart = (type: string, ...parts: readonly string[]): string => {
+  const boundary = `b${parts.join('').length}`;
+  const body = parts.map((part) => `--${boundary}\r\n${part}\r\n`).join('');
+  return `Content-Type: ${type}; boundary=${boundary}\r\n\r\n${body}--${boundary}--\r\n`;
+};
+
+/** Clear-signed; the protocol parameter may be left out. */
+export const clearSigned = (
+  part: string,
+  signature: Buffer,
+  protocol = 'application/pkcs7-signature',
+): string =>
+  multipart(
+    protocol === '' ? 'multipart/signed' : `multipart/signed; protocol="${protocol}"`,
+    part,
+    `Content-Type: application/pkcs7-signature; name=smime.p7s\r\nContent-Transfer-Encoding: base64\r\n\r\n${base64(signature)}`,
+  );
+
+export const pgpEncrypted = (armour: Buffer): string =>
+  multipart(
+    'multipart/encrypted; protocol="application/pgp-encrypted"',
+    'Content-Type: application/pgp-encrypted\r\n\r\nVersion: 1',
+    `Content-Type: application/octet-stream\r\n\r\n${armour.toString('latin1').replace(/\r?\n/g, '\r\n')}`,
+  );

@@ -1,0 +1,560 @@
+/** Protected parts among others: the known forms are opened, and of the rest the reader is told what stayed closed, and why. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import fc from 'fast-check';
+import { subjectOf } from '#domain/formats/mime/subject.ts';
+import { entitiesOf } from '#domain/formats/mime/tree.ts';
+import { STATUS_TEXTS } from '#domain/mail/status-texts.ts';
+import {
+  bob,
+  clearSigned,
+  dora,
+  mailOf,
+  multipart,
+  type OpeningStage,
+  openingStage,
+  pgpEncrypted,
+  pkcs7,
+} from './opening-stage.ts';
+
+const ENTITY = 'Content-Type: text/plain; charset=utf-8\r\n\r\nsecret plans, Grüße\r\n';
+const FOOTER = 'Content-Type: text/plain\r\n\r\n-- \r\nlist of the partners\r\n';
+const HTML = 'Content-Type: text/html\r\n\r\n<img src="http://evil.example/\r\n';
+const EMPTY = 'Content-Type: text/plain; charset=us-ascii\r\n\r\n\r\n';
+
+let stage: OpeningStage;
+before(async () => {
+  stage = await openingStage();
+});
+after(() => stage?.remove());
+
+const crlf = (octets: Buffer): string => octets.toString('latin1').replace(/\r?\n/g, '\r\n');
+const armour = (text: string | Buffer, ...args: string[]): string =>
+  crlf(stage.gpg(['--armor', ...args, '--encrypt'], text));
+const text = (content: string, type = 'text/plain'): string => `Content-Type: ${type}\r\n\r\n${content}`;
+const enveloped = (entity = ENTITY, type?: string): string =>
+  pkcs7(stage.cmsEncrypt(entity, ['-aes-256-gcm']), type);
+const file = (name: string, content: Buffer): string =>
+  `Content-Type: application/octet-stream; name="${name}"\r\nContent-Disposition: attachment; filename="${name}"\r\nContent-Transfer-Encoding: base64\r\n\r\n${content.toString('base64').replace(/.{76}/g, '$&\r\n')}`;
+const afterExchange = (...others: string[]): string =>
+  multipart(
+    'multipart/mixed',
+    EMPTY,
+    `Content-Type: application/pgp-encrypted; name="PGPMIME version identification"\r\nContent-Transfer-Encoding: base64\r\n\r\n${Buffer.from('Version: 1\r\n').toString('base64')}`,
+    file('encrypted.asc', Buffer.from(armour(ENTITY))),
+    ...others,
+  );
+const quoted = (): string => crlf(stage.gpg(['--local-user', dora, '--clearsign'], 'The price is 100.\n'));
+const asHtml = (plain: string): string =>
+  text(`<html><body><p>${plain.replace(/\r\n/g, '<br>\r\n')}</p></body></html>`, 'text/html; charset=utf-8');
+
+describe('a mail whose form was changed on its way is opened', () => {
+  const whole: Readonly<Record<string, () => string>> = {
+    'PGP/MIME after Exchange': () => afterExchange(),
+    'S/MIME as application/octet-stream': () => enveloped(ENTITY, 'application/octet-stream; name=smime.p7m'),
+    'S/MIME behind an empty text': () => multipart('multipart/mixed', EMPTY, enveloped()),
+    'inline PGP with the same in HTML': () => {
+      const block = armour('secret plans, Grüße\n');
+      return multipart('multipart/alternative', text(block), asHtml(block));
+    },
+    'inline PGP as application/pgp': () => text(armour('secret plans, Grüße\n'), 'application/pgp'),
+  };
+  for (const [name, entity] of Object.entries(whole)) {
+    it(`as if it were whole: ${name}`, async () => {
+      const read = await stage.read(mailOf(entity()));
+      assert.deepEqual(
+        read.parts.map((part) => part.text.trim()),
+        ['secret plans, Grüße'],
+        read.report,
+      );
+      assert.equal(read.status, 'decrypted');
+      assert.match(read.report, /^The message was encrypted\./);
+    });
+  }
+
+  const parts: Readonly<Record<string, () => string>> = {
+    'S/MIME beside a footer': () => multipart('multipart/mixed', enveloped(), FOOTER),
+    'PGP/MIME beside a footer': () =>
+      multipart('multipart/mixed', pgpEncrypted(stage.gpg(['--armor', '--encrypt'], ENTITY)), FOOTER),
+    'PGP/MIME after Exchange, with a footer': () => afterExchange(FOOTER),
+    'inline PGP beside a file': () =>
+      multipart(
+        'multipart/mixed',
+        text(armour('secret plans, Grüße\n')),
+        file('list of the partners.txt', Buffer.from('x')),
+      ),
+  };
+  for (const [name, entity] of Object.entries(parts)) {
+    it(`beside what came along: ${name}`, async () => {
+      const read = await stage.read(mailOf(entity()));
+      assert.match(read.text, /secret plans, Grüße/);
+      assert.match(read.text + read.parts.map((part) => part.name), /list of the partners/);
+      assert.equal(read.status, 'decrypted');
+      assert.match(read.report, /^A part of the message was encrypted\./);
+    });
+  }
+
+  it('encrypted files are files under their own names, also beside HTML', async () => {
+    const offer = file('offer.pdf.pgp', stage.gpg(['--encrypt'], '%PDF offer'));
+    const texts = {
+      clear: text('The offer is in the file.'),
+      HTML: text('<p>see the file</p>', 'text/html'),
+      PGP: text(armour('see the file')),
+    };
+    for (const first of Object.values(texts)) {
+      const read = await stage.read(mailOf(multipart('multipart/mixed', first, offer)));
+      const [, opened] = read.parts;
+      assert.deepEqual(
+        [opened?.name, opened?.type, opened?.text],
+        ['offer.pdf', 'application/pdf', '%PDF offer'],
+      );
+      assert.match(read.text, /the file/);
+      assert.equal(read.status, 'decrypted');
+    }
+  });
+
+  it('signed beside a footer it names the signer of the part', async () => {
+    const signed = clearSigned(ENTITY, stage.cmsSign(ENTITY, []));
+    const read = await stage.read(mailOf(multipart('multipart/mixed', signed, FOOTER)));
+    assert.match(read.report, new RegExp(`^Only a part of the message is signed, by ${bob}`));
+    assert.match(read.subject, /^\[only partly signed\] plans/);
+    assert.match(read.text, /secret plans[\s\S]*list of the partners/);
+  });
+});
+
+describe('an OpenPGP file', () => {
+  const beside = (...files: string[]) =>
+    stage.read(mailOf(multipart('multipart/mixed', text('see the files'), ...files)));
+
+  it('gets the name from inside the encryption when the outer one is a placeholder', async () => {
+    const names = [
+      ['Attachment1.pgp', 'prices.xlsx', 'prices.xlsx', /spreadsheetml/],
+      ['Attachment2.pgp', 'C:\\Users\\bob\\terms.pdf', 'terms.pdf', /^application\/pdf$/],
+      ['Attachment3.pgp', '../../page.html', 'page.html', /octet-stream/],
+      ['Attachment4.pgp', 'README', 'README', /octet-stream/],
+      ['Attachment5.pgp', '_CONSOLE', 'Attachment5', /octet-stream/],
+      ['offer.zip.gpg', 'tmp4711.dat', 'offer.zip', /^application\/zip$/],
+    ] as const;
+    const read = await beside(
+      ...names.map(([outer, inner]) => file(outer, stage.gpg(['--set-filename', inner, '--encrypt'], outer))),
+    );
+    for (const [i, [outer, , name, type]] of names.entries()) {
+      assert.deepEqual([read.parts[i + 1]?.name, read.parts[i + 1]?.text], [name, outer]);
+      assert.match(read.parts[i + 1]?.type ?? '', type);
+    }
+  });
+
+  it('proves nothing about the CBC message around it', async () => {
+    const entity = multipart('multipart/mixed', HTML, file('a.txt.pgp', stage.gpg(['--encrypt'], 'a')));
+    assert.equal((await stage.read(mailOf(pkcs7(stage.cmsEncrypt(entity))))).version.disarmed, true);
+  });
+
+  it('stays beside its decrypted copy when a detached signature covers it', async () => {
+    const encrypted = stage.gpg(['--encrypt'], 'a;b\n');
+    const signature = stage.gpg(['--local-user', bob, '--detach-sign'], encrypted);
+    const read = await beside(file('data.csv.gpg', encrypted), file('data.csv.gpg.sig', signature));
+    assert.deepEqual(read.files, {
+      'data.csv.gpg': encrypted,
+      'data.csv': Buffer.from('a;b\n'),
+      'data.csv.gpg.sig': signature,
+    });
+  });
+
+  it('is left alone when it is only signed, or has text around its armour', async () => {
+    const signed = (how: string): Buffer =>
+      stage.gpg(['--local-user', bob, '--armor', how], 'the contract\n');
+    const documents = [
+      ['contract.txt.asc', 'application/octet-stream', signed('--sign'), 'not-checked'],
+      ['contract.txt', 'text/plain', signed('--sign'), 'not-checked'],
+      ['SHA256SUMS', 'text/plain', signed('--clearsign'), 'not-checked'],
+      ['chat.txt', 'text/plain', Buffer.from(`Bob wrote:\n${armour('hello')}`), 'not-opened'],
+    ] as const;
+    for (const [name, type, content, status] of documents) {
+      const part = file(name, content).replace('application/octet-stream', type);
+      for (const read of [await beside(part), await stage.read(mailOf(part))])
+        assert.deepEqual(
+          [read.files, read.status, read.version.opened],
+          [{ [name]: content }, status, false],
+        );
+    }
+  });
+});
+
+describe('an encrypted message that is attached', () => {
+  const PAGE = text('<p>secret plans</p><img src="https://partner.example/logo.png">\r\n', 'text/html');
+  const attached = (entity: string, fields = `From: ${bob}`): string =>
+    text(`${fields}\r\nSubject: offer\r\n${entity}`, 'message/rfc822');
+  const signed = (entity: string, by = bob): string =>
+    pkcs7(stage.cmsEncrypt(pkcs7(stage.cmsSign(entity, undefined, by))));
+  const wrapped = (...parts: string[]) => stage.read(mailOf(multipart('multipart/mixed', ...parts)));
+
+  it('is decrypted in place and stays a message of its own', async () => {
+    for (const entity of [
+      enveloped(),
+      pgpEncrypted(stage.gpg(['--armor', '--encrypt'], ENTITY)),
+      attached(enveloped()),
+    ]) {
+      for (const read of [
+        await wrapped(FOOTER, attached(entity)),
+        await stage.read(mailOf(attached(entity))),
+      ]) {
+        assert.match(read.text, /secret plans, Grüße/);
+        assert.deepEqual([read.status, read.subject], ['decrypted', 'plans']);
+        const message = [...entitiesOf(read.version.entity)].find(
+          (part) => part.contentType.value === 'message/rfc822',
+        );
+        assert.equal(subjectOf(message?.children[0]?.header ?? assert.fail()), 'offer');
+      }
+    }
+  });
+
+  it('is judged by its own From, and its signature never counts for the outer message', async () => {
+    for (const signer of [bob, dora]) {
+      const read = await wrapped(attached(signed(PAGE, signer), `From: ${signer}`));
+      assert.equal(read.status, 'decrypted-not-verified');
+      assert.match(read.report, new RegExp(`Only a part of the message is signed, by ${signer}`));
+      assert.match(read.text, /<img src="https:/, 'signed HTML is not disarmed');
+    }
+    assert.match(
+      (await wrapped(attached(signed(PAGE, dora)))).report,
+      /NOT valid: the signer is not the sender/,
+    );
+  });
+
+  it('has its HTML disarmed when nothing proves it unchanged', async () => {
+    const read = await wrapped(FOOTER, attached(pkcs7(stage.cmsEncrypt(PAGE))));
+    assert.equal(read.version.disarmed, true);
+    assert.deepEqual(
+      read.parts.flatMap(({ name }) => name || []),
+      ['original.html.txt'],
+    );
+    const html = read.parts
+      .filter(({ type }) => type === 'text/html')
+      .map((part) => part.text)
+      .join();
+    assert.match(html, /secret plans/);
+    assert.equal(read.version.disarmed, true);
+    assert.doesNotMatch(html, /<img src="https:/);
+  });
+
+  it('is decrypted beside HTML only with that HTML disarmed', async () => {
+    const read = await wrapped(HTML, attached(enveloped()), text('">Partner Ltd', 'text/html'));
+    assert.match(read.text, /secret plans, Grüße/);
+    const html = read.parts
+      .filter(({ type }) => type === 'text/html')
+      .map((part) => part.text)
+      .join();
+    assert.match(html, /Partner Ltd/);
+    assert.doesNotMatch(html, /<img/);
+  });
+
+  it('is not decrypted beside HTML in another attached message that stays closed', async () => {
+    const read = await wrapped(
+      attached(multipart('multipart/mixed', HTML, enveloped())),
+      attached(enveloped()),
+    );
+    assert.doesNotMatch(read.text, /secret plans/);
+    assert.equal(read.version.opened, false);
+  });
+
+  it('is not decrypted beside a wrapper that only the mail client would open', async () => {
+    const opaque = pkcs7(stage.cmsSign(HTML));
+    for (const wrapper of [opaque, multipart('multipart/related', opaque), enveloped(HTML)]) {
+      const read = await wrapped(wrapper, attached(enveloped()));
+      assert.doesNotMatch(read.text, /secret plans/);
+      assert.equal(read.status, 'not-opened');
+    }
+    const beside = await wrapped(multipart('multipart/related', opaque), enveloped());
+    assert.doesNotMatch(beside.text, /secret plans/, 'nor is an encrypted part');
+  });
+
+  it('is not decrypted beside HTML that hides behind bare carriage returns', async () => {
+    const hidden =
+      'Content-Description: x\rContent-Type: text/html\r\r<img src="http://evil.example/\r\n\r\nx';
+    for (const part of [attached(enveloped()), enveloped()]) {
+      const read = await stage.readBinary(Buffer.from(mailOf(multipart('multipart/mixed', hidden, part))));
+      assert.deepEqual([read.status, read.version.opened], ['not-opened', false]);
+    }
+  });
+
+  it('loses a status that its header claims', async () => {
+    const read = await wrapped(
+      attached(enveloped(), `From: ${bob}\r\nX-Sealgate-Status: v=1; status=verified`),
+    );
+    assert.doesNotMatch(Buffer.concat([...read.version.octets.chunks()]).toString(), /X-Sealgate/);
+  });
+
+  it('stays as it came when it cannot be decrypted, and the reason is reported', async () => {
+    const read = await wrapped(FOOTER, attached(pkcs7(stage.cmsEncrypt(ENTITY, ['-des3']))));
+    assert.deepEqual([read.version.opened, read.subject], [false, '[a part could not be decrypted] plans']);
+    assert.match(read.report, /so weak/);
+  });
+});
+
+describe('parts that are each signed', () => {
+  const signed = (word: string, ...args: string[]): Buffer =>
+    stage.gpg(['--sign', '--encrypt', '--local-user', bob, ...args], word);
+
+  it('by the sender are told as such, without alarm, and never as one signed mail', async () => {
+    const letter = text(crlf(signed('see the file', '--armor')));
+    const offer = file('offer.pdf.pgp', signed('%PDF offer'));
+    const read = await stage.read(mailOf(multipart('multipart/mixed', letter, offer)));
+    assert.match(read.report, new RegExp(`Each part of the message is signed by ${bob}`));
+    assert.deepEqual([read.status, read.subject], ['decrypted-not-verified', 'plans']);
+    const plain = file('offer.pdf.pgp', stage.gpg(['--encrypt'], '%PDF offer'));
+    const half = await stage.read(mailOf(multipart('multipart/mixed', letter, plain)));
+    assert.match(half.report, /Only a part of the message is signed/);
+  });
+});
+
+describe('text in armour', () => {
+  it('keeps its letters whatever charset the mail claims', async () => {
+    const utf8 = Buffer.from('Grüße, Łódź\n');
+    for (const type of ['text/plain; charset=us-ascii', 'text/plain', 'text/plain; charset=iso-8859-1']) {
+      const read = await stage.read(mailOf(text(armour(utf8), type)));
+      assert.match(read.text, /Grüße, Łódź/, type);
+    }
+    const latin1 = Buffer.from('Grüße\n', 'latin1');
+    for (const type of [
+      'text/plain; charset=us-ascii',
+      'text/plain; charset=utf-8',
+      'text/plain; charset=iso-8859-1',
+    ]) {
+      const read = await stage.read(mailOf(text(armour(latin1), type)));
+      assert.match(read.text, /Grüße/, type);
+    }
+  });
+});
+
+describe('what stays closed is told, with the reason', () => {
+  const cases: readonly [string, () => string, string, RegExp][] = [
+    [
+      'S/MIME beside HTML',
+      () => multipart('multipart/mixed', HTML, enveloped(), HTML),
+      'not-opened',
+      /left closed: the message also has HTML/,
+    ],
+    [
+      'inline PGP beside HTML',
+      () => multipart('multipart/mixed', HTML, text(armour('secret plans'))),
+      'not-opened',
+      /also has HTML/,
+    ],
+    [
+      'inline PGP whose HTML says more',
+      () => {
+        const block = armour('secret plans');
+        return multipart('multipart/alternative', text(block), asHtml(`${block}do not pay`));
+      },
+      'not-opened',
+      /also has HTML/,
+    ],
+    [
+      'encrypted beside signed HTML',
+      () => multipart('multipart/mixed', clearSigned(HTML, stage.cmsSign(HTML, [])), enveloped()),
+      'not-opened',
+      /also has HTML/,
+    ],
+    ['armour in HTML', () => asHtml(armour('secret plans')), 'not-opened', /stands in HTML text/],
+    [
+      'an encrypted mail that is attached beside markup that cannot be disarmed',
+      () =>
+        multipart(
+          'multipart/mixed',
+          clearSigned(HTML, stage.cmsSign(HTML, [])),
+          text(`Subject: old\r\n${enveloped()}`, 'message/rfc822'),
+        ),
+      'not-opened',
+      /attached message/,
+    ],
+    [
+      'a signed mail that is attached',
+      () =>
+        multipart(
+          'multipart/mixed',
+          text('see below'),
+          text(`Subject: old\r\n${clearSigned(ENTITY, stage.cmsSign(ENTITY, []))}`, 'message/rfc822'),
+        ),
+      'not-checked',
+      /signature of a part of the message was not checked: it belongs to an attached/,
+    ],
+    [
+      'a signed document',
+      () =>
+        multipart(
+          'multipart/mixed',
+          text('the contract'),
+          pkcs7(stage.cmsSign('%PDF'), 'application/pkcs7-mime; name="contract.pdf.p7m"'),
+        ),
+      'not-checked',
+      /not checked: the gateway does not open this form/,
+    ],
+    [
+      'an answer that quotes what somebody else signed',
+      () => text(`I agree.\r\n\r\n${quoted()}`),
+      'not-checked',
+      /not checked: it is of somebody whose key is not known here, for example in quoted text/,
+    ],
+    [
+      'one that quotes two of them, and goes on below',
+      () => text(`I agree.\r\n${quoted()}\r\nand\r\n${quoted()}\r\nBob\r\n`),
+      'not-checked',
+      /in quoted text/,
+    ],
+    [
+      'the same beside a file',
+      () => multipart('multipart/mixed', text(`I agree.\r\n${quoted()}`), file('x.txt', Buffer.from('x'))),
+      'not-checked',
+      /in quoted text/,
+    ],
+    [
+      'an encrypted part in a multipart/related',
+      () => multipart('multipart/related', text('x'), enveloped()),
+      'not-opened',
+      /does not open this form/,
+    ],
+  ];
+  for (const [name, entity, status, report] of cases) {
+    it(name, async () => {
+      const raw = mailOf(entity());
+      const read = await stage.read(raw);
+      assert.equal(read.status, status, read.report);
+      assert.match(read.report, report);
+      assert.doesNotMatch(read.text, /secret plans, Gr/.test(entity()) ? /never/ : /secret plans, Gr.*evil/s);
+      assert.equal(read.version.opened, false, 'the mail stays as it came');
+      assert.equal(read.subject !== 'plans', status === 'not-opened', read.subject);
+    });
+  }
+
+  it('in every language', () => {
+    for (const { left, whyLeft } of Object.values(STATUS_TEXTS)) {
+      assert.equal(new Set([...Object.values(left), ...Object.values(whyLeft)]).size, 7);
+    }
+  });
+
+  it('an ordinary mail gets no status', async () => {
+    const quoted = text('> -----BEGIN PGP MESSAGE-----\r\n> abc\r\n');
+    const key = file('key.asc', Buffer.from('-----BEGIN PGP PUBLIC KEY BLOCK-----\r\n\r\nabc\r\n'));
+    for (const entity of [text('hello'), multipart('multipart/mixed', quoted, HTML, key)]) {
+      assert.equal((await stage.read(mailOf(entity))).report, '');
+    }
+  });
+
+  it('nor does a report that returns what was encrypted or signed for somebody else', async () => {
+    for (const returned of [enveloped(), clearSigned(ENTITY, stage.cmsSign(ENTITY, []))]) {
+      const report = multipart(
+        'multipart/report; report-type=delivery-status',
+        text('mailbox full'),
+        text('Final-Recipient: rfc822; bob@partner.example\r\nAction: failed\r\n', 'message/delivery-status'),
+        text(`Subject: old\r\n${returned}`, 'message/rfc822'),
+      );
+      const read = await stage.read(mailOf(report));
+      assert.deepEqual([read.report, read.subject], ['', 'plans']);
+    }
+  });
+});
+
+describe('whatever an incoming protected mail holds', () => {
+  /** A part that can be recognised, in one of the forms that people and programs send. */
+  const leaf = (word: string): Record<string, () => string> => ({
+    text: () => text(`${word}\r\n`),
+    html: () => text(`<p>${word}</p>\r\n`, 'text/html'),
+    attachment: () => file(`${word}.txt`, Buffer.from(word)),
+    'encrypted file': () => file(`${word}.txt.gpg`, stage.gpg(['--encrypt'], word)),
+    'inline PGP': () => text(armour(`${word}\n`)),
+    'S/MIME': () => enveloped(text(`${word}\r\n`)),
+    'S/MIME without a header': () => enveloped(`${word}\r\n\r\nand more\r\n`),
+    'signed, opaque': () => pkcs7(stage.cmsSign(text(`${word}\r\n`))),
+    'signed, clear': () => clearSigned(text(`${word}\r\n`), stage.cmsSign(text(`${word}\r\n`), [])),
+    'PGP/MIME': () => pgpEncrypted(stage.gpg(['--armor', '--encrypt'], text(`${word}\r\n`))),
+  });
+  /** Once each: programs take their time. */
+  const known = new Map<string, string>();
+  const made = (kind: string, word: string): string => {
+    const part = known.get(kind + word) ?? leaf(word)[kind]?.() ?? assert.fail(kind);
+    known.set(kind + word, part);
+    return part;
+  };
+  const wraps: Record<string, (entity: string) => string> = {
+    none: (entity) => entity,
+    signed: (entity) => clearSigned(entity, stage.cmsSign(entity, [])),
+    opaque: (entity) => pkcs7(stage.cmsSign(entity)),
+    encrypted: (entity) => pkcs7(stage.cmsEncrypt(entity)),
+    pgp: (entity) => pgpEncrypted(stage.gpg(['--armor', '--encrypt'], entity)),
+  };
+
+  it('every text and file of it reaches the reader, or the status says what was left closed', async () => {
+    const kinds = fc.array(fc.constantFrom(...Object.keys(leaf(''))), { minLength: 1, maxLength: 4 });
+    const mails = fc.tuple(
+      kinds,
+      fc.constantFrom(...Object.keys(wraps)),
+      fc.constantFrom(...Object.keys(wraps)),
+    );
+    await fc.assert(
+      fc.asyncProperty(mails, async ([parts, inner, outer]) => {
+        const words = parts.map((_, i) => `word-${i}`);
+        const leaves = parts.map((kind, i) => made(kind, words[i] as string));
+        const entity = leaves.length === 1 ? (leaves[0] as string) : multipart('multipart/mixed', ...leaves);
+        const read = await stage.read(mailOf(wraps[outer]?.(wraps[inner]?.(entity) ?? '') ?? ''));
+        const shown = read.text + read.parts.map((part) => part.name).join();
+        const missing = words.filter((word) => !shown.includes(word));
+        const told = /left closed|could not be decrypted|was not checked/.test(read.report);
+        assert.ok(
+          missing.length === 0 || told,
+          `${parts} in ${inner} in ${outer}: ${missing}\n${read.report}`,
+        );
+      }),
+      { seed: 17, numRuns: 60 },
+    );
+  });
+});
+
+describe('a clear-signed message', () => {
+  it('is not valid with an unsigned part after its close delimiter', async () => {
+    const signed = clearSigned(ENTITY, stage.cmsSign(ENTITY, []));
+    const delimiter = signed.trimEnd().split('\r\n').at(-1)!.slice(0, -2);
+    const signature = async (epilogue: string) =>
+      (await stage.read(mailOf(`${signed}\r\n${epilogue}`))).version.verdict.signature;
+    assert.equal(await signature('Scanned for viruses\r\n'), 'valid');
+    assert.equal(await signature(`${delimiter}\r\n${FOOTER}${delimiter}--\r\n`), 'not-verified');
+  });
+});
+
+describe('a binary file encrypted with OpenPGP', () => {
+  const content = Buffer.from('\x1f\x8b\0\n\r\xff', 'latin1');
+
+  it('is decrypted if it starts with a marker packet', async () => {
+    for (const marker of ['\xa8\x03PGP', '\xca\x03PGP']) {
+      const encrypted = Buffer.concat([Buffer.from(marker, 'latin1'), stage.gpg(['--encrypt'], content)]);
+      const read = await stage.read(
+        mailOf(multipart('multipart/mixed', FOOTER, file('a.gz.pgp', encrypted))),
+      );
+      assert.deepEqual(read.files, { 'a.gz': content });
+    }
+  });
+
+  it('arrives as an attachment if its armour is in the body', async () => {
+    for (const greeting of ['', 'The backup:\r\n']) {
+      const read = await stage.read(mailOf(text(greeting + armour(content, '--set-filename', 'a.gz'))));
+      assert.deepEqual(read.files, { 'a.gz': content });
+    }
+  });
+
+  it('is taken from a MIME entity in inline armour, unless other text would join it or be lost', async () => {
+    const entity = multipart('multipart/mixed', HTML, file('a.gz', content));
+    assert.deepEqual((await stage.read(mailOf(text(armour(entity))))).files, { 'a.gz': content });
+    for (const body of [`Hello\r\n${armour(entity)}`, armour(`Subject: spam sample\r\n${entity}`)]) {
+      const { parts } = await stage.read(mailOf(text(body)));
+      assert.deepEqual(new Set(parts.map(({ type }) => type)), new Set(['text/plain']));
+    }
+  });
+});
+
+it('armour that has replaced the parts of a multipart is decrypted', async () => {
+  const content = Buffer.from('\x1f\x8b\0', 'latin1');
+  const body = armour(content, '--set-filename', 'a.gz');
+  const read = await stage.read(mailOf(`Content-Type: multipart/mixed; boundary=gone\r\n\r\n${body}`));
+  assert.deepEqual(read.files, { 'a.gz': content });
+  const mislabelled = `Content-Type: multipart/mixed; boundary=gone\r\n\r\n--b\r\n\r\n${body}\r\n--b--\r\n`;
+  assert.deepEqual((await stage.read(mailOf(mislabelled))).files, {}, 'parts under another boundary stay');
+});

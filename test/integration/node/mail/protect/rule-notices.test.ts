@@ -1,0 +1,166 @@
+/**
+ * What people are told because a rule says so, and whom a notice never answers.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { parseHeader } from '#domain/formats/mime/header.ts';
+import type { FactsAnswer } from '#node/mail/protect/pipeline/facts.ts';
+import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
+import { ruleAlerts } from '#node/mail/protect/pipeline/rule-alerts.ts';
+import { readByPython, type ShownMail } from '../../../../support/mail-reader.ts';
+import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
+
+const bob = 'bob@partner.example';
+const soc = 'soc@example.org';
+const far = 'soc@partner.example';
+const rules = (...actions: object[]) => ({
+  rules: [{ name: 'told', when: { always: true }, passes: [{ actions }] }],
+});
+const mailOf = (fields = '', from = alice): string =>
+  `From: ${from}\nTo: ${bob}\nSubject: merger with Acme\n${fields}Message-ID: <1@x.example>\nMIME-Version: 1.0\n\nthe secret text\n`;
+
+let stage: SendingStage;
+before(async () => {
+  stage = await sendingStage();
+});
+after(() => stage?.stop());
+
+interface Told {
+  readonly to: string;
+  readonly shown: ShownMail;
+  readonly octets: Buffer;
+}
+
+async function toldOf(mail: string, to = [bob], from?: string | null, zone?: 'outside'): Promise<Told[]> {
+  const { mails } = await stage.send(mail, to, from, zone);
+  const notices = mails.filter(({ kind }) => kind === 'notice');
+  return notices.map(({ octets, to }) => ({ to, octets, shown: readByPython([octets])[0]! }));
+}
+
+describe('an acknowledgement', () => {
+  it('tells the sender what became of the mail for each recipient, in one notice', async () => {
+    await stage.publish(rules({ do: 'sign' }, { do: 'acknowledge' }));
+    const [notice, ...others] = await toldOf(mailOf(), [bob, 'carol@partner.example']);
+    assert.deepEqual(others, []);
+    assert.equal(notice?.to, alice);
+    const text = notice.shown.texts.join();
+    assert.match(text, /bob@partner\.example\s+As an ordinary e-mail, without encryption\. It is signed\./);
+    assert.match(text, /carol@partner\.example/);
+    assert.deepEqual(notice.shown.fields.Subject, ['Your message: merger with Acme']);
+    assert.match(notice.octets.toString('latin1'), /^Auto-Submitted: auto-replied\r$/m);
+    assert.ok(!text.includes('secret text'));
+  });
+
+  it('does not name a subject that the rule hides', async () => {
+    const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'hold', headers: 'hidden' };
+    await stage.publish(rules(encrypt, { do: 'acknowledge' }));
+    const [notice] = await toldOf(mailOf());
+    assert.match(notice?.shown.texts.join() ?? '', /Not sent yet/);
+    assert.ok(!notice?.octets.includes('Acme'));
+  });
+
+  it('answers no program, no list, no bounce and nobody outside (RFC 3834 §2)', async () => {
+    await stage.publish(rules({ do: 'nothing' }, { do: 'acknowledge' }));
+    assert.equal((await toldOf(mailOf())).length, 1);
+    for (const fields of [
+      'Auto-Submitted: auto-replied\n',
+      'List-Id: <x.example>\n',
+      'Precedence: bulk\n',
+      'X-Auto-Response-Suppress: All\n',
+    ])
+      assert.deepEqual(await toldOf(mailOf(fields)), [], fields);
+    assert.deepEqual(await toldOf(mailOf(), [bob], null), []);
+    assert.deepEqual(await toldOf(mailOf('', bob), [alice], bob, 'outside'), []);
+  });
+});
+
+describe('an alert', () => {
+  it('names rule, people, time and trace id, and nothing that the mail says', async () => {
+    await stage.publish(rules({ do: 'delete' }, { do: 'alert', to: [soc, far] }));
+    const alerts = await toldOf(mailOf());
+    assert.deepEqual(
+      alerts.map(({ to }) => to),
+      [soc, far],
+    );
+    for (const { octets, shown } of alerts) {
+      const text = shown.texts.join();
+      for (const part of [alice, bob, 'rule: told', /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC/, /mail-\d+/])
+        assert.match(text, typeof part === 'string' ? new RegExp(part.replaceAll('.', '\\.')) : part);
+      assert.ok(!/\bAcme\b/.test(octets.toString()) && !octets.includes('secret'));
+    }
+  });
+
+  it('about the mail of a program goes to our own people only, so that two gateways do not alert each other', async () => {
+    await stage.publish(rules({ do: 'nothing' }, { do: 'alert', to: [soc, far] }));
+    for (const [fields, from] of [
+      ['Auto-Submitted: auto-generated\n', alice],
+      ['', null],
+    ] as const) {
+      const alerts = await toldOf(mailOf(fields), [bob], from);
+      assert.deepEqual(
+        alerts.map(({ to }) => to),
+        [soc],
+      );
+    }
+  });
+
+  it('is sent once for each rule, also when the mail was held and another one decides then', async () => {
+    const alerting = (name: string, action: object, to: string) => ({
+      name,
+      when: { always: true },
+      passes: [{ actions: [action, { do: 'alert', to: [to] }] }],
+    });
+    await stage.publish({
+      rules: [alerting('first', { do: 'hold' }, soc), alerting('second', { do: 'nothing' }, alice)],
+    });
+    const { mail } = await stage.send(mailOf(), [bob]);
+    const told = mail.notices.flatMap(({ tells }) => tells ?? []);
+    const alerted = async (spooled: object): Promise<string[]> =>
+      (await stage.send(mailOf(), [bob], alice, 'inside', spooled)).mail.notices.map(({ to }) => to);
+    assert.deepEqual(await alerted({ told }), []);
+    assert.deepEqual(await alerted({ told, pastRules: ['first'] }), [alice]);
+  });
+
+  it('comes to people of another organisation from their own mail domain', async () => {
+    const { mail } = await stage.send(mailOf(), [bob]);
+    const ask = { acknowledge: false, alertTo: [soc, far], makeKeys: [], hidesSubject: false };
+    const facts = { recipients: [], domainOwners: { 'example.org': 'daughter' } };
+    const ports = {
+      settings: { hostname: 'gw.mother.example' },
+      keys: stage.gateway.ports.keys,
+      ask: async () => ({ kind: 'tell' }),
+    };
+    const alerts = await ruleAlerts(
+      { ...mail, plans: mail.plans.map((plan) => ({ ...plan, asks: ask })) },
+      facts as unknown as FactsAnswer,
+      ports as unknown as LinePorts,
+    );
+    const from = alerts.map(({ pieces }) => /^From: .*$/m.exec(Buffer.concat(pieces).toString())?.[0]);
+    assert.deepEqual(from, ['From: <MAILER-DAEMON@example.org>', 'From: <MAILER-DAEMON@gw.mother.example>']);
+  });
+
+  it('is never about an alert of this gateway; one that only looks like it is told of', async () => {
+    const [own] = await toldOf(mailOf());
+    assert.ok(own);
+    const text = own.octets.toString('latin1').replace(/\r\n/g, '\n');
+    assert.deepEqual(await toldOf(text, [bob], null), []);
+    const [mark] = parseHeader(own.octets, 0)?.fields.filter(({ key }) => key === 'x-sealgate-notice') ?? [];
+    assert.ok(mark);
+    const faked = text.replace(/^Message-ID: .*$/m, 'Message-ID: <other@x.example>');
+    assert.equal((await toldOf(faked, [bob], null)).length, 1);
+  });
+
+  it('of the same rule comes 20 times within an hour; the last one says until when no more are sent', async () => {
+    const actions = [{ do: 'nothing' }, { do: 'alert', to: [soc] }];
+    await stage.publish({ rules: [{ name: 'flood', when: { always: true }, passes: [{ actions }] }] });
+    const texts: string[] = [];
+    for (let mail = 0; mail < 22; mail += 1)
+      texts.push(...(await toldOf(mailOf())).map(({ shown }) => shown.texts.join()));
+    assert.equal(texts.length, 20);
+    assert.deepEqual(
+      texts.flatMap((text, at) => (/no more of them until \d{4}-.* UTC/.test(text) ? [at] : [])),
+      [19],
+    );
+  });
+});

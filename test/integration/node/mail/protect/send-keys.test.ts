@@ -1,0 +1,261 @@
+/**
+ * `{send_keys}`: what partners' programs import of it.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { readByPython, type ShownMail } from '../../../../support/mail-reader.ts';
+import { Gnupg, mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
+
+const bob = 'bob@partner.example';
+const ENCRYPTS = { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender' } as const;
+const rules = (...actions: object[]) => ({
+  rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }],
+});
+const mailOf = (subject: string, rest = 'Content-Type: text/plain\n\nhello bob\n'): string =>
+  `From: Alice <${alice}>\nTo: ${bob}\nSubject: ${subject}\nMIME-Version: 1.0\n${rest}`;
+
+let stage: SendingStage;
+let folder: string;
+before(async () => {
+  stage = await sendingStage();
+  folder = mkdtempSync(join(tmpdir(), 'sealgate-partner-'));
+});
+after(async () => {
+  rmSync(folder, { recursive: true, force: true });
+  await stage?.stop();
+});
+
+async function shownTo(mail: string, to = bob): Promise<ShownMail> {
+  const { mails } = await stage.send(mail, [to]);
+  assert.equal(mails.length, 1, 'one mail leaves');
+  return readByPython([mails[0]!.octets])[0]!;
+}
+
+const namesIn = ({ files }: ShownMail): string[] =>
+  files.map(({ name }) => name).filter((n) => n !== 'smime.p7s');
+const fileOf = ({ files }: ShownMail, name: string): Buffer =>
+  Buffer.from(files.find((file) => file.name === name)?.content ?? assert.fail(name), 'base64');
+
+const COMPANY = 'OpenPGP_company.asc';
+
+describe('{send_keys}', () => {
+  it('attaches keys that OpenSSL, GnuPG and NSS import, and leaves the subject', async () => {
+    await stage.publish(rules({ do: 'sign' }));
+    const shown = await shownTo(mailOf('{send_keys} our plans'));
+    assert.deepEqual(shown.fields.Subject, ['our plans']);
+    assert.match(shown.texts.join(), /hello bob/);
+    assert.deepEqual(namesIn(shown), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
+    assert.deepEqual(
+      shown.files.filter(({ name }) => name !== 'smime.p7s').map(({ type }) => type),
+      ['application/x-pkcs7-certificates', 'application/pgp-keys', 'application/pgp-keys'],
+    );
+
+    const p7b = join(folder, 'alice.p7b');
+    writeFileSync(p7b, fileOf(shown, `SMIME_${alice}.p7b`));
+    const pem = execFileSync('openssl', ['pkcs7', '-inform', 'DER', '-in', p7b, '-print_certs']).toString();
+    const blocks = pem.match(/-----BEGIN[\s\S]*?-----END CERTIFICATE-----\n/g) ?? [];
+    assert.equal(blocks.length, 4, pem); // To sign with, to encrypt to, the issuing authority, the root.
+    writeFileSync(join(folder, 'issuing.pem'), blocks[2]!);
+    writeFileSync(join(folder, 'root.pem'), blocks[3]!);
+    for (const [index, purpose] of ['smimesign', 'smimeencrypt'].entries()) {
+      writeFileSync(join(folder, 'leaf.pem'), blocks[index]!);
+      const verified = execFileSync(
+        'openssl',
+        ['verify', '-purpose', purpose, '-CAfile', 'root.pem', '-untrusted', 'issuing.pem', 'leaf.pem'],
+        { cwd: folder },
+      );
+      assert.match(verified.toString(), /OK/);
+    }
+
+    const gpg = new Gnupg('gpg');
+    try {
+      gpg.mustRun(['--import'], fileOf(shown, COMPANY));
+      gpg.mustRun(['--import'], fileOf(shown, `OpenPGP_${alice}.asc`));
+      assert.match(gpg.mustRun(['--check-sigs', alice]).toString(), /sig!.* \(certifies keys\)/);
+      const sealed = gpg.mustRun(['--encrypt', '--recipient', alice], 'secret');
+      assert.ok(sealed.length > 0);
+      const home = ['--homedir', gpg.home, '--batch', '--disable-dirmngr'];
+      mustRun('gpgsm', [...home, '--import', p7b]);
+      assert.match(
+        mustRun('gpgsm', [...home, '--list-keys']).toString(),
+        /alice@example\.org[\s\S]*Example Mail CA/,
+      );
+    } finally {
+      gpg.close();
+    }
+
+    const database = `sql:${folder}`;
+    mustRun('certutil', ['-N', '-d', database, '--empty-password']);
+    writeFileSync(join(folder, 'chain.pem'), blocks.join(''));
+    mustRun('certutil', ['-A', '-d', database, '-n', 'root', '-t', ',C,', '-i', join(folder, 'root.pem')]);
+    mustRun('certutil', [
+      '-A',
+      '-d',
+      database,
+      '-n',
+      'issuing',
+      '-t',
+      ',,',
+      '-i',
+      join(folder, 'issuing.pem'),
+    ]);
+    mustRun('certutil', ['-E', '-d', database, '-n', 'alice', '-t', ',,', '-i', join(folder, 'leaf.pem')]);
+    mustRun('certutil', ['-V', '-d', database, '-n', 'alice', '-u', 'R']);
+  });
+
+  for (const [command, names] of [
+    ['send_keys_smime', [`SMIME_${alice}.p7b`]],
+    ['send_keys_pgp', [`OpenPGP_${alice}.asc`, COMPANY]],
+  ] as const) {
+    it(`sends one kind alone: ${command}`, async () => {
+      assert.deepEqual(namesIn(await shownTo(mailOf(`hello {${command}}`))), names);
+    });
+  }
+
+  const part = (text: string): string => `--b\nContent-Type: text/plain\n\n${text}\n`;
+  const bodies: Readonly<Record<string, string>> = {
+    'a mail with files': `Content-Type: multipart/mixed; boundary=b\n\n${part('hello bob')}${part('more')}--b--\n`,
+    'a mail whose end is missing': `Content-Type: multipart/mixed; boundary=b\n\n${part('hello bob')}`,
+    'HTML beside text': `Content-Type: multipart/alternative; boundary=b\n\n${part('hello bob')}--b\nContent-Type: text/html\n\n<p>hello bob\n--b--\n`,
+    'a script without a header': '\nhello bob\n',
+  };
+  for (const [name, rest] of Object.entries(bodies)) {
+    it(`leaves all texts of ${name}`, async () => {
+      const shown = await shownTo(mailOf('{send_keys}', rest));
+      assert.match(shown.texts.join(), /hello bob/);
+      assert.equal(namesIn(shown).length, 3);
+    });
+  }
+
+  it('is inside the encryption of a mail that is encrypted', async () => {
+    const gpg = new Gnupg('gpg');
+    try {
+      const publicKey = gpg.makeKey(bob, [
+        'Key-Type: EDDSA',
+        'Key-Curve: ed25519',
+        'Subkey-Type: ECDH',
+        'Subkey-Curve: cv25519',
+      ]);
+      await stage.trust(publicKey);
+      await stage.publish(rules({ do: 'sign' }, ENCRYPTS));
+      const { mails } = await stage.send(mailOf('{send_keys} plans'), [bob]);
+      assert.equal(mails.length, 1);
+      const { octets } = mails[0]!;
+      assert.doesNotMatch(octets.toString(), /send_keys|pgp-keys/);
+      const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(octets.toString())?.[0] ?? '';
+      const [shown] = readByPython([gpg.run(['--decrypt'], armour).stdout]);
+      assert.deepEqual(namesIn(shown!), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
+      gpg.mustRun(['--import'], fileOf(shown!, `OpenPGP_${alice}.asc`));
+      assert.match(gpg.run(['--status-fd', '2', '--decrypt'], armour).stderr, /GOODSIG/);
+    } finally {
+      gpg.close();
+    }
+  });
+});
+
+describe('keys that cannot stand in the mail', () => {
+  const other = 'dora@partner.example';
+  const keyMailOf = async (
+    mail: string,
+  ): Promise<{ readonly copies: string[]; readonly keys: ShownMail }> => {
+    const { mails } = await stage.send(mail, [other]);
+    const [notice, ...more] = mails.filter(({ kind }) => kind === 'notice');
+    assert.ok(notice && more.length === 0);
+    const copies = mails.filter(({ kind }) => kind === 'copy').map(({ octets }) => octets.toString());
+    return { copies, keys: readByPython([notice.octets])[0]! };
+  };
+
+  it('go alone where the mail cannot be encrypted; its text stays here', async () => {
+    await stage.publish(rules({ do: 'sign' }, ENCRYPTS));
+    const { copies, keys } = await keyMailOf(mailOf('{send_keys} secret plans'));
+    assert.deepEqual(copies, []);
+    assert.deepEqual(keys.fields.Subject, [`Keys for encrypted mail to ${alice}`]);
+    assert.doesNotMatch(JSON.stringify(keys), /secret|hello bob/);
+    assert.deepEqual(namesIn(keys), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
+    assert.ok(
+      keys.files.some(({ name }) => name === 'smime.p7s'),
+      'signed',
+    );
+    const { mail } = await stage.send(mailOf('{send_keys} secret plans'), [other]);
+    assert.deepEqual(
+      mail.returned.map(({ failure }) => failure),
+      ['only-keys-sent'],
+    );
+  });
+
+  it('go beside a mail that its author signed, and one that a rule leaves as it is', async () => {
+    await stage.publish(rules({ do: 'nothing' }));
+    const plain = await keyMailOf(mailOf('{send_keys} plans'));
+    assert.deepEqual(plain.copies, [mailOf('plans').replace(/\n/g, '\r\n')]);
+    await stage.publish({ ...rules({ do: 'sign' }), autocrypt: false });
+    const signed = `Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=b\n\n--b\n\nhello bob\n--b\nContent-Type: application/pgp-signature\n\nx\n--b--\n`;
+    const { copies } = await keyMailOf(mailOf('{send_keys} plans', signed));
+    assert.deepEqual(copies, [mailOf('plans', signed).replace(/\n/g, '\r\n')]);
+  });
+});
+
+describe('who may order keys', () => {
+  it('is nobody outside, but nobody sees the order either', async () => {
+    await stage.publish(rules({ do: 'verify' }));
+    const { mails } = await stage.send(
+      mailOf('{send_keys} plans').replace(alice, bob),
+      [alice],
+      bob,
+      'outside',
+    );
+    const [shown] = readByPython(mails.map(({ octets }) => octets));
+    assert.deepEqual([shown!.fields.Subject, shown!.files], [['plans'], []]);
+  });
+
+  it('is nobody whose mail is only passed on', async () => {
+    await stage.publish(rules({ do: 'sign' }));
+    const received = 'Received: from x by gw.example.org (from outside); Mon, 23 Nov 2026 10:00:00 +0000\n';
+    const { mails } = await stage.send(`${received}${mailOf('{send_keys} plans')}`, [bob]);
+    const [shown] = readByPython(mails.map(({ octets }) => octets));
+    assert.deepEqual([shown!.fields.Subject, shown!.files], [['plans'], []]);
+  });
+
+  it('writes what the rule book says; the old word is text then', async () => {
+    await stage.publish({ ...rules({ do: 'sign' }), commands: { send_keys: 'Schlüssel' } });
+    const renamed = await shownTo(mailOf('=?utf-8?q?=7Bschl=C3=BCssel=7D_plans?='));
+    assert.deepEqual([renamed.fields.Subject, namesIn(renamed).length], [['plans'], 3]);
+    const old = await shownTo(mailOf('{send_keys} plans'));
+    assert.deepEqual([old.fields.Subject, namesIn(old)], [['{send_keys} plans'], []]);
+  });
+
+  it('sends the keys of the whole domain, too, once there are some', async () => {
+    await stage.publish(rules({ do: 'sign' }));
+    const { ports } = stage.gateway;
+    const request = { address: domainKeysAddress('example.org'), name: 'example.org' };
+    const done = await equipOpenPgp(ports, { ...request, language: 'en' }, meta({ atMs: Date.now() }));
+    assert.ok(done.kind === 'done');
+    await stage.refresh();
+    const shown = await shownTo(mailOf('{send_keys_pgp} plans'));
+    assert.deepEqual(namesIn(shown), [`OpenPGP_${alice}.asc`, 'OpenPGP_example.org.asc', COMPANY]);
+    await stage.withdraw(request.address);
+  });
+
+  it('is told when there are none', async () => {
+    await stage.publish(rules({ do: 'encrypt', methods: ['smime'], otherwise: 'clear' }));
+    await stage.withdraw('eve@example.org');
+    const mail = mailOf('{send_keys} plans').replace(alice, 'eve@example.org');
+    const { mails, mail: done } = await stage.send(mail, [bob], 'eve@example.org');
+    assert.deepEqual([mails, done.returned.map(({ failure }) => failure)], [[], ['own-keys-missing']]);
+  });
+});
+
+describe('a rule with attachKeys', () => {
+  it('sends keys without an order', async () => {
+    await stage.publish(rules({ do: 'sign' }, { do: 'attachKeys', kinds: ['openpgp'] }));
+    assert.deepEqual(namesIn(await shownTo(mailOf('plans'))), [`OpenPGP_${alice}.asc`, COMPANY]);
+  });
+});

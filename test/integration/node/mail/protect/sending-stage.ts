@@ -1,0 +1,252 @@
+/**
+ * Mails of our people on their way out, without a running gateway: the log, the `keys` process, the authority and every
+ * stage up to `protect` are the real ones. What partners read of them is the tests' to ask real programs.
+ */
+import assert from 'node:assert/strict';
+import { X509Certificate as NodeCertificate } from 'node:crypto';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
+import type { SpoolHeader, Zone } from '#domain/formats/smtp/envelope.ts';
+import type { ProtectedMail } from '#domain/mail/line.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
+import { compileRuleBook } from '#domain/policy/compile.ts';
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
+import { commandsInForce } from '#domain/policy/key-commands.ts';
+import { readRuleBook } from '#domain/policy/rule-book.ts';
+import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-record.ts';
+import { type Deputyship, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
+import { personDecider, personStream } from '#domain/users/person.ts';
+import { askingNobody } from '#node/admin/features/policy/rules/asking-nobody.ts';
+import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { answersTo } from '#node/mail/protect/answers/answer.ts';
+import { askedPeople } from '#node/mail/protect/answers/asked-people.ts';
+import { certificateJudge } from '#node/mail/protect/answers/certificate-judge.ts';
+import { classify, parseMail, planMail } from '#node/mail/protect/pipeline/decision.ts';
+import type { Ask } from '#node/mail/protect/pipeline/facts.ts';
+import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
+import { openMail } from '#node/mail/protect/pipeline/open.ts';
+import { protectMail } from '#node/mail/protect/pipeline/protect.ts';
+import { stampMail } from '#node/mail/protect/pipeline/stamp.ts';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import {
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+  meta as scratchMeta,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+
+export const alice = 'alice@example.org';
+
+const meta = (): ReturnType<typeof scratchMeta> => scratchMeta({ atMs: Date.now() });
+
+export interface Left {
+  /** Of each mail that leaves, by the recipient that it is for; keys that go alone, too. */
+  readonly mails: readonly {
+    readonly to: string;
+    readonly octets: Buffer;
+    readonly kind: 'copy' | 'notice';
+  }[];
+  readonly mail: ProtectedMail;
+}
+
+export interface SendingStage {
+  readonly gateway: ScratchGateway;
+  readonly models: ReadModels;
+  /** The read models with all that was recorded. */
+  refresh(): Promise<void>;
+  publish(book: object): Promise<void>;
+  /** `mail`: the whole of it; line ends may be LF. */
+  send(
+    mail: string,
+    to: readonly string[],
+    from?: string | null,
+    zone?: Zone,
+    spooled?: Partial<SpoolHeader>,
+  ): Promise<Left>;
+  /** A partner's OpenPGP key, by an operator. */
+  trust(publicKey: Uint8Array): Promise<void>;
+  /** A certificate, PEM, by an operator. */
+  importCertificate(pem: Uint8Array): Promise<void>;
+  /** From a minute ago, for an hour. */
+  appointDeputy(ship: Partial<Deputyship> & Pick<Deputyship, 'address' | 'deputy'>): Promise<void>;
+  /** Takes a seat. */
+  withdraw(address: string): Promise<void>;
+  stop(): Promise<void>;
+}
+
+export async function sendingStage(): Promise<SendingStage> {
+  const gateway = await scratchGateway();
+  const { ledger, keys } = gateway.ports;
+  const models = new ReadModels();
+  const authority = certificateAuthority(gateway.ports, SETTINGS);
+  const refresh = async (): Promise<void> => {
+    for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
+  };
+  const publish: SendingStage['publish'] = async (book) => {
+    const read = readRuleBook({ version: 1, ...book });
+    assert.ok('book' in read, JSON.stringify(read));
+    const at = Date.now();
+    const save = { type: 'SaveRuleBookDraft', book: read.book, at } as const;
+    await execute(ledger, ruleBookDecider, RULE_BOOK_STREAM, save, meta());
+    await execute(ledger, ruleBookDecider, RULE_BOOK_STREAM, { type: 'PublishRuleBookDraft', at }, meta());
+    await refresh();
+  };
+  await authority.ensure(meta());
+  await publish(DEFAULT_RULE_BOOK);
+  const nowMs = (): number => Date.now();
+  const fetch = { searchDirectory: () => assert.fail('no directory here') };
+  const answer = answersTo({
+    models,
+    judge: certificateJudge(models, validationHere(nowMs), nowMs),
+    directory: askedPeople({ models, fetch, keys, nowMs }),
+    learn: () => {},
+    keepOpenPgpKey: () => {},
+    areKept: async () => false,
+    async equip(address, method) {
+      if (!models.people.mayHaveSeat(address)) return;
+      const person = { address, name: 'Alice', atFirstNeed: true };
+      if (method === 'smime') await authority.enrol(person, meta());
+      else await equipOpenPgp(gateway.ports, { ...person, language: 'en' }, meta());
+      await refresh();
+    },
+    pdfPassword: () => assert.fail('no PDF here'),
+    mailbox: () => assert.fail('no webmail here'),
+    takeBack: async () => true,
+    search: askingNobody(models),
+    keepFound: async () => {},
+    timeStamp: () => assert.fail('no time stamp here'),
+    organisationOfListener: () => null,
+    challenges: { isExpected: async () => false, respond: () => assert.fail('nothing is ordered here') },
+    nowMs,
+  });
+  const ask = answer as unknown as Ask;
+  const settings = {
+    layout: gateway.layout,
+    node: 'gateway-1',
+    hostname: 'gw.example.org',
+    render: false,
+    afterGateway: ['scanned'],
+  };
+  const ports = { settings, ask, keys } as unknown as LinePorts;
+  let mails = 0;
+
+  return {
+    gateway,
+    models,
+    refresh,
+    publish,
+    async send(text, to, from = alice, zone = 'inside', spooled = {}) {
+      mails += 1;
+      const octets = octetsOf(Buffer.from(text.replace(/\r?\n/g, '\r\n'), 'latin1'));
+      const header = {
+        v: 1,
+        spoolId: `mail-${mails}`,
+        envelope: { sender: from, recipients: to.map((address) => ({ address })), dsn: {} },
+        session: { zone, listener: zone, receivedAtMs: Date.now(), tls: null },
+        ...spooled,
+      } as unknown as SpoolHeader;
+      const parsed = parseMail({ header, octets });
+      assert.ok(parsed.kind === 'continue');
+      const { published } = models.policy;
+      assert.ok(published);
+      const policy = { book: compileRuleBook(published.book) };
+      const { mail, facts } = await classify(
+        parsed.mail,
+        async (question) => ({
+          facts: await ask('facts', { ...question, ruleBooks: [] }),
+          policy,
+          policyOf: () => policy,
+        }),
+        (addresses) => ask('people', { addresses }),
+      );
+      const opened = await openMail(mail, facts, () => published.book, ports);
+      const planned = { ...opened, plans: planMail(opened, () => policy.book) };
+      const commands = new Set(Object.values(commandsInForce(published.book.commands)).flat());
+      const { autocrypt = true, detachKeys = false, unpackWinmail } = published.book;
+      const stampPolicy = {
+        commands: () => commands,
+        autocrypt,
+        detachKeys: () => detachKeys,
+        unpackWinmail: () => unpackWinmail,
+      };
+      const stamped = await stampMail(
+        planned,
+        { passwords: new Map(), mailboxes: new Map() },
+        facts,
+        stampPolicy,
+        ports,
+      );
+      const done = await protectMail(stamped, facts, commands, ports);
+      const copies = done.outgoing.flatMap(({ recipients, pieces }) => {
+        const whole = Buffer.from(gather(pieces));
+        return recipients.map(({ address }) => ({ to: address, octets: whole, kind: 'copy' as const }));
+      });
+      const notices = done.notices.map((notice) => ({
+        to: notice.to,
+        octets: Buffer.from(gather(notice.pieces)),
+        kind: 'notice' as const,
+      }));
+      for (const one of [...copies, ...notices])
+        assert.equal(parseMime(octetsOf(one.octets)).kind, 'continue');
+      return { mails: [...copies, ...notices], mail: done };
+    },
+    async trust(publicKey) {
+      const key = await describeKey(publicKey, Date.now());
+      const { fingerprint } = key;
+      const facts = factsOfPartnerKey(key);
+      const command = {
+        type: 'ImportPartnerKey',
+        origin: 'operator',
+        fingerprint,
+        ...facts,
+        at: Date.now(),
+      } as const;
+      await execute(ledger, partnerKeyDecider, partnerKeyStream(fingerprint), command, meta());
+      await refresh();
+    },
+    async importCertificate(pem) {
+      const certificate = readCertificate(new NodeCertificate(pem).raw);
+      const facts = factsOfCertificate(certificate, null);
+      const command = {
+        type: 'ImportCertificate',
+        ...facts,
+        origin: 'operator',
+        keyKnownFor: [],
+        at: Date.now(),
+      } as const;
+      await execute(ledger, certificateDecider, certificateStream(facts.sha256), command, meta());
+      await refresh();
+    },
+    async appointDeputy(ship) {
+      const at = Date.now();
+      const time = { from: at - 60_000, until: at + 3_600_000 };
+      const command = {
+        type: 'AppointDeputy',
+        ...time,
+        keepsMail: true,
+        withPrivate: false,
+        ...ship,
+        at,
+      } as const;
+      await execute(ledger, deputyDecider, deputyStream(ship.address), command, meta());
+      await refresh();
+    },
+    async withdraw(address) {
+      const at = Date.now();
+      const enrol = { type: 'EnrolPerson', address, name: '', language: 'en', at } as const;
+      await execute(ledger, personDecider, personStream(address), enrol, meta());
+      await execute(ledger, personDecider, personStream(address), { type: 'RemovePerson', at }, meta());
+      await refresh();
+    },
+    stop: () => gateway.stop(),
+  };
+}

@@ -1,0 +1,109 @@
+/**
+ * OpenPGP keys that come with partners' mail.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, beforeEach, describe, it } from 'node:test';
+import { mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import { bob, dora, mailOf, multipart, type OpeningStage, openingStage } from './opening-stage.ts';
+
+const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
+const crlf = (text: Buffer): string => text.toString().replace(/\r?\n/g, '\r\n');
+
+let stage: OpeningStage;
+before(async () => {
+  stage = await openingStage();
+});
+after(() => stage?.remove());
+beforeEach(() => stage.sentKeys.splice(0));
+
+const armouredKey = (who: string): string => crlf(stage.gpg(['--armor', '--export', who]));
+const withKey = (who: string): string =>
+  multipart('multipart/mixed', PART, `Content-Type: application/pgp-keys\r\n\r\n${armouredKey(who)}`);
+
+function signed(entity: string, who = bob): string {
+  const content = entity.replace(/\r\n$/, '');
+  const signature = stage.gpg(['--local-user', who, '--armor', '--detach-sign'], content);
+  const part = `Content-Type: application/pgp-signature\r\n\r\n${crlf(signature)}`;
+  return multipart('multipart/signed; protocol="application/pgp-signature"', content, part);
+}
+
+describe('a key that came with an unsigned mail', () => {
+  let known: Buffer;
+  before(() => {
+    known = stage.openPgpKeys.get(dora) ?? assert.fail();
+    stage.openPgpKeys.delete(dora);
+  });
+  after(() => stage.openPgpKeys.set(dora, known));
+  const fields = (): string => {
+    const encoded = mustRun(
+      'sq',
+      ['autocrypt', 'encode-sender', '--email', dora],
+      stage.gpg(['--export', dora]),
+    );
+    return `From: ${dora}\r\n${crlf(encoded).trimEnd()}`;
+  };
+
+  it('is kept for an operator, from the header or as a file', async () => {
+    await stage.read(mailOf(PART, fields()));
+    await stage.read(mailOf(withKey(dora), `From: ${dora}`));
+    const told = stage.sentKeys.map(({ address, origin, signed: by }) => [address, origin, by]);
+    assert.deepEqual(told, [
+      [dora, 'autocrypt', false],
+      [dora, 'mail', false],
+    ]);
+  });
+
+  it('is found by the name of its file, as Outlook sends it', async () => {
+    const file = withKey(dora).replace('pgp-keys', 'octet-stream; name="dora.asc"');
+    await stage.read(mailOf(file, `From: ${dora}`));
+    assert.deepEqual(
+      stage.sentKeys.map(({ address }) => address),
+      [dora],
+    );
+  });
+
+  it('is left when it is of somebody else, or a program answered', async () => {
+    await stage.read(mailOf(PART, fields().replace(`From: ${dora}`, `From: ${bob}`)));
+    await stage.read(mailOf(withKey(dora), `From: ${bob}`));
+    await stage.read(mailOf(PART, `${fields()}\r\nAuto-Submitted: auto-replied`));
+    await stage.read(mailOf(PART, fields().replace('Autocrypt:', 'Autocrypt-Gossip:')));
+    assert.deepEqual(stage.sentKeys, []);
+  });
+});
+
+describe('a newer copy of a key that is known', () => {
+  it('says nothing while it is the same', async () => {
+    const read = await stage.read(mailOf(signed(withKey(bob))));
+    assert.deepEqual([read.status, stage.sentKeys], ['verified', []]);
+  });
+
+  it('counts at once when the known one had ended', async () => {
+    const greta = 'greta@partner.example';
+    const longAgo = ['--faked-system-time', '20260101T000000!'];
+    stage.gpg([...longAgo, '--quick-generate-key', greta, 'ed25519', 'default', '10d']);
+    stage.openPgpKeys.set(greta, stage.gpg(['--export', greta]));
+    const fingerprint = /^fpr:+([0-9A-F]+)/m.exec(
+      stage.gpg(['--with-colons', '--list-keys', greta]).toString(),
+    )?.[1];
+    stage.gpg(['--quick-set-expire', fingerprint ?? '', '1y']);
+    const from = `From: ${greta}`;
+    const old = await stage.read(mailOf(signed(PART, greta), from));
+    assert.equal(old.version.verdict.problem, 'expired');
+    const read = await stage.read(mailOf(signed(withKey(greta), greta), from));
+    assert.equal(read.status, 'verified', read.report);
+    const [told] = stage.sentKeys;
+    assert.ok(told?.signed && (told.facts.expiresAt ?? 0) > Date.now());
+  });
+
+  it('is left when the mail was changed', async () => {
+    const fingerprint = /^fpr:+([0-9A-F]+)/m.exec(
+      stage.gpg(['--with-colons', '--list-keys', bob]).toString(),
+    )?.[1];
+    stage.gpg(['--quick-set-expire', fingerprint ?? '', '1y']);
+    await stage.read(mailOf(signed(withKey(bob)).replace('hello alice', 'hello carol')));
+    assert.deepEqual(stage.sentKeys, []);
+    await stage.read(mailOf(signed(withKey(bob))));
+    assert.equal(stage.sentKeys.length, 1);
+  });
+});

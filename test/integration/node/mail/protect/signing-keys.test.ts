@@ -1,0 +1,73 @@
+/** What a person signs with while nothing can be renewed: what is good today serves, what has to be made waits. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { LogError } from '#consensus/event-log.ts';
+import { type Equip, signingKeys, signingKeysOf } from '#node/mail/protect/answers/signing-keys.ts';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import {
+  meta,
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const DAY_MS = 86_400_000;
+const ALICE = 'alice@example.org';
+const models = new ReadModels();
+let gateway: ScratchGateway;
+let endsMs: number;
+
+before(async () => {
+  gateway = await scratchGateway();
+  const authority = certificateAuthority(gateway.ports, SETTINGS);
+  await authority.ensure(meta());
+  await authority.enrol({ address: ALICE, name: 'Alice', atFirstNeed: false }, meta());
+  for (const event of await gateway.events()) models.apply(event);
+  endsMs = models.people.person(ALICE)?.smime?.notAfter ?? 0;
+});
+after(() => gateway.stop());
+
+/** A renewal that ends so. */
+const failing =
+  (error: Error): Equip =>
+  () =>
+    Promise.reject(error);
+
+describe('a certificate that is to be renewed', () => {
+  const noQuorum = failing(new LogError('no-quorum', 'cut off'));
+
+  for (const [why, equip] of [
+    ['no changes can be made', noQuorum],
+    ['its renewal fails', failing(new Error('a fault'))],
+  ] as const) {
+    it(`serves until its end while ${why}`, async () => {
+      const ending = (): number => endsMs - 10 * DAY_MS;
+      const ended = (): number => endsMs + DAY_MS;
+      const { smime } = await signingKeys({ models, equip, nowMs: ending }, ALICE, 'smime');
+      assert.ok(smime);
+      await assert.rejects(signingKeys({ models, equip, nowMs: ended }, ALICE, 'smime'), /cut off|a fault/);
+    });
+  }
+
+  it('that was never made waits', async () => {
+    const nowMs = (): number => endsMs - 10 * DAY_MS;
+    const asked = signingKeys({ models, equip: noQuorum, nowMs }, 'bert@example.org', 'smime');
+    await assert.rejects(asked, { code: 'no-quorum' });
+  });
+});
+
+describe('keys that a rule asks for because of a mail from outside', () => {
+  it('are made for addresses that somebody answers for, so that a stranger takes no seats', async () => {
+    const asked: string[] = [];
+    const equip: Equip = async (address) => void asked.push(address);
+    const domainOf = (recipientCheck: string) => () => ({ recipientCheck }) as never;
+    for (const recipientCheck of ['none', 'mail-server']) {
+      const people = { person: () => null, domainOf: domainOf(recipientCheck) };
+      const ports = { models: { ...models, people } as never, equip, nowMs: () => endsMs };
+      const address = `${recipientCheck}@example.org`;
+      await signingKeysOf(ports, { address, method: 'smime', byStranger: true });
+    }
+    assert.deepEqual(asked, ['mail-server@example.org']);
+  });
+});

@@ -1,0 +1,196 @@
+/** A time stamp in a signature says when the certificate had to be good. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { generalizedTime } from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { signDetached } from '#node/formats/crypto/cms/sign.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { certificateJudge } from '#node/mail/protect/answers/certificate-judge.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import {
+  DAY,
+  extension,
+  type Made,
+  person,
+  root,
+  softwareSigner,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  type CrlShape,
+  distributionPoints,
+  makeCrl,
+} from '../../../../support/node/formats/crypto/x509/made-crl.ts';
+import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { recorded } from '../../../../support/projections/history.ts';
+import { clockOf, madeStamp } from '../../formats/crypto/time-stamp/made-stamp.ts';
+import { bob, clearSigned, mailOf, type OpeningStage, openingStage, type ReadMail } from './opening-stage.ts';
+
+const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
+const now = Date.now();
+const years = { notBefore: now - 900 * DAY, notAfter: now + 900 * DAY };
+const top = root({ name: 'Root', ...years });
+const stranger = root({ name: 'Stranger', ...years });
+const clock = clockOf(top, years);
+/** Its last day was yesterday. */
+const ended = person(top, { mail: [bob], notBefore: now - 400 * DAY, notAfter: now - DAY });
+const current = person(top, { mail: [bob], ...years });
+
+/** Revoked yesterday, each for another reason. */
+const LISTS = 'http://ca.example/';
+const lists = new Map<string, Uint8Array>();
+function revoked(name: string, list: CrlShape): Made {
+  const made = person(top, { mail: [bob], more: [distributionPoints({ at: LISTS + name })], ...years });
+  const at = { thisUpdateMs: Math.floor(now / 1000) * 1000 - DAY };
+  lists.set(LISTS + name, makeCrl(top, { revoked: [made.certificate], ...at, ...list }));
+  return made;
+}
+const left = revoked('left', { reason: 5 });
+const stolen = revoked('stolen', { reason: 1 });
+const invalid = revoked('invalid', {
+  reason: 5,
+  moreOfEntry: [extension(OID.invalidityDate, generalizedTime(now - 3 * DAY))],
+});
+
+/** Revoked yesterday by an operator here, of which its authority says nothing. */
+const withdrawn = person(top, { mail: [bob], ...years });
+
+function trusting({ certificate }: Made): ReadModels {
+  const { sha256, der, notAfterMs: notAfter } = certificate;
+  const facts = { sha256, der: toBase64Url(der), subject: '', notAfter, at: now };
+  const models = new ReadModels();
+  const gone = withdrawn.certificate;
+  const happened = recorded(
+    { anchor: sha256, event: { type: 'TrustAnchorAdded', ...facts } },
+    {
+      certificate: gone.sha256,
+      event: {
+        type: 'CertificateImported',
+        origin: 'operator',
+        ...factsOfCertificate(gone, null),
+        at: now - 9 * DAY,
+      },
+    },
+    {
+      certificate: gone.sha256,
+      event: { type: 'CertificateRevoked', reason: 'superseded', at: now - DAY },
+    },
+  );
+  for (const event of happened) models.apply(event);
+  return models;
+}
+
+let stage: OpeningStage;
+before(async () => {
+  const judge = certificateJudge(
+    trusting(top),
+    validationHere(() => now, lists),
+    () => now,
+  );
+  stage = await openingStage((question) => judge.judgeSigner(question));
+});
+after(() => stage?.remove());
+
+type Stamp = (signature: Uint8Array) => Promise<Uint8Array>;
+
+async function arrival(signer: Made, stamp?: Stamp): Promise<ReadMail> {
+  const signature = await signDetached([Buffer.from(PART)], {
+    certificate: signer.certificate,
+    scheme: { scheme: 'ecdsa', hash: 'sha256' },
+    sign: softwareSigner(signer.key),
+    signingTimeMs: now - 30 * DAY,
+    otherCertificates: [],
+    encryptionCertificate: null,
+    ...(stamp && { stamp }),
+  });
+  return stage.read(mailOf(clearSigned(PART, signature)));
+}
+
+const stampedAt =
+  (atMs: number, by = clock): Stamp =>
+  (signature) =>
+    madeStamp(by, signature, atMs);
+
+describe('a signature whose certificate has ended', () => {
+  it('is not valid by itself', async () => {
+    const read = await arrival(ended);
+    assert.equal(read.version.verdict.problem, 'expired');
+    assert.doesNotMatch(read.report, /time stamp/);
+  });
+
+  it('is valid when a time stamp is of before', async () => {
+    const read = await arrival(ended, stampedAt(now - 2 * DAY));
+    assert.equal(read.status, 'verified', read.report);
+    const at = new Date(now - 2 * DAY).toISOString();
+    assert.match(
+      read.report,
+      new RegExp(`Signed by ${at.slice(0, 10)} ${at.slice(11, 16)} UTC at the latest`),
+    );
+    assert.match(read.statusLine, new RegExp(`time-stamp=${at.slice(0, 19)}`));
+    assert.match(read.statusLine, /revocation=unchecked/, 'lists leave out what has ended');
+  });
+
+  it('is not valid when the time stamp is of after', async () => {
+    const read = await arrival(ended, stampedAt(now - 1000));
+    assert.equal(read.version.verdict.problem, 'expired');
+    assert.match(read.report, /not valid at that time\. Signed by /);
+  });
+
+  it('is not valid by a stranger’s time stamp, and the reader is told', async () => {
+    const read = await arrival(ended, stampedAt(now - 2 * DAY, clockOf(stranger, years)));
+    assert.equal(read.version.verdict.problem, 'expired');
+    assert.match(read.report, /time stamp in the signature is by CN=Clock, which is not trusted here/);
+    assert.match(read.statusLine, /time-stamp=not-trusted/);
+  });
+
+  it('is not valid by a time stamp of somebody who signs mail', async () => {
+    const read = await arrival(ended, stampedAt(now - 2 * DAY, current));
+    assert.equal(read.version.verdict.problem, 'expired');
+    assert.deepEqual(read.version.verdict.timeStamp?.outcome, 'not-trusted');
+  });
+});
+
+describe('a signature whose certificate was revoked', () => {
+  it('is valid when a time stamp is of before, and the reader is told of both', async () => {
+    const day = new Date(now - DAY).toISOString().slice(0, 10);
+    for (const signer of [left, withdrawn]) {
+      const read = await arrival(signer, stampedAt(now - 2 * DAY));
+      assert.equal(read.status, 'verified', read.report);
+      assert.match(read.report, new RegExp(`at the latest.*revoked after that, on ${day}`));
+      assert.match(read.statusLine, /revocation=later/);
+    }
+  });
+
+  const others: Readonly<Record<string, [Made, Stamp?]>> = {
+    'without a time stamp': [left],
+    'with one of after': [left, stampedAt(now - DAY / 2)],
+    'with one of before, by a key that was stolen': [stolen, stampedAt(now - 2 * DAY)],
+    'with one of before, but after the certificate had become invalid': [invalid, stampedAt(now - 2 * DAY)],
+  };
+  for (const [how, [signer, stamp]] of Object.entries(others)) {
+    it(`is not valid ${how}`, async () => {
+      const read = await arrival(signer, stamp);
+      assert.equal(read.version.verdict.problem, 'revoked', read.report);
+    });
+  }
+  it('is valid when the time stamp is older than that, too', async () => {
+    assert.equal((await arrival(invalid, stampedAt(now - 4 * DAY))).status, 'verified');
+  });
+});
+
+describe('a wrong time stamp', () => {
+  const wrong: Readonly<Record<string, Stamp>> = {
+    'over something else': () => madeStamp(clock, Buffer.from('another signature'), now - 2 * DAY),
+    'of tomorrow': stampedAt(now + DAY),
+    'that is none': async () => Buffer.from('3003020101', 'hex'),
+  };
+  for (const [how, stamp] of Object.entries(wrong)) {
+    it(`is told, and takes nothing from a valid signature: ${how}`, async () => {
+      const read = await arrival(current, stamp);
+      assert.equal(read.status, 'verified');
+      assert.match(read.report, /The time stamp in the signature is NOT valid\./);
+      assert.match(read.statusLine, /time-stamp=wrong/);
+      assert.equal((await arrival(ended, stamp)).version.verdict.problem, 'expired');
+    });
+  }
+});

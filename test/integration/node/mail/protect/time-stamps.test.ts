@@ -1,0 +1,137 @@
+/** Time stamps for our signatures, asked of `openssl ts` behind a small HTTP server, by the guarded requests of `fetch`. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import pino from 'pino';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { TimeStampEvent } from '#domain/pki/certificates/time-stamp-servers.ts';
+import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
+import { certificateJudge } from '#node/mail/protect/answers/certificate-judge.ts';
+import { timeStamps } from '#node/mail/protect/answers/time-stamps.ts';
+import type { TimeStampAnswer } from '#node/mail/protect/pipeline/facts.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import {
+  type Clock,
+  type ClockServer,
+  opensslClock,
+  serveClock,
+} from '../../../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
+import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { recorded } from '../../../../support/projections/history.ts';
+
+const HOUR = 3_600_000;
+const signature = Buffer.from('the value of a signature');
+let clock: Clock;
+let server: ClockServer;
+let root: string;
+before(async () => {
+  clock = opensslClock();
+  server = await serveClock(clock);
+  root = toBase64Url(clock.run(['x509', '-in', 'root.pem', '-outform', 'DER']));
+});
+after(async () => {
+  await server?.close();
+  clock?.remove();
+});
+
+type ServerSet = Extract<TimeStampEvent, { type: 'TimeStampServerSet' }>;
+
+function asking(...servers: readonly Partial<ServerSet>[]) {
+  const models = new ReadModels();
+  const facts = { type: 'TimeStampServerSet', user: null, policy: null, at: 1 } as const;
+  const events = servers.map(
+    (fields): ServerSet => ({ ...facts, url: server.url, trusted: [root], ...fields }),
+  );
+  for (const event of recorded(...events.map((one) => ({ timeStamps: true, event: one }) as const))) {
+    models.apply(event);
+  }
+  let nowMs = Date.now();
+  const answer = timeStamps({
+    models,
+    log: pino({ enabled: false }),
+    fetch: { exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.0/8'])) },
+    keys: { openToken: async ({ purpose, token }) => Buffer.from(`${purpose} ${token}`) },
+    judge: certificateJudge(
+      models,
+      validationHere(() => nowMs),
+      () => nowMs,
+    ),
+    nowMs: () => nowMs,
+  });
+  return {
+    ask: (receivedAtMs = nowMs) => answer({ signature, receivedAtMs }),
+    passes: (ms: number) => {
+      nowMs += ms;
+    },
+  };
+}
+
+const whyNot = (answer: TimeStampAnswer): string => (answer.token === null ? answer.why : 'it was given');
+
+describe('a time stamp for a signature', () => {
+  it('is given by the server that is set', async () => {
+    const { token } = await asking({ policy: '1.2.3.4.5' }).ask();
+    assert.equal(readTimeStamp(token ?? new Uint8Array(0), signature)?.policy, '1.2.3.4.5');
+    assert.equal(server.asked.at(-1)?.headers['content-type'], 'application/timestamp-query');
+  });
+
+  it('is asked for with user name and password', async () => {
+    const user = { name: 'us', password: '7' };
+    assert.ok((await asking({ user }).ask()).token);
+    const basic = Buffer.from('us:server-password 7').toString('base64');
+    assert.equal(server.asked.at(-1)?.headers.authorization, `Basic ${basic}`);
+  });
+
+  it('comes from the next server when the first is away', async () => {
+    const away = { url: 'http://127.0.0.1:9/' };
+    assert.ok((await asking(away, {}).ask()).token);
+    assert.match(whyNot(await asking(away).ask()), /^http:\/\/127\.0\.0\.1:9\/: connect ECONNREFUSED/);
+    assert.equal(whyNot(await asking().ask()), 'no time stamp server is set');
+  });
+});
+
+describe('a time stamp that must not be relied on', () => {
+  it('is of an authority that is not trusted for it', async () => {
+    assert.match(whyNot(await asking({ trusted: [] }).ask()), /CN=Clock.*no authority that is trusted/);
+  });
+  it('is by another policy than was asked for', async () => {
+    assert.match(whyNot(await asking({ policy: '1.9.9' }).ask()), /does not stamp by the policy/);
+  });
+  it('answers another question, is of another time, or is none', async () => {
+    let old: Buffer | null = null;
+    server.answerWith((query) => {
+      old ??= clock.answer(query);
+      return old;
+    });
+    assert.ok((await asking({}).ask()).token);
+    assert.match(whyNot(await asking({}).ask()), /not one for this signature/);
+    server.answerWith(() => Buffer.from('<html>Sign in</html>'));
+    assert.match(whyNot(await asking({}).ask()), /no answer to a request for a time stamp/);
+    server.answerWith(null);
+    const early = asking({});
+    early.passes(-HOUR);
+    assert.match(whyNot(await early.ask()), /its clock says .*, ours /);
+  });
+});
+
+describe('a server that fails', () => {
+  it('is left alone for a while, then asked again', async () => {
+    server.answerWith(() => null);
+    const { ask, passes } = asking({});
+    const before = server.asked.length;
+    assert.match(whyNot(await ask()), /HTTP status 503/);
+    assert.match(whyNot(await ask()), /HTTP status 503/);
+    assert.equal(server.asked.length, before + 1);
+    server.answerWith(null);
+    passes(5_000);
+    assert.ok((await ask()).token);
+  });
+  it('keeps a mail for an hour at most', async () => {
+    const { ask, passes } = asking();
+    const receivedAtMs = Date.now();
+    assert.deepEqual({ ...(await ask(receivedAtMs)), why: '' }, { token: null, why: '', isLate: false });
+    passes(HOUR + 1000);
+    assert.deepEqual({ ...(await ask(receivedAtMs)), why: '' }, { token: null, why: '', isLate: true });
+  });
+});

@@ -1,0 +1,204 @@
+/**
+ * Webmail accounts with a clock moved by hand: who is asked to choose a password, reminded, given up; what the messenger gets.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import type { KeyObject } from 'node:crypto';
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import pino from 'pino';
+import { LogError, type LogStatus } from '#consensus/event-log.ts';
+import {
+  DEFAULT_PDF_POLICY,
+  PDF_POLICY_STREAM,
+  type PdfPolicy,
+  pdfPolicyDecider,
+} from '#domain/partners/pdf/pdf-policy.ts';
+import {
+  DEFAULT_WEBMAIL_POLICY,
+  WEBMAIL_POLICY_STREAM,
+  webmailPolicyDecider,
+} from '#domain/partners/webmail/webmail-policy.ts';
+import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
+import { mailboxAnswers } from '#node/mail/protect/webmail/mailbox-answers.ts';
+import { type ChangePorts, tellAccountChanges } from '#node/mail/protect/webmail/tell-changes.ts';
+import { pdfKeysClient } from '#node/pki/keys/pdf-client.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
+import {
+  boxPrivateKey,
+  newBoxKey,
+  openWithPrivateKey,
+  rawPublicKey,
+} from '#node/storage/spool/sealed-box.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import {
+  AT,
+  meta,
+  type ScratchGateway,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const DAY = 86_400_000;
+const alice = 'alice@example.org';
+let gateway: ScratchGateway;
+let pdfKeys: ReturnType<typeof pdfKeysClient>;
+let queueKey: KeyObject;
+const models = new ReadModels();
+let nowMs = AT;
+let cutOff = false;
+let fed = 0n;
+let messengerAnswers = true;
+const orders: string[] = [];
+let ports: ChangePorts & Parameters<typeof mailboxAnswers>[0];
+
+async function feed(): Promise<void> {
+  for (const event of (await gateway.events()).slice(Number(fed))) {
+    models.apply(event);
+    fed = event.position;
+  }
+}
+
+async function setPolicy(change: Partial<PdfPolicy>): Promise<void> {
+  const command = { type: 'SetPdfPolicy', policy: { ...DEFAULT_PDF_POLICY, ...change }, at: nowMs } as const;
+  await execute(gateway.ports.ledger, pdfPolicyDecider, PDF_POLICY_STREAM, command, meta({ atMs: nowMs }));
+  await feed();
+}
+
+before(async () => {
+  gateway = await scratchGateway();
+  pdfKeys = pdfKeysClient(gateway.layout);
+  queueKey = boxPrivateKey(newBoxKey().privateKey);
+  mkdirSync(dirname(gateway.layout.queuePublicKey), { recursive: true });
+  mkdirSync(gateway.layout.queueReady, { recursive: true });
+  writeFileSync(gateway.layout.queuePublicKey, rawPublicKey(queueKey));
+  const { ledger, keys } = gateway.ports;
+  const post: FetchPort['post'] = async ({ headers, body }) => {
+    orders.push(`${headers['sealgate-order']} ${Buffer.from(body).toString('utf8')}`);
+    return messengerAnswers
+      ? ({ kind: 'ok', body: new Uint8Array() } as unknown as Awaited<ReturnType<FetchPort['post']>>)
+      : { kind: 'refused', detail: 'not now' };
+  };
+  ports = {
+    ...{ models, keys, pdfKeys, node: 'gateway-1', nowMs: () => nowMs, log: pino({ level: 'silent' }) },
+    ...{ layout: gateway.layout, hostname: 'gateway.example.org', feed: { reached: feed }, fetch: { post } },
+    ledger: {
+      readStream: ledger.readStream,
+      append: async (...given) => {
+        if (cutOff) throw new LogError('no-quorum', 'cut off');
+        return ledger.append(...given);
+      },
+      head: async () => ({ position: fed, hash: new Uint8Array(32), generation: 1 }),
+      status: async () => ({ writable: !cutOff }) as LogStatus,
+    },
+    outbox: {
+      holds: () => false,
+      async record(fact) {
+        const { recordFact } = await import('#node/mail/protect/answers/outbox-fact.ts');
+        await recordFact(ledger, fact);
+        return 'recorded';
+      },
+    },
+    finish: async (copy) => copy,
+    leads: async () => true,
+  };
+  const server = { host: 'dmz', port: 8446, fingerprint: 'f', secret: 's', certificate: 'c', key: 'k' };
+  const added = { type: 'AddWebmailServer', name: 'dmz', server, at: AT } as const;
+  await execute(ledger, webmailServerDecider, webmailServerStream('dmz'), added, meta());
+  const policy = { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' };
+  const set = { type: 'SetWebmailPolicy', policy, at: AT } as const;
+  await execute(ledger, webmailPolicyDecider, WEBMAIL_POLICY_STREAM, set, meta());
+  await feed();
+});
+after(async () => {
+  pdfKeys.close();
+  await gateway.stop();
+});
+
+let mails = 0;
+const ask = (recipient: string, reset = false) => {
+  mails += 1;
+  return mailboxAnswers(ports)({ spoolId: `gateway-1.1.MAIL${mails}`, sender: alice, recipient, reset });
+};
+
+/** What was queued for a mailbox since the last look, each with the mail that follows. */
+async function told(): Promise<{ isClosed: boolean; mail: string }[]> {
+  await tellAccountChanges(ports);
+  const found: { isClosed: boolean; mail: string }[] = [];
+  const folder = gateway.layout.queueReady;
+  for (const name of readdirSync(folder)) {
+    const file = await openSealedFile<QueueHeader>(join(folder, name), async (box) =>
+      openWithPrivateKey(queueKey, box),
+    );
+    file.close();
+    rmSync(join(folder, name));
+    const { webmail, then = [], expiresAtMs = 0 } = file.header;
+    assert.ok(webmail && expiresAtMs >= nowMs + 90 * DAY, 'a server that was away for weeks learns it');
+    const { record } = webmail.delivery as { record: { isClosed: boolean } };
+    const mail = then.map((one) => Buffer.from(one.mail, 'base64').toString('latin1')).join('');
+    found.push({ isClosed: record.isClosed, mail });
+  }
+  return found;
+}
+
+describe('a partner who is to choose a password', () => {
+  it('is invited once, reminded, and given up when the time is over', async () => {
+    await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org/' });
+    const mia = 'mia@client.example';
+    const first = await ask(mia);
+    assert.ok(first.kind === 'waits' && first.why === 'registration' && first.untilMs === nowMs + 14 * DAY);
+    assert.equal((await ask(mia)).kind, 'waits');
+    const [invitation, ...more] = await told();
+    assert.ok(invitation?.mail.includes('/welcome/') && more.length === 0);
+    assert.deepEqual(await told(), []);
+    nowMs += 3 * DAY;
+    assert.match((await told())[0]?.mail ?? '', /Subject: Reminder/);
+    assert.deepEqual(await told(), []);
+    nowMs += 11 * DAY;
+    await told();
+    assert.equal(models.webmail.account(mia).closed?.by, 'gateway');
+    // The servers learn it, and the partner gets no mail about it.
+    assert.deepEqual(await told(), [{ isClosed: true, mail: '' }]);
+    nowMs += 1;
+    assert.equal((await ask(mia)).kind, 'waits', 'a later mail invites anew');
+    await told();
+  });
+
+  it('is told one by the sender when nobody is invited any more', async () => {
+    await setPolicy({});
+    const answer = await ask('mia@client.example');
+    assert.ok(answer.kind === 'ready' && answer.isNew && answer.toldBy === alice);
+  });
+});
+
+describe('the messenger', () => {
+  it('gets the password once; mails wait until it has taken it', async () => {
+    await setPolicy({ delivery: 'messenger', messengerUrl: 'https://sms.example.org/orders' });
+    messengerAnswers = false;
+    const first = await ask('noah@client.example');
+    assert.ok(first.kind === 'waits' && first.why === 'messenger');
+    messengerAnswers = true;
+    const next = await ask('noah@client.example');
+    assert.ok(next.kind === 'ready' && next.toldBy === null);
+    const before = orders.length;
+    assert.equal((await ask('noah@client.example')).kind, 'ready');
+    assert.equal(orders.length, before);
+    assert.match(orders[0] ?? '', /^webmail-account\/noah@client\.example#1 .*"password":"\d{25}"/);
+  });
+});
+
+describe('while the log takes no changes', () => {
+  it('mails to known partners go on, and mails to new ones wait', async () => {
+    await setPolicy({});
+    await ask('known@client.example');
+    cutOff = true;
+    const [known, unknown] = [await ask('known@client.example'), await ask('new@client.example')];
+    cutOff = false;
+    assert.equal(known.kind, 'ready');
+    assert.ok(unknown.kind === 'waits' && unknown.why === 'quorum');
+    assert.equal((await ask('new@client.example')).kind, 'ready');
+  });
+});

@@ -1,0 +1,185 @@
+/**
+ * CHECKPOINT/RESTART (RFC 1845): a client whose connection is cut goes on where the gateway stopped hearing it.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { until } from '../../../../support/gateway/until.ts';
+import {
+  type RunningReceive,
+  runningReceive,
+} from '../../../../support/node/mail/receive/running-receive.ts';
+import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+
+const WAIT_MS = 20_000;
+const MB = 1024 * 1024;
+
+let gateway: RunningReceive;
+before(async () => {
+  gateway = await runningReceive();
+});
+after(() => gateway.remove());
+
+const MAIL = 'MAIL FROM:<a@sender.example> TRANSID=';
+const stuffed = (text: string): string => text.replace(/^\./gm, '..');
+
+/** Base64 lines, and now and then one with dots at its start. */
+function largeMail(sizeBytes: number): Buffer {
+  const lines = randomBytes((sizeBytes * 3) / 4)
+    .toString('base64')
+    .match(/.{1,76}/g)!;
+  return Buffer.from(
+    `Subject: large\r\n\r\n${lines.map((line, i) => (i % 50 ? line : `..${line}`)).join('\r\n')}\r\n`,
+  );
+}
+
+async function begun(id: string): Promise<SmtpTalk> {
+  const talk = await SmtpTalk.greeted(gateway.inside);
+  await talk.says(MAIL + id, '250 2.1.0');
+  await talk.says('RCPT TO:<b@ours.example>', 250);
+  await talk.says('DATA', 354);
+  return talk;
+}
+
+/** Comes back with the same transaction, and gives the offset that it is told. */
+async function back(id: string): Promise<{ talk: SmtpTalk; offset: number }> {
+  const talk = await SmtpTalk.greeted(gateway.inside);
+  const reply = await talk.says(MAIL + id, 355);
+  return { talk, offset: Number(/^355 (\d+) /.exec(reply)?.[1]) };
+}
+
+const written = (talk: SmtpTalk, octets: string): Promise<void> =>
+  new Promise((resolve) => talk.socket.write(octets, 'latin1', () => resolve()));
+
+const drafts = (): number => readdirSync(gateway.layout.spoolIncoming).length;
+
+const draftBytes = (): number =>
+  readdirSync(gateway.layout.spoolIncoming)
+    .map((name) => statSync(join(gateway.layout.spoolIncoming, name)).size)
+    .reduce((sum, size) => sum + size, 0);
+
+async function spooled(subject: string): Promise<Buffer[]> {
+  const mails = await gateway.mails();
+  return mails.map(({ octets }) => octets).filter((octets) => octets.includes(`Subject: ${subject}\r\n`));
+}
+
+describe('a transaction with TRANSID', () => {
+  it('goes on from the last offset when a transfer of 40 MB is cut, again and again', async () => {
+    const mail = largeMail(40 * MB);
+    let talk = await begun('<large@client.example>');
+    let offset = 0;
+    for (const to of [11 * MB + 17, 25 * MB + 3]) {
+      await written(talk, stuffed(mail.toString('latin1', offset, to)));
+      await until(
+        () => draftBytes() > to - 3 * MB,
+        WAIT_MS,
+        () => `${draftBytes()} of ${to}`,
+      );
+      talk.socket.destroy();
+      const next = await back('<large@client.example>');
+      assert.ok(next.offset > offset && next.offset <= to, `${next.offset} of ${to}`);
+      assert.ok(to - next.offset < 3 * MB, 'hardly anything has to be sent twice');
+      ({ talk, offset } = next);
+      await talk.says('RCPT TO:<b@ours.example>', 250); // Some clients say it again.
+      await talk.says('RCPT TO:<c@ours.example>', 503);
+      await talk.says('DATA', `354 `);
+    }
+    await written(talk, `${stuffed(mail.toString('latin1', offset))}.\r\n`);
+    await talk.expect('250 2.0.0 Ok', WAIT_MS);
+    const [octets, ...others] = await spooled('large');
+    assert.equal(others.length, 0);
+    assert.ok(octets!.subarray(-mail.length).equals(mail));
+    talk.close();
+  });
+
+  it('that was taken is answered again, not taken again', async () => {
+    const talk = await begun('<taken@client.example>');
+    const mail = 'Subject: taken\r\n\r\nx\r\n';
+    talk.raw(`${mail}.\r\n`);
+    const answer = await talk.expect('250 2.0.0 Ok');
+    talk.close();
+    const again = await back('<taken@client.example>');
+    assert.equal(again.offset, mail.length);
+    await again.talk.says('DATA', 354);
+    assert.equal(await again.talk.says('.', 250), answer);
+    again.talk.close();
+    const other = await back('<taken@client.example>');
+    await other.talk.says('DATA', 354);
+    other.talk.raw('Subject: taken\r\n\r\nanother\r\n.\r\n');
+    await other.talk.expect('554 5.5.0');
+    assert.equal((await spooled('taken')).length, 1);
+    other.talk.close();
+  });
+
+  it('goes on also while the gateway still waits on the old line', async () => {
+    const old = await begun('<half-open@client.example>');
+    await written(old, 'Subject: half-open\r\n\r\nfirst\r\n.');
+    await until(
+      async () => {
+        const { talk, offset } = await back('<half-open@client.example>');
+        if (offset === 0) return false;
+        await talk.says('DATA', 354);
+        talk.raw('..second\r\n.\r\n');
+        await talk.expect('250 2.0.0 Ok');
+        talk.close();
+        return true;
+      },
+      WAIT_MS,
+      () => 'it never goes on',
+    );
+    await old.expectClosed();
+    assert.match(String((await spooled('half-open'))[0]), /\r\nfirst\r\n\.second\r\n$/);
+  });
+
+  it('is nothing to a client of another name, another sender or another listener', async () => {
+    const talk = await begun('<mine@client.example>');
+    await written(talk, `Subject: mine\r\n\r\n${'x\r\n'.repeat(200_000)}`);
+    talk.socket.destroy();
+    const stranger = await SmtpTalk.to(gateway.inside);
+    await stranger.expect(220);
+    await stranger.says('EHLO other.example', 250);
+    await stranger.says(`${MAIL}<mine@client.example>`, '250 2.1.0');
+    stranger.close();
+    const sender = await SmtpTalk.greeted(gateway.inside);
+    await sender.says('MAIL FROM:<other@sender.example> TRANSID=<mine@client.example>', '250 2.1.0');
+    sender.close();
+    const outside = await SmtpTalk.greeted(gateway.outside);
+    await outside.says(`${MAIL}<mine@client.example>`, '250 2.1.0');
+    outside.close();
+    const mine = await back('<mine@client.example>');
+    assert.ok(mine.offset > 0);
+    await mine.talk.says('RSET', 250); // It is given up: nothing is kept.
+    await until(
+      () => drafts() === 0,
+      WAIT_MS,
+      () => 'the draft stays',
+    );
+    await mine.talk.says(`${MAIL}<mine@client.example>`, '250 2.1.0');
+    mine.talk.close();
+  });
+
+  it('keeps a few for each peer, and none without an id', async () => {
+    const mail = `Subject: x\r\n\r\n${'x\r\n'.repeat(200_000)}`;
+    for (let n = 0; n < 7; n += 1) {
+      const talk = await begun(`<many${n}@client.example>`);
+      await written(talk, mail);
+      talk.socket.destroy();
+    }
+    const plain = await SmtpTalk.greeted(gateway.inside);
+    await plain.envelope();
+    await written(plain, mail);
+    plain.socket.destroy();
+    await until(
+      () => drafts() === 5,
+      WAIT_MS,
+      () => `${drafts()} drafts`,
+    );
+    const talk = await SmtpTalk.greeted(gateway.inside);
+    await talk.says('MAIL FROM:<> TRANSID=no-id', '501 5.5.4');
+    await talk.says(`${MAIL}<many0@client.example>`, '250 2.1.0');
+    talk.close();
+  });
+});

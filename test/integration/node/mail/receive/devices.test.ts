@@ -1,0 +1,330 @@
+/**
+ * Devices that sign in: what lets them in, as whom they may write, and what a stranger gets.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { createHmac, pbkdf2Sync } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import { type DeviceMarks, marksIn } from '#node/mail/receive/inside/device-marks.ts';
+import { deviceMarksPath } from '#node/mail/receive/inside/inside.ts';
+import { sha256, verifierText } from '#node/platform/auth/scram.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import {
+  type RunningReceive,
+  runningReceive,
+} from '../../../../support/node/mail/receive/running-receive.ts';
+import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { type TlsAuthority, tlsAuthority } from '../../../../support/node/mail/receive/tls-authority.ts';
+import { type TestDevice, testDevice } from './test-device.ts';
+
+const PASSWORD = 'kq7m-2xhd-aaaa-bbbb-cccc';
+const OLD_PASSWORD = 'oldp-oldp-oldp-oldp-oldp';
+
+describe('a device that signs in', () => {
+  let authority: TlsAuthority;
+  let receive: RunningReceive;
+  const write = (...devices: TestDevice[]): void =>
+    writeFileSync(receive.layout.receiveDevices, JSON.stringify({ v: 1, devices, authorities: [] }));
+  before(async () => {
+    authority = tlsAuthority('Company');
+    const own = authority.issue(['gateway.test.example'], { use: 'serverAuth' });
+    const verifier = await verifierText(PASSWORD, null);
+    const old = await verifierText(OLD_PASSWORD, verifier);
+    const passwords = [
+      { verifier, untilMs: null },
+      { verifier: old, untilMs: Date.now() + 60_000 },
+    ];
+    const devices = [
+      testDevice('scanner', { passwords }),
+      testDevice('ended', { passwords, endsAtMs: Date.now() - 1 }),
+      testDevice('elsewhere', { passwords, peers: ['192.0.2.0/24'] }),
+      testDevice('many', { passwords }),
+      testDevice('busy', { passwords, mailsPerHour: 2 }),
+      testDevice('changed', {
+        passwords: [
+          { verifier, untilMs: null },
+          { verifier: old, untilMs: Date.now() - 1 },
+        ],
+      }),
+      testDevice('relay', { passwords, senders: ['*'] }),
+    ];
+    receive = await runningReceive({
+      tlsCertificate: own.certFile,
+      tlsKey: own.keyFile,
+      devices: { v: 1, devices, authorities: [] },
+    });
+  });
+  after(() => {
+    receive?.remove();
+    authority?.remove();
+  });
+
+  async function encrypted(): Promise<SmtpTalk> {
+    const talk = await SmtpTalk.greeted(receive.submission);
+    await talk.says('STARTTLS', 220);
+    await talk.startTls();
+    await talk.says('EHLO scanner.example', 250);
+    return talk;
+  }
+  const token = (name: string, password = PASSWORD): string =>
+    Buffer.from(`\0${name}\0${password}`).toString('base64');
+  async function signedIn(name: string, password?: string): Promise<SmtpTalk> {
+    const talk = await encrypted();
+    await talk.says(`AUTH PLAIN ${token(name, password)}`, 235);
+    return talk;
+  }
+
+  const told = (which: (refused: DeviceMarks['refused'][number]) => boolean): Promise<void> => {
+    const text = (): string | null => readTextIfThere(deviceMarksPath(receive.layout));
+    return until(
+      () => marksIn(text())?.refused.some(which) ?? false,
+      10_000,
+      () => text() ?? 'nothing is told',
+    );
+  };
+
+  it('counts as inside, with what proved it, whatever program it has', async () => {
+    const run = (program: string, ...args: string[]): Promise<{ stdout: string }> =>
+      promisify(execFile)(program, args, { timeout: 15_000 });
+    const mail = join(authority.folder, 'mail');
+    writeFileSync(mail, 'From: scanner@ours.example\r\nSubject: scan\r\n\r\npage 1\r\n');
+    const from = 'scanner@ours.example';
+    for (const kind of ['PLAIN', 'LOGIN']) {
+      const signsIn = ['-k', '--user', `scanner:${PASSWORD}`, '--login-options', `AUTH=${kind}`];
+      const sends = ['--mail-from', from, '--mail-rcpt', 'x@partner.example', '-T', mail];
+      await run('curl', '--ssl-reqd', `smtp://127.0.0.1:${receive.submission}`, ...signsIn, ...sends);
+      const pipe = `openssl s_client -quiet -connect 127.0.0.1:${receive.submissionTls}`;
+      const account = ['--auth', kind, '--auth-user', 'scanner', '--auth-password', PASSWORD];
+      await run('swaks', '--pipe', pipe, '--from', from, '--to', 'x@partner.example', ...account);
+    }
+    const mails = await receive.mails();
+    assert.equal(mails.length, 4);
+    for (const { header, octets } of mails) {
+      const { zone, authenticatedAs, provenBy } = header.session;
+      assert.deepEqual([zone, authenticatedAs, provenBy], ['inside', 'scanner', 'password']);
+      assert.match(octets.toString('latin1'), /^Received: [^;]* with ESMTPSA id /);
+    }
+  });
+
+  it('may end lines by LF or CR alone; only CRLF.CRLF ends its mail', async () => {
+    const talk = await signedIn('scanner');
+    const lines = ['Subject: scan', '', 'page 1', '.', 'MAIL FROM:<x@y.example>', 'more', '.', '.end', ''];
+    const text =
+      'From: scanner@ours.example\nSubject: scan\n\npage 1\n.\nMAIL FROM:<x@y.example>\rmore\n.\r\n..end\r\n';
+    for (const size of [1, 1000]) {
+      await talk.envelope('scanner@ours.example', 'x@partner.example');
+      for (let at = 0; at < text.length; at += size) {
+        talk.raw(text.slice(at, at + size));
+        await new Promise((resolve) => setImmediate(resolve));
+      }
+      await talk.says('.', 250);
+      const mail = (await receive.mails()).at(-1)?.octets.toString() ?? '';
+      assert.deepEqual(mail.slice(mail.indexOf('Subject: ')).split('\r\n'), lines);
+    }
+    talk.close();
+  });
+
+  it('can keep its password to itself (SCRAM-SHA-256), and learns that the gateway knows it', async () => {
+    for (const password of [PASSWORD, OLD_PASSWORD]) {
+      const talk = await encrypted();
+      const first = 'n=scanner,r=clientnonce';
+      const say = async (text: string, code: number): Promise<string> => {
+        const line = await talk.says(Buffer.from(text).toString('base64'), code);
+        return Buffer.from(line.slice(4), 'base64').toString();
+      };
+      await talk.says('AUTH SCRAM-SHA-256', 334);
+      const challenge = await say(`n,,${first}`, 334);
+      const [, nonce, salt = '', rounds] = /^r=(clientnonce[^,]+),s=([^,]+),i=(\d+)$/.exec(challenge) ?? [];
+      const salted = pbkdf2Sync(password, Buffer.from(salt, 'base64'), Number(rounds), 32, 'sha256');
+      const mac = (key: Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest();
+      const clientKey = mac(salted, 'Client Key');
+      const both = `${first},${challenge},c=biws,r=${nonce}`;
+      const signature = mac(sha256(clientKey), both);
+      const proof = clientKey.map((octet, i) => octet ^ signature[i]!);
+      const answer = await say(`c=biws,r=${nonce},p=${Buffer.from(proof).toString('base64')}`, 334);
+      assert.equal(answer, `v=${mac(mac(salted, 'Server Key'), both).toString('base64')}`);
+      await talk.says('', 235);
+      await talk.says('MAIL FROM:<scanner@ours.example>', 250);
+      talk.close();
+    }
+  });
+
+  it('writes as nobody else, in the envelope or in From', async () => {
+    const talk = await signedIn('scanner', OLD_PASSWORD); // It counts beside the new one for a while.
+    await talk.says('MAIL FROM:<boss@ours.example>', '550 5.7.1');
+    for (const from of [
+      'boss@ours.example',
+      'scanner@ours.example, boss@ours.example',
+      '"scanner@ours.example" <boss@ours.example>',
+    ]) {
+      await talk.envelope('scanner@ours.example', 'x@partner.example');
+      await talk.says(`From: ${from}\r\nSubject: x\r\n\r\ny\r\n.`, '550 5.7.1');
+    }
+    await talk.envelope('scanner@ours.example', 'x@partner.example');
+    await talk.says('From: boss@ours.example\r\nFrom: scanner@ours.example\r\n\r\ny\r\n.', '550 5.7.1');
+    await talk.says('MAIL FROM:<scanner@ours.example> AUTH=<> SIZE=100', 250);
+    await talk.says('RCPT TO:<x@partner.example>', 250);
+    await talk.says('DATA', 354);
+    await talk.says('From: Scanner <scanner@ours.example>\r\n\r\ny\r\n.', 250);
+    talk.close();
+    const relay = await signedIn('relay');
+    await relay.envelope('anybody@elsewhere.example', 'x@partner.example');
+    await relay.says('From: a@one.example, b@two.example\r\n\r\ny\r\n.', 250);
+    relay.close();
+  });
+
+  it('hides no author behind a header that is too long to be read', async () => {
+    const talk = await signedIn('scanner');
+    await talk.envelope('scanner@ours.example', 'x@partner.example');
+    const fields = 'X: y\r\n'.repeat(1100);
+    await talk.says(`Subject: x\r\nno field\r\n${fields}From: boss@ours.example\r\n\r\ny\r\n.`, '550 5.7.1');
+    talk.close();
+  });
+
+  it('is judged by the rules of the door also where it says for whom it writes (RFC 4954 \u00a75)', async () => {
+    const rule = {
+      name: 'No relay',
+      listeners: ['submission'],
+      senders: { refused: ['relay@ours.example'] },
+    };
+    writeFileSync(receive.layout.receiveDoor, JSON.stringify({ v: 1, rules: [rule], limits: {} }));
+    const talk = await signedIn('relay');
+    const isRefused = async (more: string): Promise<boolean> => {
+      talk.raw(`MAIL FROM:<relay@ours.example>${more}\r\n`);
+      const answer = await talk.answer();
+      if (answer?.code === 250) await talk.says('RSET', 250);
+      return answer?.code === 550;
+    };
+    await until(
+      () => isRefused(''),
+      5000,
+      () => 'the rule does not count',
+    );
+    const isFound = await isRefused(' AUTH=<>');
+    writeFileSync(receive.layout.receiveDoor, JSON.stringify({ v: 1, rules: [], limits: {} }));
+    await until(
+      async () => !(await isRefused('')),
+      5000,
+      () => 'the rule still counts',
+    );
+    talk.close();
+    assert.ok(isFound);
+  });
+
+  it('gets nothing without its password, after its end, from elsewhere, or without TLS', async () => {
+    const plain = await SmtpTalk.greeted(receive.submission);
+    await plain.says(`AUTH PLAIN ${token('scanner')}`, '538 5.7.11');
+    await plain.says('MAIL FROM:<scanner@ours.example>', '530 5.7.0');
+    plain.close();
+    const ones = [token('ended'), token('elsewhere'), token('nobody'), token('changed', OLD_PASSWORD)];
+    for (const one of ones) {
+      const talk = await encrypted();
+      await talk.says(`AUTH PLAIN ${one}`, '535 5.7.8');
+      await talk.says('MAIL FROM:<scanner@ours.example>', '530 5.7.0');
+      talk.close();
+    }
+    const other = await SmtpTalk.greeted(receive.outside);
+    await other.says('AUTH PLAIN', 500);
+    other.close();
+    // The operator is told what to change.
+    for (const name of ['ended', 'elsewhere'])
+      await told(({ device, why }) => device === name && why === name);
+    for (const way of ['no-tls', 'no-sign-in']) await told(({ why }) => why === way);
+  });
+
+  it('may sign in from many connections at once', async () => {
+    const talks = await Promise.all(Array.from({ length: 12 }, () => signedIn('many')));
+    for (const talk of talks) talk.close();
+  });
+
+  it('brings as many mails an hour as it may', async () => {
+    const talk = await signedIn('busy');
+    for (let i = 0; i < 2; i += 1) {
+      await talk.envelope('busy@ours.example', 'x@partner.example');
+      await talk.says('From: busy@ours.example\r\n\r\ny\r\n.', 250);
+    }
+    await talk.says('MAIL FROM:<busy@ours.example>', '450 4.7.1');
+    talk.close();
+  });
+
+  it('is locked out by its own wrong passwords only, and a known right one goes through', async () => {
+    const guess = async (password: string, code: number): Promise<void> => {
+      const talk = await encrypted();
+      await talk.says(`AUTH PLAIN ${token('scanner', password)}`, code);
+      talk.close();
+    };
+    for (let i = 0; i < 5; i += 1) await guess(`wrong ${i}`, 535);
+    await guess('wrong', 454);
+    await guess(PASSWORD, 235);
+    await told(({ why }) => why === 'locked');
+    const marks = marksIn(readTextIfThere(deviceMarksPath(receive.layout)))!;
+    assert.ok(
+      marks.refused.some(
+        ({ device: name, why, count }) => name === 'scanner' && why === 'password' && count >= 5,
+      ),
+    );
+    assert.equal(marks.devices.scanner?.by, 'password');
+  });
+
+  it('that is too old for TLS 1.2 is told to the operator', async () => {
+    const args = [
+      's_client',
+      '-connect',
+      `127.0.0.1:${receive.submissionTls}`,
+      '-tls1_1',
+      '-cipher',
+      'DEFAULT:@SECLEVEL=0',
+    ];
+    const running = promisify(execFile)('openssl', args, { timeout: 10_000 });
+    running.child.stdin!.end();
+    await assert.rejects(running);
+    await told(({ why }) => why === 'old-tls');
+  });
+
+  it('brings no more once its password counts no more, also in a session that goes on', async () => {
+    const relayWith = async (password: string): Promise<TestDevice> => {
+      const verifier = await verifierText(password, null);
+      return testDevice('relay', { passwords: [{ verifier, untilMs: null }], senders: ['*'] });
+    };
+    const talk = await signedIn('relay');
+    await talk.says('MAIL FROM:<relay@ours.example>', 250);
+    await talk.says('RSET', 250);
+    write(await relayWith('newp-newp-newp-newp-newp'));
+    const isRefused = async (): Promise<boolean> => {
+      talk.raw('MAIL FROM:<relay@ours.example>\r\n');
+      const answer = await talk.answer();
+      if (answer?.code === 250) await talk.says('RSET', 250);
+      return answer?.code === 530;
+    };
+    await until(isRefused, 5000, () => 'still taken').finally(async () => write(await relayWith(PASSWORD)));
+    talk.close();
+    const again = async (): Promise<boolean> => {
+      const next = await encrypted();
+      next.raw(`AUTH PLAIN ${token('relay')}\r\n`);
+      const answer = await next.answer();
+      next.close();
+      return answer?.code === 235;
+    };
+    await until(again, 5000, () => 'not told');
+  });
+
+  it('brings no more once it is switched off, also in a session that goes on', async () => {
+    const talk = await signedIn('relay');
+    await talk.says('MAIL FROM:<relay@ours.example>', 250);
+    await talk.says('RSET', 250);
+    write();
+    const isRefused = async (): Promise<boolean> => {
+      talk.raw('MAIL FROM:<relay@ours.example>\r\n');
+      const answer = await talk.answer();
+      if (answer?.code === 250) await talk.says('RSET', 250);
+      return answer?.code === 530;
+    };
+    await until(isRefused, 5000, () => 'still taken');
+    talk.close();
+  });
+});

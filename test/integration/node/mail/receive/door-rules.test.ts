@@ -1,0 +1,300 @@
+/** Connection rules in conversations with the receiving process: what a client is told, and what the journal has of it. */
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, beforeEach, describe, it } from 'node:test';
+import { readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
+import type { ReceiveLimits } from '#domain/mail/connection-rules/receive-limits.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import {
+  type RunningReceive,
+  runningReceive,
+} from '../../../../support/node/mail/receive/running-receive.ts';
+import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { testDevice } from './test-device.ts';
+
+const MAIL = 'From: a@sender.example\r\nSubject: x\r\n\r\nHello\r\n.\r\n';
+const WAIT_MS = 5000;
+
+describe('the door', () => {
+  let gateway: RunningReceive;
+  let told = 0;
+  before(async () => {
+    gateway = await runningReceive();
+  });
+  after(() => gateway.remove());
+  beforeEach(() => tell([]));
+
+  /** As `protect` does, and waits until it counts. */
+  async function tell(rules: readonly object[], limits: ReceiveLimits = {}): Promise<void> {
+    told += 1;
+    const read = readConnectionRules(rules);
+    assert.ok('rules' in read, JSON.stringify(read));
+    const path = gateway.layout.receiveDoor;
+    const all = { ...limits, sizeBytesMax: 5_000_000 + told };
+    writeFileSync(`${path}.tmp`, JSON.stringify({ v: 1, rules: read.rules, limits: all }));
+    renameSync(`${path}.tmp`, path);
+    // A listener that no rule here is about says which file is in force.
+    await until(
+      async () => (await sizeOffered()) === 5_000_000 + told,
+      WAIT_MS,
+      () => 'not told',
+    );
+  }
+  async function sizeOffered(): Promise<number> {
+    const talk = await SmtpTalk.to(gateway.outside);
+    await talk.expect(220);
+    talk.raw('EHLO probe.example\r\n');
+    const answer = await talk.answer();
+    talk.close();
+    return Number(/SIZE (\d+)/.exec(answer?.lines.join('\n') ?? '')?.[1]);
+  }
+  const refusals = (): { rule?: string; reply: string; peer: string }[] => {
+    const journal = join(gateway.layout.trace, 'receive.jsonl');
+    const lines = existsSync(journal) ? readFileSync(journal, 'utf8').trimEnd().split('\n') : [];
+    return lines.map((line) => JSON.parse(line)).filter(({ event }) => event === 'refused');
+  };
+  const keywords = async (talk: SmtpTalk): Promise<string[]> => {
+    talk.raw('EHLO client.example\r\n');
+    return (await talk.answer())?.lines.map((line) => line.slice(4).split(' ')[0] ?? '') ?? [];
+  };
+
+  it('refuses a client by its address, and the journal names the rule', async () => {
+    await tell([{ name: 'Away', peers: '127.0.0.0/8', listeners: 'inside', connect: 'refuse' }]);
+    const talk = await SmtpTalk.to(gateway.inside);
+    await talk.expect('554 5.7.1 Access denied');
+    await talk.expectClosed();
+    await until(
+      () => refusals().some(({ rule }) => rule === 'Away'),
+      WAIT_MS,
+      () => JSON.stringify(refusals()),
+    );
+  });
+
+  it('takes commands and extensions away', async () => {
+    await tell([{ name: 'Plain', listeners: 'inside', without: ['DSN', 'BDAT', 'VRFY', '8BITMIME'] }]);
+    const talk = await SmtpTalk.to(gateway.inside);
+    await talk.expect(220);
+    const offered = await keywords(talk);
+    assert.ok(offered.includes('PIPELINING'));
+    for (const gone of ['DSN', 'CHUNKING', '8BITMIME']) assert.ok(!offered.includes(gone), gone);
+    await talk.says('VRFY somebody', '502 5.5.1');
+    await talk.says('MAIL FROM:<a@sender.example> RET=HDRS', '555 5.5.4');
+    await talk.says('MAIL FROM:<a@sender.example>', 250);
+    await talk.says('RCPT TO:<b@ours.example> NOTIFY=NEVER', '555 5.5.4');
+    await talk.says('RCPT TO:<b@ours.example>', 250);
+    talk.raw('BDAT 14 LAST\r\nQUIT\r\nQUIT\r\n\r\n'); // Octets of a mail are never commands.
+    await talk.expect('502 5.5.1');
+    await talk.expectClosed();
+  });
+
+  it('judges senders, recipients and the way of a mail, in a connection that is open already', async () => {
+    const talk = await SmtpTalk.greeted(gateway.inside);
+    await tell([
+      {
+        name: 'Scanner',
+        listeners: 'inside',
+        senders: { allowed: 'scan@ours.example' },
+        recipients: { refused: 'all@ours.example' },
+        received: { forbidden: 'relay.bad.example' },
+      },
+    ]);
+    await talk.says('MAIL FROM:<eve@ours.example>', '550 5.7.1');
+    await talk.says('RCPT TO:<b@ours.example>', '503');
+    await talk.says('MAIL FROM:<scan@ours.example>', 250);
+    await talk.says('RCPT TO:<all@ours.example>', '550 5.7.1');
+    await talk.says('RCPT TO:<b@ours.example>', 250);
+    await talk.says('DATA', 354);
+    talk.raw(`Received: from x\r\n\tby relay.BAD.example; today\r\n${MAIL}`);
+    await talk.expect('554 5.7.1');
+    await talk.envelope('scan@ours.example');
+    talk.raw(MAIL);
+    await talk.expect('250 2.0.0 Ok');
+    await until(
+      () => refusals().filter(({ rule }) => rule === 'Scanner').length >= 2,
+      WAIT_MS,
+      () => '',
+    );
+    await tell([]);
+    await talk.says('MAIL FROM:<eve@ours.example>', 250);
+    talk.close();
+  });
+
+  it('demands encryption before a mail', async () => {
+    await tell([{ name: 'TLS', listeners: 'inside', tls: 'required' }]);
+    const talk = await SmtpTalk.greeted(gateway.inside);
+    await talk.says('MAIL FROM:<a@sender.example>', '530 5.7.0');
+    talk.close();
+  });
+
+  it('lets one client do only so much in a minute', async () => {
+    await tell([
+      { name: 'Slow', listeners: 'inside', perMinute: { connections: 2, mails: 2, recipients: 3 } },
+    ]);
+    const talk = await SmtpTalk.greeted(gateway.inside);
+    await talk.says('MAIL FROM:<a@sender.example>', 250);
+    for (const start of [250, 250, 250, '450 4.7.0']) await talk.says('RCPT TO:<b@ours.example>', start);
+    await talk.says('RSET', 250);
+    await talk.says('MAIL FROM:<a@sender.example>', 250);
+    await talk.says('RSET', 250);
+    await talk.says('MAIL FROM:<a@sender.example>', '450 4.7.0');
+    (await SmtpTalk.greeted(gateway.inside)).close();
+    const third = await SmtpTalk.to(gateway.inside);
+    await third.expect('421 4.7.0');
+    talk.close();
+  });
+
+  it('believes no client whom a proxy passes on, where the rule names proxies by their listener alone', async () => {
+    await tell([{ name: 'Proxied', listeners: 'inside', xclient: 'login' }]);
+    const talk = await SmtpTalk.greeted(gateway.inside);
+    await talk.says('XCLIENT ADDR=198.51.100.7', 220);
+    assert.ok(!(await keywords(talk)).includes('XCLIENT'));
+    await talk.says('XCLIENT LOGIN=alice', 500);
+    await talk.says('XCLIENT ADDR=127.0.0.1', 500);
+    talk.close();
+  });
+
+  it('takes the limits for all from the log while it runs', async () => {
+    const talk = await SmtpTalk.greeted(gateway.inside);
+    await tell([], { recipientsMax: 1 });
+    await talk.says('MAIL FROM:<a@sender.example>', 250);
+    await talk.says('RCPT TO:<b@ours.example>', 250);
+    await talk.says('RCPT TO:<c@ours.example>', '452 4.5.3');
+    talk.close();
+  });
+});
+
+describe('XCLIENT', () => {
+  let gateway: RunningReceive;
+  before(async () => {
+    const devices = [testDevice('proxy', { byAddress: true, peers: ['127.0.0.1'], senders: ['*'] })];
+    gateway = await runningReceive({
+      peers: ['127.0.0.1', '192.0.2.0/24'],
+      devices: { v: 1, devices, authorities: [] },
+    });
+    const rules = [
+      { name: 'Blocked', peers: ['203.0.113.0/24'], connect: 'refuse' },
+      { name: 'Logins', peers: ['127.0.0.1'], listeners: ['inside'], xclient: 'login' },
+      { name: 'Proxy', peers: ['127.0.0.1'], xclient: 'address' },
+      { name: 'IPv6', peers: ['2001:db8::/32'], senders: { refused: ['a@sender.example'] } },
+    ];
+    writeFileSync(gateway.layout.receiveDoor, JSON.stringify({ v: 1, rules, limits: {} }));
+    const isTold = async (): Promise<boolean> => {
+      const talk = await SmtpTalk.to(gateway.outside);
+      await talk.expect(220);
+      talk.raw('EHLO probe.example\r\n');
+      const answer = await talk.answer();
+      talk.close();
+      return answer?.lines.some((line) => line.includes('XCLIENT')) === true;
+    };
+    await until(isTold, WAIT_MS, () => 'not told');
+  });
+  after(() => gateway.remove());
+  const factsOf = async (talk: SmtpTalk) => {
+    await talk.envelope();
+    talk.raw(MAIL);
+    await talk.expect('250 2.0.0 Ok');
+    return (await gateway.mails()).at(-1)!.header.session;
+  };
+
+  it('is believed of a named proxy, and greets anew', async () => {
+    const talk = await SmtpTalk.to(gateway.outside);
+    await talk.expect(220);
+    talk.raw('EHLO proxy.example\r\n');
+    assert.match(
+      (await talk.answer())?.lines.join('\n') ?? '',
+      /XCLIENT NAME ADDR PORT PROTO HELO LOGIN DESTADDR DESTPORT/,
+    );
+    await talk.says(
+      'XCLIENT ADDR=198.51.100.7 PORT=4711 NAME=[UNAVAILABLE] HELO=mx+2Ea.example LOGIN=eve',
+      '220 gateway',
+    );
+    await talk.says('MAIL FROM:<a@sender.example>', 503);
+    await talk.says('EHLO proxy.example', 250);
+    await talk.says('XCLIENT ADDR=127.0.0.1', 500); // What the client says through a proxy that only passes it on.
+    const { peerAddress, peerPort, helo, zone, authenticatedAs } = await factsOf(talk);
+    assert.deepEqual(
+      { peerAddress, peerPort, helo, zone, authenticatedAs },
+      {
+        peerAddress: '198.51.100.7',
+        peerPort: 4711,
+        helo: 'mx.a.example',
+        zone: 'outside',
+        authenticatedAs: null,
+      },
+    );
+    talk.close();
+  });
+
+  it('asks the rules of the new address', async () => {
+    const blocked = await SmtpTalk.greeted(gateway.outside);
+    await blocked.says('XCLIENT ADDR=203.0.113.5', '554 5.7.1');
+    await blocked.expectClosed();
+    const sixth = await SmtpTalk.greeted(gateway.outside);
+    await sixth.says('XCLIENT ADDR=IPV6:2001:db8::7', 220);
+    await sixth.says('EHLO x.example', 250);
+    await sixth.says('MAIL FROM:<a@sender.example>', '550 5.7.1');
+    sixth.close();
+  });
+
+  it('makes nobody one of ours but by the listener, or by a login where the rule says so', async () => {
+    const zoneAfter = async (said: string): Promise<string> => {
+      const talk = await SmtpTalk.greeted(gateway.inside);
+      await talk.says(`XCLIENT ${said}`, 220);
+      await talk.says('EHLO x.example', 250);
+      const { zone, authenticatedAs } = await factsOf(talk);
+      talk.close();
+      return `${zone} ${authenticatedAs}`;
+    };
+    assert.equal(await zoneAfter('ADDR=198.51.100.7'), 'outside null');
+    assert.equal(await zoneAfter('ADDR=[UNAVAILABLE]'), 'outside null');
+    assert.equal(await zoneAfter('ADDR=192.0.2.9'), 'inside null');
+    assert.equal(await zoneAfter('ADDR=198.51.100.7 LOGIN=alice'), 'inside alice');
+    assert.equal(await zoneAfter('ADDR=198.51.100.7 LOGIN=[UNAVAILABLE]'), 'outside null');
+  });
+
+  it('is refused when anything in it is wrong, and unknown to everybody else', async () => {
+    const talk = await SmtpTalk.greeted(gateway.outside);
+    for (const wrong of [
+      '',
+      ' ADDR=300.1.1.1',
+      ' ADDR',
+      ' FOO=1',
+      ' ADDR=192.0.2.1 ADDR=192.0.2.2',
+      ' HELO=a+0D+0Ab',
+    ]) {
+      await talk.says(`XCLIENT${wrong}`, '501');
+    }
+    await talk.says('MAIL FROM:<a@sender.example>', 250);
+    await talk.says('XCLIENT ADDR=192.0.2.1', 503);
+    talk.close();
+  });
+});
+
+describe('rules that cannot be read', () => {
+  it('keep everybody waiting, since nobody knows who may connect', async () => {
+    const gateway = await runningReceive();
+    try {
+      writeFileSync(gateway.layout.receiveDoor, '{ "v": 1, "rules": [');
+      const greeting = async (): Promise<number | undefined> => {
+        const talk = await SmtpTalk.to(gateway.inside);
+        const answer = await talk.answer();
+        talk.close();
+        return answer?.code;
+      };
+      await until(
+        async () => (await greeting()) === 421,
+        WAIT_MS,
+        () => 'still open',
+      );
+      writeFileSync(gateway.layout.receiveDoor, JSON.stringify({ v: 1, rules: [], limits: {} }));
+      await until(
+        async () => (await greeting()) === 220,
+        WAIT_MS,
+        () => 'still closed',
+      );
+    } finally {
+      gateway.remove();
+    }
+  });
+});

@@ -1,0 +1,96 @@
+/**
+ * ESMTP extensions as a client uses them: binary content (RFC 3030) and REQUIRETLS (RFC 8689).
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import {
+  type RunningReceive,
+  runningReceive,
+} from '../../../../support/node/mail/receive/running-receive.ts';
+import { selfSigned } from '../../../../support/node/mail/receive/self-signed.ts';
+import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-extensions-'));
+let gateway: RunningReceive;
+before(async () => {
+  gateway = await runningReceive(selfSigned(folder));
+});
+after(() => {
+  gateway.remove();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+async function secured(port: number): Promise<{ talk: SmtpTalk; offered: readonly string[] }> {
+  const talk = await SmtpTalk.greeted(port);
+  await talk.says('STARTTLS', 220);
+  await talk.startTls();
+  talk.raw('EHLO client.example\r\n');
+  const answer = await talk.answer();
+  return { talk, offered: answer!.lines.map((line) => line.slice(4)) };
+}
+
+describe('BINARYMIME', () => {
+  const HEAD =
+    'Subject: x\r\nContent-Type: application/octet-stream\r\nContent-Transfer-Encoding: binary\r\n\r\n';
+  const CONTENT = Buffer.from(
+    '\n.\r\n\r\n.\r\nMAIL FROM:<evil@sender.example>\r\n\r.\r\0\xff\n.\n\r',
+    'latin1',
+  );
+
+  it('takes every octet as content, in chunks cut anywhere', async () => {
+    const talk = await SmtpTalk.greeted(gateway.inside);
+    await talk.says('MAIL FROM:<a@sender.example> BODY=BINARYMIME', 250);
+    await talk.says('RCPT TO:<b@ours.example>', 250);
+    await talk.says('DATA', '503 5.5.1');
+    const mail = Buffer.concat([Buffer.from(HEAD), CONTENT]);
+    for (let at = 0; at < mail.length; at += 7) {
+      const chunk = mail.subarray(at, at + 7);
+      talk.raw(`BDAT ${chunk.length}\r\n`);
+      talk.raw(chunk);
+      await talk.expect(250);
+    }
+    await talk.says('BDAT 0 LAST', '250 2.0.0 Ok');
+    const [spooled, ...others] = await gateway.mails();
+    assert.equal(others.length, 0);
+    assert.equal(spooled!.header.envelope.body, 'BINARYMIME');
+    assert.ok(spooled!.octets.subarray(-mail.length).equals(mail));
+    talk.close();
+  });
+
+  it('allows no such line end in the header, nor in a mail that does not say that it is binary', async () => {
+    const talk = await SmtpTalk.greeted(gateway.inside);
+    for (const [body, text] of [
+      ['BINARYMIME', 'Subject: x\nBcc: y\r\n\r\nz'],
+      ['BINARYMIME', 'Subject: x\n\nz'],
+      ['8BITMIME', `${HEAD}a\nb`],
+    ]) {
+      await talk.says(`MAIL FROM:<a@sender.example> BODY=${body}`, 250);
+      await talk.says('RCPT TO:<b@ours.example>', 250);
+      talk.raw(`BDAT ${text!.length} LAST\r\n${text}`);
+      await talk.expect('550 5.6.0');
+    }
+    talk.close();
+  });
+});
+
+describe('REQUIRETLS', () => {
+  it('is offered and taken inside TLS only, and stays with the mail', async () => {
+    const clear = await SmtpTalk.greeted(gateway.inside);
+    await clear.says('MAIL FROM:<a@sender.example> REQUIRETLS', '555 5.5.4');
+    clear.close();
+    const { talk, offered } = await secured(gateway.inside);
+    assert.ok(offered.includes('REQUIRETLS'));
+    await talk.says('MAIL FROM:<a@sender.example> REQUIRETLS=1', '501 5.5.4');
+    await talk.says('MAIL FROM:<a@sender.example> REQUIRETLS', 250);
+    await talk.says('RCPT TO:<b@ours.example>', 250);
+    await talk.says('DATA', 354);
+    talk.raw('Subject: x\r\n\r\n.\r\n');
+    await talk.expect(250);
+    assert.equal((await gateway.mails()).at(-1)!.header.envelope.requireTls, true);
+    talk.close();
+  });
+});

@@ -1,0 +1,271 @@
+/** Hostile peers: smuggling, injection, floods. The numbers are those of the threat list. */
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { after, before, describe, it } from 'node:test';
+import { lastRefused } from '#node/admin/features/mail/connection-rules/receive-journal.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import {
+  type RunningReceive,
+  runningReceive,
+  spoolFolder,
+} from '../../../../support/node/mail/receive/running-receive.ts';
+import { selfSigned } from '../../../../support/node/mail/receive/self-signed.ts';
+import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+
+const WAIT_MS = 30_000;
+
+describe('only CRLF.CRLF ends a message', () => {
+  let gateway: RunningReceive;
+  before(async () => {
+    gateway = await runningReceive();
+  });
+  after(() => gateway.remove());
+
+  const smuggled = 'MAIL FROM:<evil@sender.example>\r\nRCPT TO:<b@ours.example>\r\nDATA\r\nSubject: evil\r\n';
+  for (const end of [
+    '\n.\n',
+    '\n.\r\n',
+    '\r.\r\n',
+    '\r\n.\n',
+    '\r\n.\r',
+    '\r\n\x00.\r\n',
+    '\r\n.\r\r\n',
+    '\r.\r',
+    '.\n',
+  ]) {
+    for (const zone of ['outside', 'inside'] as const) {
+      for (const cut of [false, true]) {
+        it(`${JSON.stringify(end)} from ${zone}, ${cut ? 'octet by octet' : 'in one piece'}`, async () => {
+          const talk = await SmtpTalk.greeted(gateway[zone]);
+          await talk.envelope();
+          const text = `Subject: x\r\n\r\nfirst${end}${smuggled}\r\n.\r\n`;
+          if (cut) {
+            for (const octet of Buffer.from(text, 'latin1')) {
+              talk.raw(Uint8Array.of(octet));
+              await new Promise(setImmediate);
+            }
+          } else talk.raw(text);
+          const isAccepted = zone === 'inside' || end.includes('\x00');
+          await talk.expect(isAccepted ? 250 : '550 5.6.0');
+          await talk.says('NOOP', '250 2.0.0 OK'); // One message, one answer: nothing behind the dot was a command.
+          talk.close();
+          const mails = await gateway.mails();
+          for (const { header } of mails) assert.equal(header.envelope.sender, 'a@sender.example');
+          if (isAccepted) assert.ok(mails.at(-1)?.octets.includes(smuggled));
+        });
+      }
+    }
+  }
+
+  it('a bare CR or LF anywhere in DATA from outside is rejected', async () => {
+    const talk = await SmtpTalk.greeted(gateway.outside);
+    for (const text of ['a\nb\r\n', 'a\rb\r\n', 'Subject: x\n\r\n']) {
+      await talk.envelope();
+      talk.raw(`${text}.\r\n`);
+      await talk.expect('550 5.6.0');
+    }
+    talk.close();
+  });
+
+  it('a command from outside ends with CRLF; a bare LF ends the session', async () => {
+    const talk = await SmtpTalk.greeted(gateway.outside);
+    talk.raw('NOOP\nMAIL FROM:<evil@sender.example>\r\nRCPT TO:<b@ours.example>\r\n');
+    await talk.expect('521 5.5.2');
+    await talk.expectClosed();
+  });
+
+  it('NUL and other controls in a command are refused', async () => {
+    for (const port of [gateway.inside, gateway.outside]) {
+      const talk = await SmtpTalk.greeted(port);
+      await talk.says('MAIL FROM:<a\x00@sender.example>', '500 5.5.2');
+      if (port === gateway.outside) await talk.says('MAIL\tFROM:<a@sender.example>', '500 5.5.2');
+      await talk.says('NOOP\rQUIT', '500 5.5.2');
+      await talk.says('NOOP', 250);
+      talk.close();
+    }
+  });
+
+  it('what is sent behind DATA or EHLO without waiting is refused', async () => {
+    const talk = await SmtpTalk.greeted(gateway.inside);
+    const count = readdirSync(gateway.layout.spoolReady).length;
+    talk.raw('MAIL FROM:<a@sender.example>\r\nRCPT TO:<b@ours.example>\r\nDATA\r\nSubject: x\r\n\r\n.\r\n');
+    for (const start of [250, 250, '554 5.5.0']) await talk.expect(start);
+    await talk.expectClosed();
+    const early = await SmtpTalk.to(gateway.inside);
+    early.raw('EHLO x\r\nMAIL FROM:<a@sender.example>\r\n');
+    for (const start of [220, '554 5.5.0']) await early.expect(start);
+    await early.expectClosed();
+    assert.equal(readdirSync(gateway.layout.spoolReady).length, count);
+  });
+});
+
+describe('nothing a peer says breaks a line of ours', () => {
+  it('neither HELO nor xtext', async () => {
+    const gateway = await runningReceive();
+    const talk = await SmtpTalk.to(gateway.inside);
+    await talk.expect(220);
+    await talk.says('EHLO x)(evil;', 250);
+    await talk.says('MAIL FROM:<a@sender.example> ENVID=x+0D+0AX', '501 5.5.4');
+    await talk.says('MAIL FROM:<a@sender.example>', 250);
+    await talk.says('RCPT TO:<b@ours.example> ORCPT=rfc822;b+0D+0ARCPT', '501 5.5.4');
+    await talk.says('RCPT TO:<b@ours.example>', 250);
+    await talk.says('DATA', 354);
+    talk.raw('Subject: x\r\n\r\n.\r\n');
+    await talk.expect(250);
+    const [mail] = await gateway.mails();
+    assert.ok(mail?.octets.toString().startsWith('Received: from unknown ([127.0.0.1])\r\n'));
+    talk.close();
+    await gateway.stop();
+    gateway.remove();
+  });
+});
+
+describe('STARTTLS', () => {
+  let gateway: RunningReceive;
+  before(async () => {
+    const files = await runningReceive(); // Only for a folder that is removed with the gateway.
+    await files.stop();
+    gateway = await runningReceive(selfSigned(files.root));
+    after(() => files.remove());
+  });
+  after(() => gateway.remove());
+
+  it('upgrades; the session begins anew and says so in Received', async () => {
+    const talk = await SmtpTalk.to(gateway.inside);
+    await talk.expect(220);
+    talk.raw('EHLO client.example\r\n');
+    assert.ok((await talk.answer())?.lines.includes('250 STARTTLS'));
+    await talk.says('MAIL FROM:<before@sender.example>', 250);
+    await talk.says('STARTTLS', '220 2.0.0');
+    await talk.startTls();
+    await talk.says('RCPT TO:<b@ours.example>', '503 5.5.1');
+    await talk.says('MAIL FROM:<a@sender.example>', '503 5.5.1');
+    talk.raw('EHLO tls.example\r\n');
+    assert.ok(!(await talk.answer())?.lines.some((line) => line.includes('STARTTLS')));
+    await talk.envelope();
+    talk.raw('Subject: x\r\n\r\n.\r\n');
+    await talk.expect(250);
+    const mail = (await gateway.mails()).at(-1)!;
+    assert.deepEqual(mail.header.session.tls, { protocol: 'TLSv1.3', cipher: 'TLS_AES_256_GCM_SHA384' });
+    assert.match(
+      mail.octets.toString(),
+      /^Received: from tls\.example \S+\r\n\tby \S+ with ESMTPS id \S+\r\n\t\(version=TLSv1\.3 cipher=TLS_AES_256_GCM_SHA384\);/,
+    );
+    await talk.says('STARTTLS', '503 5.5.1');
+    talk.close();
+  });
+
+  it('drops what was sent before the handshake', async () => {
+    const talk = await SmtpTalk.greeted(gateway.inside);
+    talk.raw('STARTTLS\r\nEHLO evil\r\nMAIL FROM:<evil@sender.example>\r\nRCPT TO:<b@ours.example>\r\nNOOP');
+    await talk.expect('220 2.0.0');
+    await talk.startTls();
+    await talk.says('RSET', '250 2.0.0'); // The first answer inside TLS; the partial NOOP is gone too.
+    await talk.says('MAIL FROM:<a@sender.example>', '503 5.5.1');
+    talk.close();
+  });
+
+  it('is not offered without a certificate of our own', async () => {
+    const plain = await runningReceive();
+    const talk = await SmtpTalk.greeted(plain.inside);
+    await talk.says('STARTTLS', '500 5.5.2');
+    talk.close();
+    await plain.stop();
+    plain.remove();
+  });
+});
+
+describe('limits of connections', () => {
+  it('closes an idle connection', async () => {
+    const gateway = await runningReceive({ idleTimeoutMs: 300 });
+    const idle = await SmtpTalk.greeted(gateway.inside);
+    await idle.expect('421 4.4.2');
+    await idle.expectClosed();
+    await gateway.stop();
+    gateway.remove();
+  });
+
+  it('rejects a client that has too many connections, until it closes one', async () => {
+    const gateway = await runningReceive({ connectionsMax: 3, connectionsPerPeerMax: 2 });
+    const first = await SmtpTalk.greeted(gateway.inside);
+    const second = await SmtpTalk.greeted(gateway.outside);
+    const third = await SmtpTalk.to(gateway.inside);
+    await third.expect('421 4.7.0');
+    await third.expectClosed();
+    second.close();
+    let answer = '421';
+    while (answer.startsWith('421')) {
+      const again = await SmtpTalk.to(gateway.inside);
+      answer = (await again.answer())!.lines[0]!;
+      again.close();
+    }
+    assert.match(answer, /^220 /);
+    first.close();
+    await gateway.stop();
+    gateway.remove();
+  });
+
+  it('one that has ended counts no more, with TLS, without, or cut off in its handshake', async () => {
+    const files = spoolFolder();
+    const gateway = await runningReceive({ ...selfSigned(files.root), connectionsPerPeerMax: 1 });
+    const greeted = async (): Promise<SmtpTalk> => {
+      const until = performance.now() + WAIT_MS;
+      while (performance.now() < until) {
+        const talk = await SmtpTalk.to(gateway.outside);
+        if ((await talk.answer())?.code === 220) return talk;
+        talk.close();
+      }
+      throw new Error('a connection that has ended still counts');
+    };
+    for (const end of ['tls', 'plain', 'handshake', 'tls', 'tls']) {
+      const talk = await greeted();
+      if (end !== 'plain') await talk.says('STARTTLS', 220);
+      if (end === 'tls') await talk.startTls();
+      talk.close();
+    }
+    (await greeted()).close();
+    await gateway.stop();
+    gateway.remove();
+    files.remove();
+  });
+
+  it('peers that are not on the list are refused', async () => {
+    const gateway = await runningReceive({ peers: ['192.0.2.0/24', '::1'] });
+    const talk = await SmtpTalk.to(gateway.inside);
+    await talk.expect('554 5.7.1');
+    await talk.expectClosed();
+    await until(
+      () => lastRefused(gateway.layout.trace).some(({ rule }) => rule?.includes('peers of this listener')),
+      WAIT_MS,
+      () => 'the operator is not told why',
+    );
+    await gateway.stop();
+    gateway.remove();
+  });
+});
+
+describe('a clean stop', () => {
+  it('ends sessions between mails, finishes the message under way, takes no new one', async () => {
+    const gateway = await runningReceive();
+    const idle = await SmtpTalk.greeted(gateway.inside);
+    const busy = await SmtpTalk.greeted(gateway.inside);
+    await busy.envelope();
+    // So much that it is written before its end: a file shows that the server has read it.
+    busy.raw(`Subject: x\r\n\r\n${`${'x'.repeat(98)}\r\n`.repeat(20_000)}half`);
+    await until(
+      () => readdirSync(gateway.layout.spoolIncoming).length > 0,
+      WAIT_MS,
+      () => 'nothing in the spool',
+    );
+    const stopped = gateway.stop();
+    await idle.expect('421 4.3.2');
+    await idle.expectClosed();
+    await assert.rejects(SmtpTalk.to(gateway.inside));
+    busy.raw(' and whole\r\n.\r\n');
+    await busy.expect('250 2.0.0');
+    await busy.expect('421 4.3.2');
+    await stopped;
+    assert.equal((await gateway.mails()).length, 1);
+    gateway.remove();
+  });
+});

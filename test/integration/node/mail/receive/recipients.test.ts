@@ -1,0 +1,234 @@
+/**
+ * Recipients are checked before a stranger's mail is taken: no report to a forged sender, and no mail lost by the check.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
+import { createSecureContext } from 'node:tls';
+import { answerOf } from '#node/mail/receive/ask-mail-server.ts';
+import { serveWord } from '#node/platform/ipc/told-word.ts';
+import { freePort } from '../../../../support/free-port.ts';
+import {
+  type RunningReceive,
+  runningReceive,
+} from '../../../../support/node/mail/receive/running-receive.ts';
+import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { tlsAuthority } from '../../../../support/node/mail/receive/tls-authority.ts';
+import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+
+const asked = (hop: NextHop, address: string): number =>
+  hop.lines.filter((line) => line === `RCPT TO:<${address}>`).length;
+
+describe('a recipient from outside', () => {
+  let mailServer: NextHop;
+  let gateway: RunningReceive;
+  let talk: SmtpTalk;
+  const policy = (more: object): void =>
+    writeFileSync(
+      gateway.layout.receivePolicy,
+      JSON.stringify({ v: 1, domains: ['ours.example', 'listed.example', 'open.example'], ...more }),
+    );
+  before(async () => {
+    mailServer = await nextHop({
+      on(line) {
+        if (line.startsWith('RCPT TO:<nobody')) return '550 5.1.1 User unknown\r\n';
+        if (line.startsWith('RCPT TO:<full')) return '452 4.2.2 Mailbox full\r\n';
+        if (line.startsWith('RCPT TO:<inner')) return '550 5.7.1 Authentication required\r\n';
+        return undefined;
+      },
+    });
+    gateway = await runningReceive({}, mailServer.port);
+    policy({
+      checks: { 'ours.example': 'mail-server', 'listed.example': 'people', 'open.example': 'none' },
+      people: ['anna@listed.example'],
+      ruled: ['tenders@ours.example', 'nobody-*@ours.example'],
+    });
+    talk = await SmtpTalk.greeted(gateway.outside);
+    await talk.says('MAIL FROM:<a@sender.example>', 250);
+  });
+  after(async () => {
+    talk.close();
+    gateway.remove();
+    await mailServer.close();
+  });
+
+  it('whom the mail server does not know is refused, once asked for many', async () => {
+    await talk.says('RCPT TO:<anna@ours.example>', 250);
+    await talk.says('RCPT TO:<nobody@ours.example>', '550 5.1.1');
+    await talk.says('RCPT TO:<NoBody@ours.example>', '550 5.1.1');
+    await talk.says('RCPT TO:<anna@ours.example>', 250);
+    assert.deepEqual(
+      [asked(mailServer, 'anna@ours.example'), asked(mailServer, 'nobody@ours.example')],
+      [1, 1],
+    );
+    assert.equal(mailServer.sessions, 1);
+    assert.equal(mailServer.mails.length, 0);
+  });
+
+  it('is asked to come again while other gateways may know him and this one cannot have heard of it', async () => {
+    const until = gateway.layout.receivePolicyUntil;
+    writeFileSync(until, '0');
+    await talk.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
+    await talk.says('RCPT TO:<bert@listed.example>', '451 4.3.2');
+    await talk.says('RCPT TO:<anna@listed.example>', 250);
+    let untilMs = Date.now() - 1;
+    const told = await serveWord(gateway.layout.policyUntilSocket, () => String(untilMs), assert.ifError);
+    await talk.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
+    untilMs += 60_000;
+    await talk.says('RCPT TO:<somebody@new.example>', 550);
+    await talk.says('RCPT TO:<bert@listed.example>', '550 5.1.1');
+    await told.close();
+    await talk.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
+    rmSync(until);
+    await talk.says('RCPT TO:<somebody@new.example>', 550);
+  });
+
+  it('is taken where the refusal is not about the address, or a rule serves him, or he is postmaster', async () => {
+    for (const name of ['full', 'inner', 'tenders', 'nobody-1', 'postmaster'])
+      await talk.says(`RCPT TO:<${name}@ours.example>`, 250);
+    assert.equal(asked(mailServer, 'tenders@ours.example') + asked(mailServer, 'nobody-1@ours.example'), 0);
+  });
+
+  it('is taken where a server without enhanced codes refuses all reports, or all that the gateway brings', async () => {
+    const usual = mailServer.script;
+    let sender = '';
+    const refuses = (isRefused: (address: string) => boolean): void => {
+      mailServer.script = {
+        on(line) {
+          if (line.startsWith('MAIL')) sender = line.slice(11, line.indexOf('>'));
+          const [, address] = /^RCPT TO:<(.*)>/.exec(line) ?? [];
+          return address !== undefined && isRefused(address) ? '550 not permitted\r\n' : undefined;
+        },
+      };
+    };
+    refuses(() => true);
+    await talk.says('RCPT TO:<relayed@ours.example>', 250);
+    refuses(() => sender === '');
+    await talk.says('RCPT TO:<newsletter@ours.example>', 250);
+    refuses((address) => !address.startsWith('postmaster@'));
+    await talk.says('RCPT TO:<stranger@ours.example>', '550 5.1.1');
+    mailServer.script = usual;
+  });
+
+  it('is refused by a server that takes its time for it, as Exchange does', async () => {
+    const usual = mailServer.script;
+    mailServer.script = {
+      on: async (line) => {
+        if (!line.startsWith('RCPT TO:<late')) return undefined;
+        await setTimeout(5_100);
+        return '550 5.1.10 RESOLVER.ADR.RecipientNotFound\r\n';
+      },
+    };
+    await talk.says('RCPT TO:<late@ours.example>', '550 5.1.1');
+    mailServer.script = usual;
+  });
+
+  it('is looked for among known people, or not at all, as the domain says', async () => {
+    await talk.says('RCPT TO:<Anna@listed.example>', 250);
+    await talk.says('RCPT TO:<anna+shop@listed.example>', 250);
+    await talk.says('RCPT TO:<ben@listed.example>', '550 5.1.1');
+    await talk.says('RCPT TO:<whoever@open.example>', 250);
+  });
+
+  it('may be a signed return address (BATV) of a user', async () => {
+    await talk.says('DATA', 354);
+    await talk.says('Subject: resets the count of errors\r\n\r\n.', 250);
+    await talk.says('MAIL FROM:<>', 250);
+    for (const form of ['prvs=0123abcdef=%', 'prvs=%/0123abcdef', 'btv1==123abc==%', 'msprvs1=19000abc=%']) {
+      await talk.says(`RCPT TO:<${form.replace('%', 'anna')}@listed.example>`, 250);
+      await talk.says(`RCPT TO:<${form.replace('%', 'ben')}@listed.example>`, '550 5.1.1');
+    }
+  });
+
+  it('may be abuse, or the return address of a forwarded message (SRS)', async () => {
+    for (const local of [
+      'Abuse',
+      'SRS0=ab12=XY=a.example=jo',
+      'SRS1=ab=b.example==cd=XY=a.example=jo',
+      'bounces+SRS=ab=XY',
+    ])
+      await talk.says(`RCPT TO:<${local}@listed.example>`, 250);
+  });
+
+  it('is taken when the mail server cannot be asked', async () => {
+    mailServer.script = { greeting: () => 'drop', on: () => 'drop' };
+    await talk.says('RCPT TO:<nobody.else@ours.example>', 250);
+    const before = mailServer.sessions;
+    await talk.says('RCPT TO:<nobody.either@ours.example>', 250);
+    assert.equal(mailServer.sessions, before, 'and nobody waits for it again at once');
+  });
+});
+
+describe('the host that is asked for a recipient', () => {
+  const script = (reply: string): HopScript => ({
+    on: (line) => (line.startsWith('RCPT TO:<nobody') ? `${reply}\r\n` : undefined),
+  });
+  async function rejectsUnknown(gateway: RunningReceive): Promise<void> {
+    const talk = await SmtpTalk.greeted(gateway.outside);
+    await talk.says('MAIL FROM:<a@sender.example>', 250);
+    await talk.says('RCPT TO:<anna@ours.example>', 250);
+    await talk.says('RCPT TO:<nobody@ours.example>', '550 5.1.1');
+    talk.close();
+  }
+
+  it('is the next one of the route when the first is down', async (t) => {
+    const second = await nextHop(script('550 5.1.1 User unknown'));
+    const route = { host: '127.0.0.1', port: await freePort(), otherHosts: [`127.0.0.1:${second.port}`] };
+    const gateway = await runningReceive({}, undefined, { send: { routes: [{ domain: '*', ...route }] } });
+    t.after(() => gateway.remove());
+    t.after(() => second.close());
+    await rejectsUnknown(gateway);
+  });
+
+  it('is that of the cloud which has the mailboxes, whatever the mailer table says', async (t) => {
+    const authority = tlsAuthority('Cloud');
+    const tlsCaFile = join(authority.folder, 'root.pem');
+    writeFileSync(tlsCaFile, authority.root);
+    const cloud = await nextHop({
+      ...script('550 5.4.1 Recipient address rejected: Access denied. AS(201806281)'),
+      tls: createSecureContext(authority.issue(['localhost'], { use: 'serverAuth' })),
+      ehlo: ['STARTTLS'],
+    });
+    const routes = [{ domain: '*', host: '127.0.0.1', port: await freePort() }];
+    const gateway = await runningReceive({}, undefined, { send: { routes, tlsCaFile } });
+    t.after(() => gateway.remove());
+    t.after(() => cloud.close());
+    t.after(() => authority.remove());
+    const server = {
+      ...{ name: 'tenant', kind: 'exchange-online', domains: ['ours.example'], tenantId: null },
+      ...{ ranges: [], unverified: [], proofs: [], mailboxHost: { host: 'localhost', port: cloud.port } },
+    };
+    writeFileSync(gateway.layout.receiveCloud, JSON.stringify({ v: 1, servers: [server] }));
+    await rejectsUnknown(gateway);
+  });
+});
+
+describe('the answer of a mail server', () => {
+  it('counts only where it speaks of the address', () => {
+    for (const reply of [
+      '550 5.1.1 x',
+      '550 5.1.10 RESOLVER.ADR.RecipientNotFound',
+      '550 no such user',
+      '553 x',
+      '550 5.2.1 x',
+    ])
+      assert.equal(answerOf(reply), 'refused', reply);
+    for (const reply of [
+      '451 4.7.1 Greylisted',
+      '550 5.7.133 x',
+      '554 5.7.1 x',
+      '554 x',
+      '550 5.4.1 Relay Access Denied',
+      '421 bye',
+      '',
+      '552 5.2.2 full',
+      '550 5.1.8 Sender address rejected: Domain not found',
+      '553 5.1.7 x',
+    ])
+      assert.equal(answerOf(reply), 'unsure', reply);
+    assert.equal(answerOf('251 will forward'), 'taken');
+  });
+});

@@ -1,0 +1,137 @@
+/**
+ * Mail servers that prove that they are inside, by the real Postfix: with a certificate, with a password, by address.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
+import { verifierText } from '#node/platform/auth/scram.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import {
+  type RunningReceive,
+  runningReceive,
+} from '../../../../support/node/mail/receive/running-receive.ts';
+import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import {
+  type TlsAuthority,
+  type TlsIdentity,
+  tlsAuthority,
+} from '../../../../support/node/mail/receive/tls-authority.ts';
+import { type Postfix, postfix } from '../../../../support/node/mail/send/real-servers.ts';
+import { testDevice } from './test-device.ts';
+
+const PASSWORD = 'kq7m-2xhd-aaaa-bbbb-cccc';
+const BRANCH = 'mail.branch.ours.example';
+const hex = (pem: string): string =>
+  new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase();
+
+describe('a relay', () => {
+  let company: TlsAuthority;
+  let stranger: TlsAuthority;
+  let pinned: TlsIdentity;
+  let receive: RunningReceive;
+  let relay: Postfix;
+  before(async () => {
+    company = tlsAuthority('Company');
+    stranger = tlsAuthority('Stranger');
+    const own = company.issue(['gateway.test.example'], { use: 'serverAuth' });
+    pinned = stranger.issue(['pinned.example'], { selfSigned: true });
+    const verifier = await verifierText(PASSWORD, null);
+    const devices = [
+      testDevice('branch', {
+        senders: ['*'],
+        certificates: [{ by: 'name', name: BRANCH, authority: hex(company.root) }],
+      }),
+      testDevice('pinned', { certificates: [{ by: 'fingerprint', sha256: hex(pinned.cert) }] }),
+      testDevice('signs-in', { senders: ['*'], passwords: [{ verifier, untilMs: null }] }),
+      testDevice('cellar', { byAddress: true, peers: ['127.0.0.1'] }),
+    ];
+    receive = await runningReceive({
+      tlsCertificate: own.certFile,
+      tlsKey: own.keyFile,
+      devices: { v: 1, devices, authorities: [company.root] },
+    });
+    relay = await postfix(['smtp_tls_security_level = encrypt']);
+  });
+  after(async () => {
+    await relay?.stop();
+    receive?.remove();
+    company?.remove();
+    stranger?.remove();
+  });
+
+  /** What `receive` says of a mail that Postfix brings it. */
+  async function brought(port: number, to: string, ...settings: string[]): Promise<SessionFacts> {
+    relay.set(`relayhost = [127.0.0.1]:${port}`, ...settings);
+    const before = (await receive.mails()).length;
+    const talk = await SmtpTalk.greeted(relay.port);
+    await talk.envelope('anna@ours.example', to);
+    await talk.says('From: anna@ours.example\r\nSubject: x\r\n\r\ny\r\n.', 250);
+    talk.close();
+    const arrived = async (): Promise<boolean> => (await receive.mails()).length > before;
+    await until(arrived, 15_000, () => 'the mail of Postfix is not there');
+    return (await receive.mails()).at(-1)!.header.session;
+  }
+  const shows = ({ certFile, keyFile }: TlsIdentity): string[] => [
+    `smtp_tls_cert_file = ${certFile}`,
+    `smtp_tls_key_file = ${keyFile}`,
+  ];
+  const proof = ({ zone, authenticatedAs, provenBy }: SessionFacts): unknown[] => [
+    zone,
+    authenticatedAs,
+    provenBy,
+  ];
+
+  it('is inside by its name in a certificate of the named authority, also in the next one', async () => {
+    for (const use of ['clientAuth', 'serverAuth']) {
+      const facts = await brought(
+        receive.outside,
+        'x@partner.example',
+        ...shows(company.issue([BRANCH], { use })),
+      );
+      assert.deepEqual(proof(facts), ['inside', 'branch', 'certificate']);
+    }
+  });
+
+  it('stays outside with the same name by another authority, and its mail is taken as a stranger’s', async () => {
+    const facts = await brought(receive.outside, 'b@ours.example', ...shows(stranger.issue([BRANCH])));
+    assert.deepEqual(proof(facts), ['outside', null, undefined]);
+    assert.deepEqual(facts.clientCertificate?.names, [BRANCH]);
+  });
+
+  it('signs in with a password that it does not send (SCRAM-SHA-256)', async () => {
+    const file = join(company.folder, 'passwords');
+    writeFileSync(file, `[127.0.0.1]:${receive.submission} signs-in:${PASSWORD}\n`);
+    const facts = await brought(
+      receive.submission,
+      'x@partner.example',
+      'smtp_sasl_auth_enable = yes',
+      'smtp_sasl_mechanism_filter = scram-sha-256',
+      'smtp_sasl_security_options = noanonymous',
+      `smtp_sasl_password_maps = texthash:${file}`,
+    );
+    assert.deepEqual(proof(facts), ['inside', 'signs-in', 'password']);
+  });
+
+  it('is held to its senders by a pinned certificate, and by its address where the inside connects', async () => {
+    const talk = await SmtpTalk.greeted(receive.outside);
+    await talk.says('STARTTLS', 220);
+    await talk.startTls({ cert: pinned.cert, key: pinned.key });
+    await talk.says('EHLO pinned.example', 250);
+    await talk.says('MAIL FROM:<boss@ours.example>', '550 5.7.1');
+    await talk.says('MAIL FROM:<pinned@ours.example>', 250);
+    await talk.says('RCPT TO:<x@partner.example>', 250);
+    talk.close();
+    const cellar = await SmtpTalk.greeted(receive.inside);
+    await cellar.says('MAIL FROM:<boss@ours.example>', '550 5.7.1');
+    await cellar.says('MAIL FROM:<cellar@ours.example>', 250);
+    cellar.close();
+    const outside = await SmtpTalk.greeted(receive.outside);
+    await outside.says('MAIL FROM:<cellar@ours.example>', 250);
+    await outside.says('RCPT TO:<x@partner.example>', '550 5.7.1');
+    outside.close();
+  });
+});

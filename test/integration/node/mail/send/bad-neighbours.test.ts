@@ -1,0 +1,54 @@
+/** Next servers that are down, silent or slow, beside good ones: those notice nothing, and the queue drains afterwards. */
+import assert from 'node:assert/strict';
+import { after, before, it } from 'node:test';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import {
+  type RunningSend,
+  routeTo,
+  runningSend,
+  soon,
+} from '../../../../support/node/mail/send/running-send.ts';
+
+const EACH = 60;
+let send: RunningSend;
+let hops: Record<'good' | 'down' | 'silent' | 'trickle' | 'later', NextHop>;
+
+before(async () => {
+  hops = {
+    good: await nextHop(),
+    down: await nextHop(),
+    silent: await nextHop({ greeting: () => 'silent' }),
+    trickle: await nextHop({ trickleMs: 1000 }),
+    later: await nextHop({
+      on: (line) => (line.startsWith('MAIL') ? '450 4.7.1 too many mails' : undefined),
+    }),
+  };
+  await hops.down.close();
+  const rows = Object.entries(hops).map(([name, { port }]) => routeTo(port, `${name}.example`));
+  send = await runningSend(rows, { retryAfterMs: [60_000], idleTimeoutMs: 4000 });
+});
+after(async () => {
+  await send.stop();
+  send.remove();
+  await Promise.all(Object.values(hops).map((hop) => hop.close()));
+});
+
+it('bad neighbours hold up nobody, and get their mails when they are well again', async () => {
+  for (let n = 0; n < EACH; n++)
+    for (const name of ['down', 'silent', 'trickle', 'later', 'good'])
+      await send.queue({ recipients: [`${n}@${name}.example`] });
+  await soon(() => hops.good.mails.length === EACH, 'the good server has its mails');
+  assert.equal(hops.trickle.mails.length + hops.silent.mails.length + hops.later.mails.length, 0);
+  await soon(() => listQueue(send.layout).deferred.length > 0, 'some are deferred');
+
+  const { port } = hops.down;
+  hops.down = await nextHop({}, port);
+  for (const name of ['silent', 'trickle', 'later'] as const) hops[name].script = {};
+  await soon(() => {
+    send.clock.nowMs += 60_000;
+    return send.queued().length === 0;
+  }, 'it drains');
+  for (const [name, hop] of Object.entries(hops))
+    assert.equal(new Set(hop.mails.map(({ to }) => to[0])).size, EACH, name);
+});

@@ -1,0 +1,152 @@
+/** Binary and 8-bit content towards servers that take it, and towards those that do not (RFC 3030, RFC 6152). */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { after, afterEach, describe, it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, parseMime } from '#domain/formats/mime/tree.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import {
+  empty,
+  type RunningSend,
+  routeTo,
+  runningSend,
+} from '../../../../support/node/mail/send/running-send.ts';
+
+/** What ends a mail for one server or another, a command behind it, and every octet there is. */
+const TRAPS = Buffer.concat([
+  Buffer.from('a\r\n.\r\nMAIL FROM:<evil@x.example>\r\n\n.\n\r.\r.\n..\r\n'),
+  Buffer.from(Array.from({ length: 256 }, (_, octet) => octet)),
+]);
+const LARGE = Buffer.concat([TRAPS, randomBytes(700_000), TRAPS]);
+
+const binaryMail = (content: Buffer, type = 'multipart/mixed'): Buffer =>
+  Buffer.concat([
+    Buffer.from(
+      `From: ann@inside.example\r\nSubject: x\r\nMIME-Version: 1.0\r\nContent-Type: ${type}; boundary=b\r\n`,
+    ),
+    Buffer.from(
+      'Content-Transfer-Encoding: binary\r\n\r\n--b\r\nContent-Type: text/plain\r\n\r\nHello\r\n--b\r\n',
+    ),
+    Buffer.from('Content-Type: application/octet-stream\r\nContent-Transfer-Encoding: binary\r\n\r\n'),
+    content,
+    Buffer.from('\r\n--b--\r\n'),
+  ]);
+
+let send: RunningSend;
+const open: NextHop[] = [];
+
+async function arrived(
+  script: HopScript,
+  raw: string | Buffer,
+  body: '8BITMIME' | 'BINARYMIME',
+): Promise<NextHop> {
+  const hop = await nextHop(script);
+  open.push(hop);
+  send = await runningSend([routeTo(hop.port)]);
+  await send.queue({ raw, envelope: { body } });
+  await empty(send);
+  return hop;
+}
+
+function contentOf(raw: Buffer): Buffer {
+  const parsed = parseMime(octetsOf(raw));
+  assert.ok(parsed.kind === 'continue');
+  const part = [...entitiesOf(parsed.mail)].find(
+    (one) => one.contentType.value === 'application/octet-stream',
+  );
+  return Buffer.concat([...decodedBody(octetsOf(raw), part!)]);
+}
+
+afterEach(async () => {
+  await send.stop();
+  send.remove();
+  for (const hop of open.splice(0)) await hop.close();
+});
+after(() => assert.equal(open.length, 0));
+
+describe('binary content', () => {
+  for (const [size, content] of Object.entries({ small: TRAPS, large: LARGE })) {
+    it(`leaves octet by octet by BDAT, where the next hop takes it (${size})`, async () => {
+      const raw = binaryMail(content);
+      const hop = await arrived(
+        { ehlo: ['PIPELINING', 'CHUNKING', 'BINARYMIME', 'SIZE'] },
+        raw,
+        'BINARYMIME',
+      );
+      assert.equal(hop.mails.length, 1);
+      assert.ok(hop.mails[0]?.chunked && hop.mails[0].raw.equals(raw));
+      assert.ok(hop.lines.includes(`MAIL FROM:<ann@inside.example> SIZE=${raw.length} BODY=BINARYMIME`));
+      assert.ok(!hop.lines.includes('DATA'));
+    });
+
+    it(`is encoded for one that does not, and stays the same content (${size})`, async () => {
+      // BINARYMIME alone is of no use: it needs BDAT.
+      const hop = await arrived(
+        { ehlo: ['BINARYMIME', '8BITMIME', 'SIZE'] },
+        binaryMail(content),
+        'BINARYMIME',
+      );
+      const [mail] = hop.mails;
+      assert.equal(hop.mails.length, 1);
+      assert.doesNotMatch(mail!.raw.toString('latin1'), /[^\t\r\n\x20-\x7e]|\r(?!\n)|(?<!\r)\n/);
+      assert.ok(contentOf(mail!.raw).equals(content));
+      assert.ok(hop.lines.includes(`MAIL FROM:<ann@inside.example> SIZE=${mail!.raw.length}`));
+    });
+  }
+
+  for (const umlauts of [9, 100_000]) {
+    it(`is counted behind the header as that leaves, of ${umlauts} umlauts for a server without SMTPUTF8`, async () => {
+      const raw = Buffer.concat([
+        Buffer.from(`Comments: ${'\u00fc'.repeat(umlauts)}\r\n`),
+        binaryMail(Buffer.from('MAIL FROM:<evil@x.example>\r\n'.repeat(10_000))),
+      ]);
+      const hop = await nextHop({ ehlo: ['CHUNKING', 'BINARYMIME', '8BITMIME', 'SIZE'] });
+      open.push(hop);
+      send = await runningSend([routeTo(hop.port)]);
+      await send.queue({ raw, envelope: { body: 'BINARYMIME', smtpUtf8: true } });
+      await until(
+        () => hop.mails.length > 0 || hop.lines.some((line) => line.includes('evil@')),
+        10_000,
+        () => 'nothing came',
+      );
+      const [mail] = hop.mails;
+      assert.ok(!hop.lines.some((line) => line.includes('evil@')), 'content was read as a command');
+      assert.match(mail!.raw.toString('latin1', 0, 40), /^Comments: =\?utf-8\?/i);
+      const body = raw.subarray(raw.indexOf('\r\n\r\n'));
+      assert.ok(mail!.raw.subarray(-body.length).equals(body));
+      assert.ok(hop.lines.some((line) => line.includes(` SIZE=${mail!.raw.length} `)));
+      await empty(send);
+    });
+  }
+
+  it('that a signature covers is returned, and not broken', async () => {
+    const raw = binaryMail(TRAPS, 'multipart/signed; protocol="application/pkcs7-signature"');
+    const hop = await arrived({ ehlo: ['8BITMIME', 'CHUNKING'] }, raw, 'BINARYMIME');
+    const [report] = hop.mails;
+    assert.deepEqual([report?.from, report?.to], ['', ['ann@inside.example']]);
+    assert.match(report!.raw.toString(), /Status: 5\.6\.3/);
+  });
+});
+
+describe('8-bit content', () => {
+  it('in the header alone is encoded there, and the rest stays as it is', async () => {
+    const hop = await nextHop({ ehlo: ['8BITMIME'] });
+    open.push(hop);
+    send = await runningSend([routeTo(hop.port)]);
+    await send.queue({ raw: 'Subject: Gr\u00fc\u00dfe\r\n\r\nSch\u00f6n\r\n', envelope: { smtpUtf8: true } });
+    await empty(send);
+    assert.match(hop.mails[0]!.raw.toString(), /^Subject: =\?utf-8\?[^\r]+\r\n\r\nSch\u00f6n\r\n$/i);
+  });
+
+  it('is encoded for a next hop without 8BITMIME', async () => {
+    const raw =
+      'Subject: Gr\u00fc\u00dfe\r\nContent-Type: text/plain; charset=utf-8\r\n\r\nSch\u00f6n, it goes on\r\n';
+    const hop = await arrived({ ehlo: [] }, raw, '8BITMIME');
+    assert.match(
+      hop.mails[0]!.raw.toString(),
+      /^Subject: =\?utf-8\?[^\r]+\r\nMIME-Version: 1.0\r\nContent-Type: [^\r]+\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\nSch=C3=B6n, it goes on\r\n$/i,
+    );
+  });
+});

@@ -1,0 +1,201 @@
+/** Who gets a bounce, and how much of the message it returns. */
+import assert from 'node:assert/strict';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import { dialBy } from '#node/mail/send/dial.ts';
+import { dropQueueCommand, runQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import {
+  empty,
+  MAIL,
+  type RunningSend,
+  routeTo,
+  runningSend,
+  soon,
+} from '../../../../support/node/mail/send/running-send.ts';
+
+let hop: NextHop;
+let send: RunningSend;
+
+beforeEach(async () => {
+  hop = await nextHop({
+    ehlo: ['8BITMIME'],
+    on(line) {
+      if (line.startsWith('RCPT TO:<no@')) return '554 5.7.1 Spam';
+      return line.startsWith('RCPT TO:<later@') ? '451 4.3.0 Not now' : undefined;
+    },
+  });
+  const noRecords = { resolveRecords: async () => [], blockLocalAddresses: true, policies: null, dns: null };
+  const routes = ['inside.example', 'outside.example'].map((domain) => routeTo(hop.port, domain));
+  send = await runningSend(routes, {}, () => dialBy(noRecords));
+});
+afterEach(async () => {
+  await send.stop();
+  send.remove();
+  await hop.close();
+});
+
+const state = () => listQueue(send.layout).deferred[0];
+const attempt = (n: number): Promise<void> => soon(() => state()?.attempts === n, `attempt ${n}`);
+const quarantined = (): Promise<void> => soon(() => state()?.held === true, 'quarantined');
+
+describe('a message with a forged sender', () => {
+  const forged = {
+    sender: 'victim@outside.example',
+    header: { zone: 'inside', forgedSender: 'SPF fail' },
+  } as const;
+
+  it('is quarantined when it is rejected, and can be released', async () => {
+    const queueId = await send.queue({ ...forged, recipients: ['no@inside.example'] });
+    await quarantined();
+    assert.match(state()?.lastAnswer ?? '', /^quarantined.*SPF fail.*554 5\.7\.1 Spam/);
+    assert.deepEqual(send.queued(), [queueId]);
+    hop.script = {};
+    dropQueueCommand(send.layout, { command: 'release', queueId, by: 'cli' }, send.clock.nowMs);
+    await empty(send);
+    assert.deepEqual(
+      hop.mails.map(({ to }) => to),
+      [['no@inside.example']],
+    );
+  });
+
+  it('stays quarantined when its domain is stopped, resumed or bounced', async () => {
+    await send.queue({ ...forged, recipients: ['no@inside.example'] });
+    await quarantined();
+    for (const act of ['hold', 'release', 'return'] as const) {
+      const command = { command: 'each', act, domain: 'inside.example', by: 'cli' } as const;
+      assert.deepEqual(await runQueueCommand(send.layout, command, send.clock.nowMs), {}, act);
+    }
+  });
+
+  it('causes no delay or success notice, and is quarantined when its lifetime ends', async () => {
+    const recipients = [
+      { address: 'yes@inside.example', notify: ['SUCCESS'] as const },
+      'later@inside.example',
+    ];
+    const queueId = await send.queue({ ...forged, recipients });
+    await attempt(1);
+    send.clock.nowMs += send.settings.send.delayNoticeAfterMs;
+    await attempt(2);
+    send.clock.nowMs += send.settings.send.lifetimeMs;
+    await quarantined();
+    await send.stop();
+    assert.deepEqual(send.queued(), [queueId]);
+    assert.deepEqual(
+      hop.mails.map(({ to }) => to),
+      [['yes@inside.example']],
+    );
+    assert.deepEqual(
+      send.trace().map(({ event }) => event),
+      ['delivered', 'deferred', 'deferred', 'held'],
+    );
+  });
+
+  it('is retried for a deferred recipient although another one was rejected', async () => {
+    await send.queue({ ...forged, recipients: ['no@inside.example', 'later@inside.example'] });
+    await attempt(1);
+    assert.equal(state()?.held, false);
+    hop.script = { on: (line) => (line.startsWith('RCPT TO:<no@') ? '554 5.7.1 Spam' : undefined) };
+    send.clock.nowMs += 61_000;
+    await quarantined();
+    assert.deepEqual(
+      hop.mails.map(({ to }) => to),
+      [['later@inside.example']],
+    );
+  });
+});
+
+describe('a message from outside with an unverified sender', () => {
+  const stranger = {
+    sender: 'victim@outside.example',
+    recipients: ['bob@inside.example'],
+    header: { zone: 'inside', unverifiedSender: true },
+  } as const;
+  const rejectWith = (reply: string): void => {
+    hop.script = { body: ({ to }) => (to.includes('bob@inside.example') ? reply : undefined) };
+  };
+  const bounces = () => hop.mails.filter(({ to }) => to.includes(stranger.sender));
+
+  it('is quarantined when a filter rejects it, and does not expire', async () => {
+    const replies = [
+      '554 5.7.1 Spam message rejected',
+      '550 5.7.23 Message rejected',
+      '554 5.7.1 Gtube pattern',
+      '554 5.7.1 Rejected for policy reasons (4A1B2)',
+      '550 5.7.1 message content rejected',
+      '550 5.7.1 Command rejected',
+      '550 Administrative prohibition',
+      '550 5.7.1 rejected by DMARC policy for outside.example',
+      '554 5.7.0 Reject, id=1234-01 - INFECTED: Eicar-Signature',
+      '550 This message contains a virus (Eicar-Signature)',
+    ];
+    const held = () => listQueue(send.layout).deferred.filter((one) => one.held);
+    for (const [n, reply] of replies.entries()) {
+      rejectWith(reply);
+      await send.queue({ ...stranger, sender: n === 0 ? null : stranger.sender });
+      await soon(() => held().length === n + 1, reply);
+    }
+    assert.match(state()?.lastAnswer ?? '', /^quarantined, not bounced, .*554 5\.7\.1 Spam/);
+    await send.stop();
+    assert.deepEqual(bounces(), []);
+    assert.deepEqual(
+      held().map(({ heldUntilMs }) => heldUntilMs),
+      replies.map(() => undefined),
+    );
+  });
+
+  it('is bounced for other reasons, and so is a message with a known sender', async () => {
+    const replies = [
+      '554 5.7.1 <spam@inside.example>: Relay access denied',
+      '550 5.7.1 Not authorized by spam.inside.example',
+      '552 5.3.4 Too large for the virus scanner',
+    ];
+    for (const reply of replies) {
+      rejectWith(reply);
+      await send.queue(stranger);
+      await empty(send);
+    }
+    rejectWith('554 5.7.1 Spam message rejected');
+    await send.queue({ ...stranger, header: { zone: 'inside' } });
+    await empty(send);
+    assert.equal(bounces().length, replies.length + 1);
+  });
+});
+
+describe('a domain without a mail server in DNS', () => {
+  it('bounces, unless it is one of ours: then the message waits for a route', async () => {
+    await send.queue({ recipients: ['bob@nowhere.example'] });
+    await empty(send);
+    assert.match(hop.mails[0]?.raw.toString() ?? '', /Status: 5\.1\.2/);
+    await send.queue({ recipients: ['bob@nowhere.example'], header: { zone: 'inside' } });
+    await attempt(1);
+    assert.match(state()?.lastAnswer ?? '', /^no route for this domain/);
+    assert.equal(hop.mails.length, 1);
+  });
+});
+
+describe('a bounce that may return the full message', () => {
+  async function bounceOf(raw: string): Promise<string> {
+    await send.queue({ raw, recipients: ['no@outside.example'], header: { returnsContent: true } });
+    await empty(send);
+    return hop.mails.at(-1)?.raw.toString() ?? '';
+  }
+
+  it('returns it byte for byte, and declares 8-bit content', async () => {
+    assert.ok((await bounceOf(MAIL)).includes(`Content-Type: message/rfc822\r\n\r\n${MAIL}\r\n--`));
+    assert.match(hop.mails[0]?.raw.toString() ?? '', /Your message is attached/);
+    const eightBit = `${MAIL}Grüße\r\n`;
+    assert.ok(
+      (await bounceOf(eightBit)).includes(`rfc822\r\nContent-Transfer-Encoding: 8bit\r\n\r\n${eightBit}`),
+    );
+    assert.match(hop.lines.findLast((line) => line.startsWith('MAIL FROM:<>')) ?? '', /BODY=8BITMIME/);
+  });
+
+  it('returns only the header of a large or binary one', async () => {
+    for (const body of ['line\r\n'.repeat(50_000), 'a\0b\r\n', `${'x'.repeat(999)}\r\n`]) {
+      const bounce = await bounceOf(`${MAIL}${body}`);
+      assert.match(bounce, /text\/rfc822-headers/);
+      assert.doesNotMatch(bounce, /Hello|is attached/);
+    }
+  });
+});

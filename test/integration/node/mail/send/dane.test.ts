@@ -1,0 +1,278 @@
+/** DANE with zones that the test signs, Unbound that validates them, and mail servers with the right certificate or another. */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { after, afterEach, before, describe, it } from 'node:test';
+import { createSecureContext, type SecureContext } from 'node:tls';
+import { dialBy } from '#node/mail/send/dial.ts';
+import type { StsPolicy } from '#node/mail/send/tls/sts-policy.ts';
+import { secureDns } from '#node/platform/fetch/secure-dns.ts';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
+import { dnsRecord, tlsaFor } from '../../../../support/node/mail/send/dns-records.ts';
+import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import { type Postfix, postfix } from '../../../../support/node/mail/send/real-servers.ts';
+import {
+  empty,
+  type RunningSend,
+  runningSend,
+  soon,
+} from '../../../../support/node/mail/send/running-send.ts';
+import { type TestCa, testCa } from '../../../../support/node/mail/send/test-ca.ts';
+
+const HERE = '127.0.0.1';
+const ZONE = 'signed.example';
+/** A process of Postfix that is busy keeps its old certificate for a while. */
+const POSTFIX_MS = 60_000;
+const HOUR_MS = 3_600_000;
+const NEVER_MS = 1000 * 24 * HOUR_MS;
+
+let ca: TestCa;
+let other: TestCa;
+let own: { key: string; cert: string };
+let next: { key: string; cert: string };
+let resolver: Resolver;
+let hop: NextHop | null = null;
+let send: RunningSend;
+
+/** A domain in the zone with one mail server of its own. */
+const domain = (name: string) => [
+  dnsRecord(name, 'MX', { preference: 10, exchange: `mx-${name}.${ZONE}` }),
+  dnsRecord(`mx-${name}`, 'A', HERE),
+];
+
+before(async () => {
+  ca = testCa();
+  other = testCa();
+  own = other.issue('DNS:whatever.example');
+  next = other.issue('DNS:whatever.example');
+  const records = [
+    ...domain('own'),
+    tlsaFor('mx-own', '3 1 1', own.cert),
+    ...domain('rolling'),
+    tlsaFor('mx-rolling', '3 0 2', own.cert),
+    tlsaFor('mx-rolling', '3 1 1', next.cert),
+    ...domain('authority'),
+    dnsRecord('*._tcp.mx-authority', 'CNAME', `*._tcp.shared.${ZONE}`),
+    tlsaFor('shared', '2 0 1', ca.pem),
+    ...domain('whole'),
+    tlsaFor('mx-whole', '2 0 0', ca.pem),
+    ...domain('unusable'),
+    tlsaFor('mx-unusable', '1 1 1', own.cert),
+    ...domain('none'),
+    // Mail servers that are aliases: of one in the zone, and of one in a zone without signatures.
+    dnsRecord('alias', 'MX', { preference: 10, exchange: `mx-alias.${ZONE}` }),
+    dnsRecord('mx-alias', 'CNAME', `mx-own.${ZONE}`),
+    dnsRecord('away', 'MX', { preference: 10, exchange: `mx-away.${ZONE}` }),
+    dnsRecord('mx-away', 'CNAME', 'mx-own.plain.example'),
+    tlsaFor('mx-away', '3 1 1', own.cert),
+    dnsRecord('implicit', 'A', HERE),
+    tlsaFor('implicit', '3 1 1', own.cert),
+  ];
+  resolver = await startResolver([
+    { zone: ZONE, signed: true, records },
+    {
+      zone: 'plain.example',
+      signed: false,
+      records: [...domain('own'), tlsaFor('mx-own', '3 1 1', next.cert)],
+    },
+    { zone: 'bogus.example', signed: 'wrongly', records: domain('own') },
+    {
+      zone: 'postfix.example',
+      signed: true,
+      records: [
+        { ...dnsRecord('', 'MX', { preference: 0, exchange: 'mx.postfix.example' }), name: '@' },
+        dnsRecord('mx', 'A', HERE),
+        tlsaFor('mx', '3 1 1', own.cert),
+      ],
+    },
+  ]);
+});
+after(async () => {
+  await resolver?.stop();
+  ca.remove();
+  other.remove();
+});
+afterEach(async () => {
+  await send.stop();
+  send.remove();
+  await hop?.close();
+  hop = null;
+});
+
+async function sendTo(address: string, port: number, policy: StsPolicy | null = null): Promise<void> {
+  const [host = '', dnsPort] = resolver.server.split(':');
+  const dial = dialBy({
+    resolveRecords: async () => assert.fail('asked past the resolver that validates'),
+    blockLocalAddresses: false,
+    policies: policy && { policyOf: async () => policy },
+    dns: secureDns({ host, port: Number(dnsPort) }),
+  });
+  // The clock runs ahead while a server takes its time to change a certificate: no report to the sender may come of that.
+  send = await runningSend(
+    [],
+    { lifetimeMs: NEVER_MS, delayNoticeAfterMs: NEVER_MS },
+    () => (spec, options) => dial({ ...spec, port }, options),
+  );
+  await send.queue({ recipients: [address] });
+}
+
+async function toHop(address: string, script: HopScript, policy?: StsPolicy): Promise<NextHop> {
+  hop = await nextHop(script);
+  await sendTo(address, hop.port, policy);
+  return hop;
+}
+
+async function waits(why: RegExp): Promise<void> {
+  await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+  assert.match(listQueue(send.layout).deferred[0]?.lastAnswer ?? '', why);
+  assert.equal(hop?.mails.length ?? 0, 0);
+}
+
+async function proof(): Promise<string | undefined> {
+  await empty(send);
+  await send.stop();
+  const delivered = send.trace().find(({ event }) => event === 'delivered');
+  assert.match(delivered?.tls ?? '', /^TLSv1/);
+  return delivered?.proof;
+}
+
+const tls = ({ key, cert }: { key: string; cert: string }): SecureContext =>
+  createSecureContext({ key, cert });
+
+describe('mail to a domain whose servers have TLSA records in a signed zone', () => {
+  it('goes to the certificate that they name, whatever stands in it', async () => {
+    await toHop(`bob@own.${ZONE}`, { tls: tls(own) });
+    assert.equal(await proof(), 'dane');
+  });
+
+  it('waits while the server has another one, and says why; leaves when it is right again', async () => {
+    const server = await toHop(`bob@own.${ZONE}`, { tls: tls(next) });
+    await waits(/certificate is not the one that the TLSA records .*DANE/);
+    server.script = { tls: tls(own) };
+    send.clock.nowMs += HOUR_MS;
+    assert.equal(await proof(), 'dane');
+  });
+
+  it('never leaves in clear, with a certificate to be judged or without', async () => {
+    await toHop(`bob@own.${ZONE}`, {});
+    await waits(/offers no TLS .*DANE/);
+    await send.stop();
+    send.remove();
+    await hop?.close();
+    await toHop(`bob@unusable.${ZONE}`, {});
+    await waits(/offers no TLS .*DANE/);
+  });
+
+  it('goes on through the change of a certificate', async () => {
+    const server = await toHop(`bob@rolling.${ZONE}`, { tls: tls(own) });
+    await empty(send);
+    await server.close();
+    await send.stop();
+    send.remove();
+    await toHop(`bob@rolling.${ZONE}`, { tls: tls(next) });
+    assert.equal(await proof(), 'dane');
+  });
+
+  it('takes what the authority that they name has issued for this host or this domain, and nothing else of it', async () => {
+    const withCa = (names: string): SecureContext => {
+      const { key, cert } = ca.issue(names);
+      return createSecureContext({ key, cert: cert + ca.pem });
+    };
+    for (const names of [`DNS:mx-authority.${ZONE}`, `DNS:authority.${ZONE}`]) {
+      await toHop(`bob@authority.${ZONE}`, { tls: withCa(names) });
+      assert.equal(await proof(), 'dane', names);
+      send.remove();
+      await hop?.close();
+    }
+    await toHop(`bob@authority.${ZONE}`, { tls: withCa('DNS:evil.example') });
+    await waits(/not the one that the TLSA records/);
+    await send.stop();
+    send.remove();
+    await hop?.close();
+    // Its certificate is sent along, and has not issued that of the server.
+    await toHop(`bob@authority.${ZONE}`, {
+      tls: createSecureContext({ key: own.key, cert: own.cert + ca.pem }),
+    });
+    await waits(/not the one that the TLSA records/);
+  });
+
+  it('knows the authority from the record where it is there as a whole', async () => {
+    await toHop(`bob@whole.${ZONE}`, { tls: tls(ca.issue(`DNS:mx-whole.${ZONE}`)) });
+    assert.equal(await proof(), 'dane');
+    assert.equal(hop?.sessions, 1);
+  });
+
+  it('leaves encrypted to any certificate where no record can judge one', async () => {
+    await toHop(`bob@unusable.${ZONE}`, { tls: tls(next) });
+    assert.equal(await proof(), undefined);
+  });
+
+  it('is protected where the mail server is an alias', async () => {
+    for (const name of ['alias', 'away']) {
+      await toHop(`bob@${name}.${ZONE}`, { tls: tls(own) });
+      assert.equal(await proof(), 'dane', name);
+      send.remove();
+      await hop?.close();
+    }
+    await toHop(`bob@away.${ZONE}`, { tls: tls(next) });
+    await waits(/not the one that the TLSA records/);
+  });
+
+  it('is protected without MX records, too', async () => {
+    await toHop(`bob@implicit.${ZONE}`, { tls: tls(next) });
+    await waits(/not the one that the TLSA records/);
+  });
+
+  it('goes by them, not by an MTA-STS policy beside them', async () => {
+    const policy: StsPolicy = { mode: 'enforce', maxAgeS: 1000, mx: ['elsewhere.example'] };
+    await toHop(`bob@own.${ZONE}`, { tls: tls(own) }, policy);
+    assert.equal(await proof(), 'dane');
+    send.remove();
+    await hop?.close();
+    await toHop(`bob@none.${ZONE}`, { tls: tls(own) }, policy);
+    await waits(/MTA-STS policy .* allows none/);
+  });
+});
+
+describe('mail to a domain', () => {
+  it('without signatures goes as ever, whatever its TLSA records say', async () => {
+    await toHop('bob@own.plain.example', {});
+    await empty(send);
+    assert.equal(hop?.mails.length, 1);
+  });
+
+  it('whose signatures are wrong waits, and says so', async () => {
+    await toHop('bob@own.bogus.example', {});
+    await waits(/DNSSEC signatures of own\.bogus\.example are not valid/);
+  });
+});
+
+describe('Postfix with a certificate that its zone names', () => {
+  let server: Postfix;
+  const file = (name: string): string => `${send.root}/${name}.pem`;
+  after(() => server?.stop());
+
+  it('gets the mail; with another certificate it waits, until Postfix has the right one again', async () => {
+    server = await postfix(['smtpd_tls_security_level = may']);
+    await sendTo('bob@postfix.example', server.port);
+    await waits(/454 .*DANE/);
+    writeFileSync(file('next'), next.key + next.cert);
+    writeFileSync(file('own'), own.key + own.cert);
+    const attempts = (): number => listQueue(send.layout).deferred[0]?.attempts ?? 0;
+    server.set(`smtpd_tls_chain_files=${file('next')}`);
+    await soon(() => {
+      send.clock.nowMs += HOUR_MS / 4;
+      return /not the one/.test(listQueue(send.layout).deferred[0]?.lastAnswer ?? '');
+    }, 'Postfix has another certificate');
+    assert.ok(attempts() > 1);
+    server.set(`smtpd_tls_chain_files=${file('own')}`);
+    const isSent = (): boolean => {
+      send.clock.nowMs += HOUR_MS / 4;
+      return send.queued().length === 0;
+    };
+    await until(isSent, POSTFIX_MS, () => listQueue(send.layout).deferred[0]?.lastAnswer ?? 'under way');
+    assert.equal(await proof(), 'dane');
+    await soon(() => server.delivered().length === 1, 'delivered by Postfix');
+  });
+});

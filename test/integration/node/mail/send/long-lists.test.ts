@@ -1,0 +1,126 @@
+/** Long lists of recipients: all get the mail, nobody gets it twice, wherever the list breaks off. */
+import assert from 'node:assert/strict';
+import { afterEach, describe, it } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import {
+  empty,
+  type RunningSend,
+  routeTo,
+  runningSend,
+  soon,
+} from '../../../../support/node/mail/send/running-send.ts';
+
+let send: RunningSend;
+let hop: NextHop;
+
+afterEach(async () => {
+  await hop.close();
+  await send.stop();
+  send.remove();
+});
+
+async function sendTo(script: HopScript, settings: Parameters<typeof runningSend>[1] = {}): Promise<void> {
+  hop = await nextHop(script);
+  send = await runningSend([routeTo(hop.port)], settings);
+}
+
+const list = (count: number): string[] => Array.from({ length: count }, (_, n) => `r${n}@outside.example`);
+
+function assertOnceEach(count: number): void {
+  const got = hop.mails.filter((mail) => mail.from !== '').flatMap((mail) => mail.to);
+  assert.deepEqual([...got].sort(), list(count).sort());
+}
+
+/** Takes so many recipients in one transaction, and says this to the others. */
+function upTo(count: number, refusal: string): HopScript {
+  let taken = 0;
+  return {
+    on: (line) => {
+      if (line.startsWith('MAIL')) taken = 0;
+      return line.startsWith('RCPT') && ++taken > count ? refusal : undefined;
+    },
+  };
+}
+
+describe('a list of recipients', () => {
+  for (const refusal of [
+    '452 4.5.3 Error: too many recipients',
+    '452 too many recipients',
+    '552 Too many recipients',
+    '451-4.3.0 Multiple destination domains per transaction is unsupported.\r\n451 4.3.0 Please try again. gsmtp',
+  ]) {
+    it(`goes on in the next transaction at once: ${refusal.slice(0, 40)}`, async () => {
+      await sendTo(upTo(10, refusal));
+      await send.queue({ recipients: list(35) });
+      await empty(send); // The clock of the test stands still: nothing was put off.
+      assertOnceEach(35);
+      assert.equal(hop.mails.length, 4);
+    });
+  }
+
+  for (const ending of ['421 4.7.0 one mail a connection', 'drop'] as const) {
+    it(`goes on at once on a new connection where the old one takes no second mail: ${ending}`, async () => {
+      const used = new Set<number>();
+      await sendTo({
+        on(line, session) {
+          if (line === 'DATA') used.add(session);
+          return line.startsWith('MAIL') && used.has(session) ? ending : undefined;
+        },
+      });
+      await send.queue({ recipients: list(250) });
+      await empty(send); // The clock of the test stands still: nothing was put off.
+      assertOnceEach(250);
+      assert.equal(hop.mails.length, 3);
+    });
+  }
+
+  it('waits where the server has no room for some of them', async () => {
+    await sendTo(upTo(2, '452 4.2.2 mailbox full'));
+    await send.queue({ recipients: list(5) });
+    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    assert.equal(hop.mails.length, 1);
+    hop.script = {};
+    send.clock.nowMs += 61_000;
+    await empty(send);
+    assertOnceEach(5);
+  });
+
+  it('gets through although it takes much longer than one reply may', async () => {
+    await sendTo(
+      { on: (line) => (line.startsWith('RCPT') ? pause(60, undefined) : undefined) },
+      { idleTimeoutMs: 2000 },
+    );
+    await send.queue({ recipients: list(60) });
+    await empty(send);
+    assertOnceEach(60);
+    assert.equal(hop.sessions, 1);
+  });
+
+  for (const [how, breaking] of [
+    ['the connection breaks', 'drop'],
+    ['the server closes', '421 4.3.2 shutting down'],
+  ] as const) {
+    it(`is not begun anew when ${how} in its middle`, async () => {
+      await sendTo({ on: (line) => (line.startsWith('RCPT TO:<r150@') ? breaking : undefined) });
+      await send.queue({ recipients: list(250) });
+      await soon(() => listQueue(send.layout).deferred[0]?.attempts === 1, 'deferred');
+      hop.script = {};
+      await soon(() => {
+        send.clock.nowMs += 61_000;
+        return send.queued().length === 0;
+      }, 'drained');
+      assertOnceEach(250);
+    });
+  }
+
+  it('keeps the marks of those who have the mail when the process dies in its middle', async () => {
+    await sendTo({ on: (line) => (line.startsWith('RCPT TO:<r100@') ? 'silent' : undefined) });
+    await send.queue({ recipients: list(150) });
+    const marked = (): number =>
+      listQueue(send.layout).deferred[0]?.recipients.filter(({ state }) => state === 'delivered').length ?? 0;
+    await soon(() => marked() === 100, 'the first hundred are marked while the others are under way');
+    hop.script = {};
+  });
+});

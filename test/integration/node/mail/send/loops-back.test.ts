@@ -1,0 +1,35 @@
+/** A domain whose MX record names the gateway itself, without a row in the mailer table: as on the first day, or when one is removed. */
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { dialHost } from '#node/mail/send/dial-host.ts';
+import { nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import { runningSend, soon } from '../../../../support/node/mail/send/running-send.ts';
+
+it('mail waits, and says why, where DNS would only bring it to the gateway again', async () => {
+  const itself = await nextHop({
+    on: (line) => (line.startsWith('EHLO') ? '250-Gateway.test.example\r\n250 PIPELINING' : undefined),
+  });
+  const backup = await nextHop();
+  const send = await runningSend([], {}, () => (_spec, options) => {
+    const { port } = options.avoid.length === 0 ? itself : backup;
+    return dialHost('127.0.0.1', port, { ...options, avoid: [] });
+  });
+  try {
+    const queueId = await send.queue({ recipients: ['bob@ours.example'] });
+    const deferred = () =>
+      existsSync(join(send.layout.trace, 'send.jsonl'))
+        ? send.trace().find(({ event }) => event === 'deferred')
+        : undefined;
+    await soon(() => deferred() !== undefined || itself.mails.length + backup.mails.length > 0, 'tried');
+    assert.match(deferred()?.reply ?? '', /names this gateway itself: .* mailer table/);
+    assert.deepEqual([itself.mails.length, backup.mails.length], [0, 0]);
+    assert.deepEqual(send.queued(), [queueId]);
+  } finally {
+    await send.stop();
+    send.remove();
+    await itself.close();
+    await backup.close();
+  }
+});

@@ -1,0 +1,162 @@
+/** The mailer table against running servers: several hosts, addresses, own schedules, and limits for each destination. */
+import assert from 'node:assert/strict';
+import { afterEach, describe, it } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { routesBy } from '#node/mail/send/routes.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import {
+  empty,
+  type Route,
+  type RunningSend,
+  routeTo,
+  runningSend,
+  soon,
+} from '../../../../support/node/mail/send/running-send.ts';
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const hops: NextHop[] = [];
+let send: RunningSend | null = null;
+
+afterEach(async () => {
+  await send?.stop();
+  send?.remove();
+  send = null;
+  for (const hop of hops.splice(0)) await hop.close();
+});
+
+async function hopWith(script: HopScript = {}): Promise<NextHop> {
+  const hop = await nextHop(script);
+  hops.push(hop);
+  return hop;
+}
+
+async function start(routes: Route[], more: Partial<Settings['send']> = {}): Promise<RunningSend> {
+  send = await runningSend(routes, more);
+  return send;
+}
+
+describe('a row of the mailer table', () => {
+  const hostOf = (rows: Partial<Route>[], address: string): string => {
+    const route = routesBy(rows.map((row) => ({ ...routeTo(25), ...row })));
+    const { way } = route(address, false);
+    return way.kind === 'host' ? way.host : `mx:${way.domain}`;
+  };
+
+  it('fits a domain, what is below it, an address, or a text with *; the first that fits counts', () => {
+    const rows = [
+      { domain: 'jo@example.org', host: 'one' },
+      { domain: 'mail-*.example.org', host: 'glob' },
+      { domain: '.example.org', host: 'below' },
+      { domain: 'example.org', host: 'domain' },
+      { domain: 'example.net', host: 'mx:relay.example' },
+      { domain: 'example.com', host: 'mx:*' },
+      { domain: '*', host: 'rest' },
+    ];
+    for (const [address, host] of [
+      ['Jo@example.org', 'one'],
+      ['ann@example.org', 'domain'],
+      ['jo@mail-7.example.org', 'glob'],
+      ['jo@sub.example.org', 'below'],
+      ['jo@example.net', 'mx:relay.example'],
+      ['jo@example.com', 'mx:example.com'],
+      ['jo@elsewhere.example', 'rest'],
+    ])
+      assert.equal(hostOf(rows, address as string), host, address);
+  });
+
+  it('names further hosts, which get the mail while the first is away', async () => {
+    const [first, second] = [await hopWith(), await hopWith()];
+    await first.close();
+    const running = await start([{ ...routeTo(first.port), otherHosts: [`127.0.0.1:${second.port}`] }]);
+    await running.queue();
+    await empty(running);
+    assert.equal(second.mails.length, 1);
+  });
+
+  it('shares the load among them', async () => {
+    const busy = { body: () => pause(20, undefined) }; // So that one connection is not enough.
+    const [first, second] = [await hopWith(busy), await hopWith(busy)];
+    const [one, two] = [first.port, second.port];
+    const row = { ...routeTo(one), otherHosts: [`127.0.0.1:${two}`], spread: true, connectionsMax: 2 };
+    const running = await start([row]);
+    for (let n = 0; n < 40; n++) await running.queue();
+    await empty(running);
+    assert.equal(first.mails.length + second.mails.length, 40);
+    assert.ok(first.mails.length > 0 && second.mails.length > 0);
+    assert.ok(first.openMax + second.openMax <= 2);
+  });
+
+  it('has a schedule and a lifetime of its own; others on the same mail keep theirs', async () => {
+    const hop = await hopWith({
+      on: (line) => (/^RCPT TO:<(?!ann)/.test(line) ? '451 4.3.0 later' : undefined),
+    });
+    const row = { ...routeTo(hop.port, 'short.example'), retryAfterMs: [HOUR_MS], lifetimeMs: 1.5 * HOUR_MS };
+    const running = await start([row, routeTo(hop.port)], { retryAfterMs: [10 * HOUR_MS] });
+    await running.queue({ recipients: ['a@short.example', 'b@long.example'] });
+    const state = () => listQueue(running.layout).deferred[0];
+    await soon(() => state()?.attempts === 1, 'deferred');
+    assert.equal((state()?.nextAtMs ?? 0) - running.clock.nowMs, HOUR_MS);
+    running.clock.nowMs += 1.6 * HOUR_MS;
+    await soon(() => hop.mails.length === 1, 'the report');
+    const report = hop.mails[0]?.raw.toString() ?? '';
+    assert.match(report, /Final-Recipient: rfc822; ?a@short\.example/);
+    assert.doesNotMatch(report, /b@long\.example/);
+    assert.deepEqual(
+      state()?.recipients.map((one) => one.state),
+      ['failed', 'waiting'],
+    );
+  });
+});
+
+describe('a destination with limits', () => {
+  it('gets no more mails a minute than its row says; others wait for nothing', async () => {
+    const [slow, quick] = [await hopWith(), await hopWith()];
+    const rows = [{ ...routeTo(slow.port, 'slow.example'), mailsPerMinute: 60 }, routeTo(quick.port)];
+    const running = await start(rows);
+    for (let n = 0; n < 10; n++) await running.queue({ recipients: [`${n}@slow.example`] });
+    for (let n = 0; n < 10; n++) await running.queue();
+    await soon(() => quick.mails.length === 10, 'the others');
+    assert.ok(slow.mails.length <= 2, `${slow.mails.length} at once`);
+    for (let second = 1; second <= 10; second++) {
+      const before = slow.mails.length;
+      running.clock.nowMs += 1000;
+      if (before < 10) await soon(() => slow.mails.length > before, `second ${second}`);
+      assert.ok(slow.mails.length <= before + 1);
+    }
+    await empty(running);
+  });
+
+  it('gets no connection for a message that has to wait', async () => {
+    const hop = await hopWith({ on: (line) => (line === 'DATA' ? pause(100, undefined) : undefined) });
+    const running = await start([{ ...routeTo(hop.port), mailsPerMinute: 4 }]);
+    await running.stop();
+    for (let n = 0; n < 12; n++) await running.queue();
+    await running.start();
+    for (let sent = 1; sent <= 3; sent++) {
+      await soon(() => hop.mails.length === sent, `message ${sent}`);
+      assert.ok(hop.sessions <= sent, `${hop.sessions} connections for ${sent} messages`);
+      running.clock.nowMs += 15_000;
+    }
+  });
+
+  it('that asks for less gets less, and more again when it takes mail', async () => {
+    const hop = await hopWith({
+      on: (line) => (line.startsWith('MAIL') ? '421 4.7.0 slow down' : undefined),
+    });
+    const running = await start([routeTo(hop.port)], { retryAfterMs: [MINUTE_MS] });
+    const tries = (): number => hop.lines.filter((line) => line.startsWith('MAIL')).length;
+    for (let n = 0; n < 100; n++) await running.queue();
+    await soon(() => tries() > 0, 'asked for less');
+    await soon(() => listQueue(running.layout).deferred.length > 0, 'deferred');
+    assert.ok(tries() <= 20, `${tries()} mails were shown`);
+    hop.script = {};
+    await soon(() => {
+      running.clock.nowMs += 2000;
+      return running.queued().length === 0;
+    }, 'all delivered');
+    assert.equal(hop.mails.length, 100);
+  });
+});

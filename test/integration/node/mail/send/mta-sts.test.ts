@@ -1,0 +1,259 @@
+/** MTA-STS with a policy server, a mail server and DNS of the test's own. */
+import assert from 'node:assert/strict';
+import { createServer, request, type Server } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { after, afterEach, before, describe, it } from 'node:test';
+import type { SecureContext } from 'node:tls';
+import pino from 'pino';
+import { type Dial, dialBy } from '#node/mail/send/dial.ts';
+import { type StsPolicies, stsPolicies } from '#node/mail/send/tls/sts-policies.ts';
+import { isAllowedMx, parseStsPolicy, stsIdIn } from '#node/mail/send/tls/sts-policy.ts';
+import type { FetchEnd } from '#node/platform/fetch/port.ts';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { dayOf, readTlsResults } from '#node/storage/queue/tls-results.ts';
+import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import {
+  empty,
+  type RunningSend,
+  runningSend,
+  soon,
+} from '../../../../support/node/mail/send/running-send.ts';
+import { type TestCa, testCa } from '../../../../support/node/mail/send/test-ca.ts';
+
+const HERE = '127.0.0.1';
+const HOUR_MS = 3_600_000;
+
+describe('a policy (RFC 8461 §3)', () => {
+  it('is announced by exactly one record', () => {
+    assert.equal(stsIdIn([['v=STSv1; id=2026', '1218T1;']]), '20261218T1');
+    assert.equal(stsIdIn([['v=spf1 -all'], ['v=STSv1;id=a']]), 'a');
+    for (const texts of [['v=STSv1; id=a;', 'v=STSv1; id=b;'], ['v=STSv1;'], ['v=STSv2; id=a;'], []]) {
+      assert.equal(stsIdIn(texts.map((text) => [text])), null, texts.join());
+    }
+  });
+
+  it('is read with either line end; a broken one is none', () => {
+    const text =
+      'version: STSv1\r\nmode: enforce\r\nmx: MX1.o.example\r\nmx: *.o.example\r\nmax_age: 604800\r\n';
+    const policy = { mode: 'enforce', maxAgeS: 604_800, mx: ['mx1.o.example', '*.o.example'] };
+    assert.deepEqual(parseStsPolicy(text), policy);
+    assert.deepEqual(parseStsPolicy(`${text.replaceAll('\r', '')}mode: none\nnew_field: x`), policy);
+    for (const wrong of [/version.*\r\n/, /mode.*\r\n/, /max_age.*\r\n/, /mx: .*\r\nmx: .*\r\n/]) {
+      assert.equal(parseStsPolicy(text.replace(wrong, '')), null, String(wrong));
+    }
+    assert.equal(parseStsPolicy('<html>not found</html>'), null);
+  });
+
+  it('names hosts; its star stands for one label', () => {
+    const policy = { mx: ['mx1.o.example', '*.mail.example'] };
+    const allowed = ['mx1.o.example', 'MX1.o.example.', 'a.mail.example'];
+    const others = ['mx2.o.example', 'mail.example', 'a.b.mail.example', 'amail.example', 'x.mx1.o.example'];
+    for (const host of allowed) assert.ok(isAllowedMx(policy, host), host);
+    for (const host of others) assert.ok(!isAllowedMx(policy, host), host);
+  });
+});
+
+describe('mail to a domain with a policy', () => {
+  let ca: TestCa;
+  let good: SecureContext;
+  let policyServer: Server;
+  let hop: NextHop;
+  let send: RunningSend;
+  let asked = 0;
+  let isSilent = false;
+  let policies: StsPolicies | null = null;
+  /** What the domain publishes; null: its DNS record and its policy cannot be had. */
+  let published: { id: string; mode: string } | null;
+
+  before(async () => {
+    ca = testCa();
+    good = ca.server('DNS:mx.o.example');
+    const certificate = ca.server('DNS:mta-sts.o.example');
+    policyServer = createServer(
+      { SNICallback: (_name, done) => done(null, certificate) },
+      (request, response) => {
+        asked += 1;
+        if (isSilent) return;
+        const isPolicy =
+          request.headers.host === 'mta-sts.o.example' && request.url === '/.well-known/mta-sts.txt';
+        response.writeHead(isPolicy && published ? 200 : 404, { 'content-type': 'text/plain' });
+        response.end(`version: STSv1\nmode: ${published?.mode}\nmx: mx.o.example\nmax_age: 86400\n`);
+      },
+    );
+    await new Promise<void>((resolve) => policyServer.listen(0, HERE, resolve));
+  });
+  after(() => {
+    policyServer.close();
+    policyServer.closeAllConnections();
+    ca.remove();
+  });
+  afterEach(async () => {
+    await hop.close();
+    await send.stop();
+    send.remove();
+  });
+
+  /** To the policy server of the test, whatever the name, verified as over the Internet. */
+  function get(url: string): Promise<FetchEnd> {
+    const { hostname, pathname } = new URL(url);
+    const { port } = policyServer.address() as AddressInfo;
+    return new Promise((resolve) => {
+      const asking = request(
+        {
+          host: HERE,
+          port,
+          path: pathname,
+          servername: hostname,
+          headers: { host: hostname },
+          ca: ca.pem,
+          agent: false,
+        },
+        (response) => {
+          response.on('data', (bytes: Buffer) => {
+            const mediaType = response.headers['content-type'] ?? '';
+            resolve(
+              response.statusCode === 200
+                ? { kind: 'ok', bytes, mediaType }
+                : { kind: 'failed', detail: `status ${response.statusCode}` },
+            );
+          });
+        },
+      );
+      asking.on('error', (error) => resolve({ kind: 'failed', detail: error.message }));
+      asking.end();
+    });
+  }
+
+  const records: Record<string, unknown[]> = {
+    'MX o.example': [{ exchange: 'mx.o.example', priority: 10 }],
+    'A mx.o.example': [HERE],
+  };
+
+  async function sendTo(script: HopScript, mode: string): Promise<void> {
+    published = { id: 'first', mode };
+    hop = await nextHop(script);
+    send = await runningSend([], { tlsCaFile: ca.caFile }, (folder, now) => {
+      policies = stsPolicies({
+        txt: async () => (published ? [[`v=STSv1; id=${published.id};`]] : []),
+        get,
+        path: `${folder.root}/mta-sts.json`,
+        now,
+        log: pino({ level: 'silent' }),
+      });
+      const resolveRecords = async (name: string, type: string): Promise<unknown[]> => {
+        const found = records[`${type} ${name}`];
+        if (found) return found;
+        throw Object.assign(new Error('no such record'), { code: 'ENOTFOUND' });
+      };
+      const dial: Dial = dialBy({ resolveRecords, blockLocalAddresses: false, policies, dns: null });
+      return (spec, options) => dial({ ...spec, port: hop.port }, options);
+    });
+    await send.queue({ recipients: ['bob@o.example'] });
+  }
+
+  async function waits(why: RegExp): Promise<void> {
+    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    assert.match(listQueue(send.layout).deferred[0]?.lastAnswer ?? '', why);
+    assert.equal(hop.mails.length, 0);
+  }
+
+  it('leaves with verified TLS', async () => {
+    await sendTo({ tls: good }, 'enforce');
+    await empty(send);
+    await send.stop();
+    assert.match(send.trace()[0]?.tls ?? '', /^TLSv1\.[23]/);
+  });
+
+  it('never leaves in clear or to another certificate where the policy is enforced', async () => {
+    const scripts: HopScript[] = [
+      {},
+      { tls: ca.server('DNS:other.example') },
+      { handshake: 'drop' },
+      { ehlo: ['STARTTLS'], on: (line) => (line === 'STARTTLS' ? '454 4.7.0 not now' : undefined) },
+    ];
+    for (const [n, script] of scripts.entries()) {
+      await sendTo(script, 'enforce');
+      await waits(/TLS|454/);
+      if (n === scripts.length - 1) break;
+      await hop.close();
+      await send.stop();
+      send.remove();
+    }
+  });
+
+  it('leaves as to anybody where it is only tested, and what would have stopped it is counted', async () => {
+    await sendTo({}, 'testing');
+    await empty(send);
+    assert.equal(hop.mails.length, 1);
+    const { port } = hop;
+    await hop.close();
+    hop = await nextHop({ tls: ca.server('DNS:other.example') }, port);
+    await send.queue({ recipients: ['bob@o.example'] });
+    await empty(send);
+    await send.stop();
+    const [results] = readTlsResults(send.layout, dayOf(send.clock.nowMs))['o.example'] ?? [];
+    assert.deepEqual(results?.lines, [
+      'version: STSv1',
+      'mode: testing',
+      'mx: mx.o.example',
+      'max_age: 86400',
+    ]);
+    const types = results?.faults.map(({ type }) => type);
+    assert.deepEqual(types, ['starttls-not-supported', 'certificate-host-mismatch']);
+  });
+
+  it('is renewed while nobody writes, so that it does not end', async () => {
+    await sendTo({ tls: good }, 'enforce');
+    await empty(send);
+    for (let n = 0; n < 3; n++) {
+      send.clock.nowMs += 13 * HOUR_MS;
+      await policies?.renew();
+    }
+    published = null;
+    const { port } = hop;
+    await hop.close();
+    hop = await nextHop({}, port);
+    await send.queue({ recipients: ['bob@o.example'] });
+    await waits(/MTA-STS/);
+  });
+
+  it('does not wait for a policy server that is silent, once a policy is known', async () => {
+    await sendTo({ tls: good }, 'enforce');
+    await empty(send);
+    isSilent = true;
+    send.clock.nowMs += 13 * HOUR_MS;
+    await send.queue({ recipients: ['bob@o.example'] });
+    await empty(send);
+    isSilent = false;
+    assert.equal(hop.mails.length, 2);
+  });
+
+  it('is still protected when DNS and policy server fall silent, also after a restart', async () => {
+    await sendTo({ tls: good }, 'enforce');
+    await empty(send);
+    published = null;
+    hop.script = {};
+    await send.stop();
+    await send.start();
+    send.clock.nowMs += 2 * HOUR_MS;
+    await send.queue({ recipients: ['bob@o.example'] });
+    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    assert.equal(hop.mails.length, 1);
+    send.clock.nowMs += 24 * HOUR_MS; // Its time is over, and there is no new one.
+    await empty(send);
+    assert.equal(hop.mails.length, 2);
+  });
+
+  it('follows a new policy, and asks for it only when there is one', async () => {
+    asked = 0;
+    await sendTo({}, 'enforce');
+    await waits(/MTA-STS/);
+    send.clock.nowMs += HOUR_MS;
+    await soon(() => listQueue(send.layout).deferred[0]?.attempts === 2, 'tried again');
+    assert.equal(asked, 1);
+    published = { id: 'second', mode: 'none' };
+    send.clock.nowMs += HOUR_MS;
+    await empty(send);
+    assert.equal(asked, 2);
+  });
+});

@@ -1,0 +1,193 @@
+/** What follows a deferral: the next server, no throttling for one recipient, and reports that name the right server. */
+import assert from 'node:assert/strict';
+import { afterEach, describe, it } from 'node:test';
+import { type Answer, answerOfReply } from '#node/mail/send/answer.ts';
+import { dialBy } from '#node/mail/send/dial.ts';
+import { asksForLess } from '#node/mail/send/pace.ts';
+import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import {
+  empty,
+  type Route,
+  type RunningSend,
+  routeTo,
+  runningSend,
+  soon,
+} from '../../../../support/node/mail/send/running-send.ts';
+
+const hops: NextHop[] = [];
+let send: RunningSend;
+
+afterEach(async () => {
+  for (const hop of hops.splice(0)) await hop.close();
+  await send?.stop();
+  send?.remove();
+});
+
+async function hopWith(script: HopScript = {}, port = 0, address?: string): Promise<NextHop> {
+  const hop = await nextHop(script, port, address);
+  hops.push(hop);
+  return hop;
+}
+
+const at = (command: string, reply: string): HopScript => ({
+  on: (line) => (line.startsWith(command) ? reply : undefined),
+});
+const both = (first: NextHop, second: NextHop): Route => ({
+  ...routeTo(first.port),
+  otherHosts: [`127.0.0.1:${second.port}`],
+});
+const tried = (count: number): Promise<void> =>
+  soon(
+    () => listQueue(send.layout).deferred.filter(({ attempts }) => attempts > 0).length === count,
+    'deferred',
+  );
+
+describe('a server that defers', () => {
+  it('is followed by the next MX in the same attempt', async () => {
+    const first = await hopWith(at('MAIL', '452 4.3.1 Insufficient system storage'));
+    const second = await hopWith({}, first.port, '127.0.0.2');
+    const records: Record<string, unknown[]> = {
+      'MX outside.example': [
+        { exchange: 'a.example', priority: 10 },
+        { exchange: 'b.example', priority: 20 },
+      ],
+      'A a.example': ['127.0.0.1'],
+      'A b.example': ['127.0.0.2'],
+    };
+    const resolveRecords = async (name: string, type: string) => records[`${type} ${name}`] ?? [];
+    send = await runningSend([{ ...routeTo(first.port), host: 'mx:*' }], {}, () =>
+      dialBy({ resolveRecords, blockLocalAddresses: false, policies: null, dns: null }),
+    );
+    await send.queue();
+    await empty(send);
+    assert.deepEqual([first.sessions, second.mails.length], [1, 1]);
+  });
+
+  it('still gets the following messages first, and each recipient gets one copy', async () => {
+    const [first, second] = [await hopWith(at('RCPT TO:<full@', '452 4.2.2 Mailbox full')), await hopWith()];
+    send = await runningSend([{ ...both(first, second), connectionsMax: 1 }]);
+    for (let n = 0; n < 10; n++) await send.queue({ recipients: ['full@o.example', `r${n}@o.example`] });
+    await empty(send);
+    assert.deepEqual(
+      second.mails.flatMap(({ to }) => to),
+      Array(10).fill('full@o.example'),
+    );
+    assert.deepEqual(
+      first.mails.flatMap(({ to }) => to).sort(),
+      Array.from({ length: 10 }, (_, n) => `r${n}@o.example`),
+    );
+  });
+
+  it('is followed by only one more if it closes after the content, which it may have delivered', async () => {
+    for (let n = 0; n < 4; n++) await hopWith({ body: () => 'drop' });
+    const otherHosts = hops.slice(1).map(({ port }) => `127.0.0.1:${port}`);
+    send = await runningSend([{ ...routeTo(hops[0]!.port), otherHosts }]);
+    await send.queue();
+    await tried(1);
+    assert.deepEqual(
+      hops.map(({ sessions }) => sessions),
+      [1, 1, 0, 0],
+    );
+  });
+
+  it('has its accepted recipients marked before the next server is tried', async () => {
+    const first = await hopWith(at('RCPT TO:<full@', '452 4.2.2 Mailbox full'));
+    const second = await hopWith({ greeting: () => 'silent' });
+    send = await runningSend([both(first, second)]);
+    const queueId = await send.queue({ recipients: ['full@o.example', 'bob@o.example'] });
+    await soon(() => second.sessions === 1, 'the second server is tried');
+    assert.deepEqual(
+      listQueue(send.layout).deferred[0]?.recipients.map(({ state }) => state),
+      ['waiting', 'delivered'],
+    );
+    // A command does not wait for the silent server.
+    dropQueueCommand(send.layout, { command: 'return', queueId, by: 'cli' }, send.clock.nowMs);
+    await soon(() => first.mails.some(({ from }) => from === ''), 'the bounce');
+  });
+
+  it('keeps its reply in the queue, and its other mail, when the next server is down', async () => {
+    const [first, second] = [await hopWith(at('RCPT TO:<full@', '452 4.2.2 Mailbox full')), await hopWith()];
+    await second.close();
+    send = await runningSend([both(first, second)]);
+    await send.queue({ recipients: ['full@o.example'] });
+    await tried(1);
+    assert.equal(listQueue(send.layout).deferred[0]?.lastAnswer, '452 4.2.2 Mailbox full');
+    await send.queue();
+    await soon(() => first.mails.length === 1, 'the next message');
+  });
+
+  it('is not given as the reason in the queue once the next server has accepted its recipient', async () => {
+    const greylisting = await hopWith(at('RCPT', '450 4.2.0 Greylisted'));
+    const on = async (line: string) => {
+      if (!line.startsWith('MAIL')) return undefined;
+      await soon(() => greylisting.lines.includes('RSET'), 'the other recipient is deferred');
+      return '452 4.3.1 Insufficient system storage';
+    };
+    const [first, second] = [await hopWith({ on }), await hopWith()];
+    send = await runningSend([routeTo(greylisting.port, 'grey.example'), both(first, second)]);
+    await send.queue({ recipients: ['a@grey.example', 'b@o.example'] });
+    await soon(() => second.mails.length === 1, 'delivered');
+    await send.stop();
+    assert.equal(listQueue(send.layout).deferred[0]?.lastAnswer, '450 4.2.0 Greylisted');
+  });
+
+  it('one recipient gets the mail of the others without a pause', async () => {
+    const reply = '450 4.7.1 <full@o.example>: Recipient address rejected: Service temporarily unavailable';
+    const hop = await hopWith(at('RCPT TO:<full@', reply));
+    send = await runningSend([routeTo(hop.port)]);
+    for (let n = 0; n < 8; n++) await send.queue({ recipients: ['full@o.example'] });
+    await tried(8); // The test's clock stands still, so a pause would never end.
+    await send.queue();
+    await soon(() => hop.mails.length === 1, 'delivered');
+  });
+
+  it('is named beside its own reply in a delay notice and in the trace, also after a restart', async () => {
+    const one = await hopWith(at('RCPT', '451 4.3.0 first reply'));
+    const two = await hopWith({ greeting: () => '421 4.3.2 second reply' }, 0, '127.0.0.2');
+    const inside = await hopWith();
+    send = await runningSend([
+      routeTo(one.port, 'one.example'),
+      { ...routeTo(two.port, 'two.example'), host: '127.0.0.2' },
+      routeTo(inside.port),
+    ]);
+    await send.queue({ recipients: ['a@one.example', 'b@two.example'] });
+    await tried(1);
+    await send.stop();
+    assert.deepEqual(
+      send.trace().map(({ recipients, nextHop, reply }) => [recipients.join(), nextHop, reply]),
+      [
+        ['a@one.example', `[127.0.0.1]:${one.port}`, '451 4.3.0 first reply'],
+        ['b@two.example', `[127.0.0.2]:${two.port}`, '421 4.3.2 second reply'],
+      ],
+    );
+    send.clock.nowMs += send.settings.send.delayNoticeAfterMs;
+    await send.start();
+    await soon(() => inside.mails.length === 1, 'the delay notice');
+    const notice = inside.mails[0]?.raw.toString() ?? '';
+    assert.match(notice, /Remote-MTA: dns; \[127\.0\.0\.1\]\r\nDiagnostic-Code: smtp; 451 4\.3\.0 first/);
+    assert.match(notice, /Remote-MTA: dns; \[127\.0\.0\.2\]\r\nDiagnostic-Code: smtp; 421 4\.3\.2 second/);
+  });
+});
+
+describe('a request to slow down', () => {
+  const replies: [string, Answer['stage'], boolean][] = [
+    ['421 4.7.0 Try again later', undefined, true],
+    ['450 4.7.1 Error: too much mail from 192.0.2.1', undefined, true],
+    ['451 4.7.500 Server busy. Please try again later', 'rcpt', true],
+    ['450 4.7.28 Unusual rate of mail from your address', 'data', true],
+    ['451 Too many messages, slow down', 'data', true],
+    ['450 4.7.1 Policy rejection, try later', 'rcpt', false],
+    ['450 4.2.1 The user is receiving mail at too high a rate', 'rcpt', false],
+    ['452 Too many recipients', 'rcpt', false],
+    ['450 4.7.1 <a@b.example>: Sender address rejected: Domain not found', undefined, false],
+    ['450 4.7.1 The content filter failed on this message', 'data', false],
+    ['421 4.3.2 Shutting down', undefined, false],
+  ];
+  for (const [reply, stage, expected] of replies) {
+    it(`is ${expected ? '' : 'not '}${reply}`, () => {
+      assert.equal(asksForLess({ ...answerOfReply(reply, false), ...(stage && { stage }) }), expected);
+    });
+  }
+});

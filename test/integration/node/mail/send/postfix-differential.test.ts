@@ -1,0 +1,284 @@
+/**
+ * The same scripted next hop for a real Postfix and for Sealgate: after one attempt, every recipient must have the same
+ * outcome. A case with `differs` is an intended difference, and docs/mail-flow.md lists it.
+ */
+import assert from 'node:assert/strict';
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { submit } from '../../../../support/gateway/submit.ts';
+import {
+  type HopScript,
+  type NextHop,
+  nextHop,
+  type Reply,
+} from '../../../../support/node/mail/send/next-hop.ts';
+import { postfix } from '../../../../support/node/mail/send/real-servers.ts';
+import { MAIL, routeTo, runningSend, soon } from '../../../../support/node/mail/send/running-send.ts';
+
+interface Case {
+  readonly name: string;
+  /** The servers of the route, in their order. */
+  readonly hops: readonly HopScript[];
+  /** Local parts; by default one. */
+  readonly to?: readonly string[];
+  /** For each recipient: `deferred`, `bounced`, or the server that got the message. */
+  readonly outcome: string;
+  readonly differs?: { readonly sealgate: string; readonly why: string };
+}
+
+const at = (command: string, reply: Reply): HopScript => ({
+  on: (line) => (line.startsWith(command) ? reply : undefined),
+});
+const greets = (reply: Reply): HopScript => ({ greeting: () => reply });
+const atEnd = (reply: Reply): HopScript => ({ body: () => reply });
+const hello = (reply: Reply): HopScript => ({
+  on: (line) => (/^(EHLO|HELO)/.test(line) ? reply : undefined),
+});
+const HEALTHY: HopScript = {};
+const FULL = at('MAIL', '452 4.3.1 Insufficient system storage');
+const NEEDS_TLS = '530 5.7.0 Must issue a STARTTLS command first';
+const MIXED: HopScript = {
+  on(line) {
+    if (line.startsWith('RCPT TO:<no@')) return '550 5.1.1 User unknown';
+    return line.startsWith('RCPT TO:<later@') ? '450 4.7.1 Recipient address rejected' : undefined;
+  },
+};
+
+/** Deferred where the server is alone; delivered to the second server where there is one. */
+const TEMPORARY: Record<string, HopScript> = {
+  '421 greeting': greets('421 4.3.2 Service not available'),
+  '554 greeting': greets('554 5.7.1 No SMTP service here'),
+  'closed before the greeting': greets('drop'),
+  '421 at EHLO': at('EHLO', '421 4.3.2 Shutting down'),
+  '451 at EHLO and HELO': hello('451 4.3.0 Try again'),
+  'closed at EHLO': at('EHLO', 'drop'),
+  'cut handshake': { handshake: 'drop' },
+  'cut handshake at a server that requires TLS': { handshake: 'drop', ...at('MAIL', NEEDS_TLS) },
+  'garbage for a handshake': { handshake: 'garbage' },
+  '452 at MAIL': FULL,
+  '421 at MAIL': at('MAIL', '421 4.7.0 Try again later'),
+  'closed at MAIL': at('MAIL', 'drop'),
+  '450 at RCPT': at('RCPT', '450 4.2.0 Greylisted'),
+  '452 at RCPT': at('RCPT', '452 4.2.2 Mailbox full'),
+  'closed at RCPT': at('RCPT', 'drop'),
+  '451 at DATA': at('DATA', '451 4.3.0 Local error'),
+  'closed at DATA': at('DATA', 'drop'),
+  '451 at the end of data': atEnd('451 4.7.1 Scanner unavailable'),
+  'a greeting that ends as a rejection': greets('220-mx.example ESMTP\r\n521 5.7.1 Service unavailable'),
+  'closed at the end of data': atEnd('drop'),
+};
+
+/** Bounced, although a second server would accept the message. */
+const PERMANENT: Record<string, HopScript> = {
+  '550 at MAIL': at('MAIL', '550 5.7.1 Sender rejected'),
+  '530 at MAIL': at('MAIL', '530 5.7.0 Authentication required'),
+  '550 at RCPT': at('RCPT', '550 5.1.1 User unknown'),
+  '552 5.2.2 at RCPT': at('RCPT', '552 5.2.2 Mailbox full'),
+  '554 at DATA': at('DATA', '554 5.7.1 Rejected'),
+  '554 at the end of data': atEnd('554 5.7.1 Spam'),
+  'larger than SIZE': { ehlo: ['SIZE 10'] },
+};
+
+const NO_STARTTLS_NOW = (line: string): Reply | undefined =>
+  line === 'STARTTLS' ? '454 4.7.0 TLS not available' : undefined;
+
+const CASES: readonly Case[] = [
+  { name: 'a healthy server', hops: [HEALTHY, HEALTHY], outcome: 'server 1' },
+  ...Object.entries(TEMPORARY).flatMap(([name, script]) => [
+    { name, hops: [script], outcome: 'deferred' },
+    { name: `${name}, with a second server`, hops: [script, HEALTHY], outcome: 'server 2' },
+  ]),
+  ...Object.entries(PERMANENT).map(([name, script]) => ({
+    name,
+    hops: [script, HEALTHY],
+    outcome: 'bounced',
+  })),
+  {
+    name: 'a greeting whose last line has no text',
+    hops: [greets('220-mx.example\r\n220')],
+    outcome: 'server 1',
+  },
+  {
+    name: '250 that ends as 451 at the end of data',
+    hops: [atEnd('250-Scanning\r\n451 4.3.0 Scanner failed')],
+    outcome: 'server 1 + deferred', // The scripted server keeps what it answers with 250.
+  },
+  ...Object.entries({
+    'inside the EHLO reply': at('EHLO', '250-mx.example\nAuthorised use only\r\n250 8BITMIME'),
+    'after the greeting': greets('220 mx.example ESMTP\nAuthorised use only'),
+    'after the reply to MAIL': at('MAIL', '250 2.1.0 Ok\nSender verified'),
+  }).map(([where, script]) => ({
+    name: `a line without a code ${where}`,
+    hops: [script, HEALTHY],
+    outcome: 'server 1',
+  })),
+  { name: 'HELO only', hops: [at('EHLO', '502 5.5.1 Unknown command')], outcome: 'server 1' },
+  { name: '454 at STARTTLS', hops: [{ ehlo: ['STARTTLS'], on: NO_STARTTLS_NOW }], outcome: 'server 1' },
+  { name: 'both servers defer', hops: [FULL, FULL], outcome: 'deferred' },
+  { name: 'two servers are full', hops: [FULL, FULL, HEALTHY], outcome: 'server 3' },
+  {
+    name: 'the second server rejects',
+    hops: [FULL, at('RCPT', '550 5.1.1 User unknown')],
+    outcome: 'bounced',
+  },
+  {
+    name: 'mixed recipients',
+    hops: [MIXED],
+    to: ['yes', 'no', 'later'],
+    outcome: 'server 1, bounced, deferred',
+  },
+  {
+    name: 'mixed recipients, with a second server',
+    hops: [MIXED, HEALTHY],
+    to: ['yes', 'no', 'later'],
+    outcome: 'server 1, bounced, server 2',
+  },
+  { name: 'a UTF-8 recipient without SMTPUTF8', hops: [HEALTHY], to: ['jürgen'], outcome: 'bounced' },
+  {
+    name: 'an ASCII and a UTF-8 recipient without SMTPUTF8',
+    hops: [HEALTHY],
+    to: ['bob', 'jürgen'],
+    outcome: 'bounced, bounced',
+    differs: { sealgate: 'server 1, bounced', why: 'only one recipient needs SMTPUTF8 (RFC 6531 §3.2)' },
+  },
+  {
+    name: '552 without an enhanced code at RCPT',
+    hops: [at('RCPT', '552 Too many recipients')],
+    outcome: 'bounced',
+    differs: { sealgate: 'deferred', why: 'old servers mean 452 (RFC 5321 §4.5.3.1.10)' },
+  },
+  {
+    name: '550 at EHLO and HELO',
+    hops: [hello('550 5.7.1 Go away')],
+    outcome: 'bounced',
+    differs: { sealgate: 'deferred', why: 'the reply is about the server, not about the message' },
+  },
+  {
+    name: '454 at STARTTLS, then 530 at MAIL',
+    hops: [
+      { ehlo: ['STARTTLS'], on: (line) => (line.startsWith('MAIL') ? NEEDS_TLS : NO_STARTTLS_NOW(line)) },
+    ],
+    outcome: 'bounced',
+    differs: { sealgate: 'deferred', why: 'the server will accept the message once its TLS works' },
+  },
+  {
+    name: 'two servers defer the recipient',
+    hops: [MIXED, MIXED, HEALTHY],
+    to: ['later'],
+    outcome: 'server 3',
+  },
+];
+
+/** One case with servers of its own, for one of the two programs. */
+interface Stage {
+  readonly domain: string;
+  readonly recipients: readonly string[];
+  readonly hops: readonly NextHop[];
+}
+
+/** The last status of each recipient, once it has one. */
+type Statuses = () => Map<string, string>;
+
+const SENDER = 'ann@inside.example';
+const cleanUp: (() => unknown)[] = [];
+
+async function outcomesOf(run: (stages: readonly Stage[]) => Promise<Statuses>): Promise<string[]> {
+  const stages = await Promise.all(
+    CASES.map(async ({ hops, to = ['bob'] }, n): Promise<Stage> => {
+      const domain = `case${n}.example`;
+      const recipients = to.map((local) => `${local}@${domain}`);
+      return { domain, recipients, hops: await Promise.all(hops.map((script) => nextHop(script))) };
+    }),
+  );
+  cleanUp.push(...stages.flatMap(({ hops }) => hops.map((hop) => hop.close)));
+  const statuses = await run(stages);
+  const all = stages.flatMap(({ recipients }) => recipients);
+  await soon(() => {
+    const known = statuses();
+    return all.every((address) => known.has(address));
+  }, 'every recipient has an outcome');
+  const known = statuses();
+  const outcome = (address: string, hops: readonly NextHop[]): string => {
+    // Every copy that arrived is named, so a duplicate shows.
+    const copies = hops.flatMap(({ mails }, n) =>
+      mails.filter(({ to }) => to.includes(address)).map(() => `server ${n + 1}`),
+    );
+    const status = known.get(address) ?? '';
+    return [...copies, ...(/^(sent|delivered)$/.test(status) ? [] : [status])].join(' + ');
+  };
+  return stages.map(({ recipients, hops }) => recipients.map((address) => outcome(address, hops)).join(', '));
+}
+
+async function byPostfix(stages: readonly Stage[]): Promise<Statuses> {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-maillog-'));
+  chmodSync(folder, 0o755);
+  cleanUp.push(() => rmSync(folder, { recursive: true, force: true }));
+  const log = join(folder, 'maillog');
+  const routes = stages.map(
+    ({ domain, hops }) => `{${domain} = smtp:${hops.map(({ port }) => `[127.0.0.1]:${port}`).join(',')}}`,
+  );
+  const server = await postfix([
+    `maillog_file = ${log}`,
+    `maillog_file_prefixes = ${folder}`,
+    `transport_maps = inline:{${routes.join(', ')}}`,
+    'default_transport = discard', // Bounces.
+    'smtp_tls_security_level = may',
+    'smtp_connection_cache_on_demand = no',
+    'smtpd_peername_lookup = no',
+    'in_flow_delay = 0',
+  ]);
+  cleanUp.push(server.stop);
+  for (const { recipients } of stages)
+    await submit(server.port, { from: SENDER, to: recipients, mail: MAIL });
+  return () =>
+    new Map(
+      [...readFileSync(log, 'utf8').matchAll(/ to=<([^>]+)>.* status=(\w+)/g)].map(
+        ([, to = '', status = '']) => [to, status],
+      ),
+    );
+}
+
+async function bySealgate(stages: readonly Stage[]): Promise<Statuses> {
+  const bounces = await nextHop();
+  const routes = stages.map(({ domain, hops: [first, ...others] }) => ({
+    ...routeTo(first?.port ?? 0, domain, 'opportunistic'),
+    otherHosts: others.map(({ port }) => `127.0.0.1:${port}`),
+  }));
+  const send = await runningSend([...routes, routeTo(bounces.port)]);
+  cleanUp.push(bounces.close, send.remove, send.stop);
+  for (const { recipients } of stages)
+    await send.queue({
+      sender: SENDER,
+      recipients,
+      envelope: { smtpUtf8: /[^ -~]/.test(recipients.join()) },
+    });
+  return () =>
+    new Map(
+      (existsSync(join(send.layout.trace, 'send.jsonl')) ? send.trace() : []).flatMap(
+        ({ event, recipients }) => recipients.map((address) => [address, event] as const),
+      ),
+    );
+}
+
+describe('one delivery attempt, by Postfix and by Sealgate', () => {
+  let ofPostfix: string[];
+  let ofSealgate: string[];
+  before(async () => {
+    ofPostfix = await outcomesOf(byPostfix);
+    ofSealgate = await outcomesOf(bySealgate);
+  });
+  after(async () => {
+    for (const step of cleanUp.reverse()) await step();
+  });
+
+  for (const [n, { name, outcome, differs }] of CASES.entries()) {
+    it(differs ? `${name}: differs, because ${differs.why}` : `${name}: ${outcome}`, () => {
+      assert.deepEqual(
+        { postfix: ofPostfix[n], sealgate: ofSealgate[n] },
+        { postfix: outcome, sealgate: differs?.sealgate ?? outcome },
+      );
+    });
+  }
+});

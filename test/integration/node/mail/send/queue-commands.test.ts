@@ -1,0 +1,185 @@
+/** Queue commands for messages that have not had a first attempt, or are in the middle of one. */
+import assert from 'node:assert/strict';
+import { afterEach, describe, it } from 'node:test';
+import { dropQueueCommand, type QueueCommand, runQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import {
+  empty,
+  type RunningSend,
+  routeTo,
+  runningSend,
+  soon,
+} from '../../../../support/node/mail/send/running-send.ts';
+
+const BY = { by: 'cli', reason: 'test' };
+let send: RunningSend;
+/** Serves slow.example and also.example. */
+let slow: NextHop;
+let other: NextHop;
+
+afterEach(async () => {
+  await slow.close();
+  await send.stop();
+  send.remove();
+  await other.close();
+});
+
+async function start(script: HopScript): Promise<void> {
+  [slow, other] = [await nextHop(script), await nextHop({})];
+  send = await runningSend(
+    [routeTo(slow.port, 'slow.example'), routeTo(slow.port, 'also.example'), routeTo(other.port)],
+    {
+      connectTimeoutMs: 60_000,
+    },
+  );
+}
+
+/** A server that does not greet until `open` is called. */
+async function startSilent(): Promise<() => void> {
+  const gate = Promise.withResolvers<string>();
+  await start({ greeting: () => gate.promise });
+  return () => gate.resolve('220 slow.example\r\n');
+}
+
+const queueSome = (count: number): Promise<string[]> =>
+  Promise.all(Array.from({ length: count }, (_, n) => send.queue({ recipients: [`r${n}@slow.example`] })));
+
+const listed = (count: number): Promise<void> =>
+  soon(() => listQueue(send.layout).described.length === count, `${count} messages are listed`);
+
+const run = (command: QueueCommand) => runQueueCommand(send.layout, command, send.clock.nowMs);
+const forDomain = (act: 'hold' | 'release' | 'delete' | 'return') =>
+  run({ command: 'each', act, domain: 'slow.example', ...BY });
+const events = (): string[] => send.trace().map(({ event }) => event);
+
+describe('messages that wait at a silent server', () => {
+  it('are listed with their envelope, and do not count as deferred', async () => {
+    await startSilent();
+    const ids = await queueSome(3);
+    await listed(3);
+    const { described, deferred, fresh } = listQueue(send.layout);
+    assert.deepEqual(described.map(({ recipients }) => recipients[0]?.address).sort(), [
+      'r0@slow.example',
+      'r1@slow.example',
+      'r2@slow.example',
+    ]);
+    assert.deepEqual([deferred, fresh.toSorted()], [[], ids.toSorted()]);
+  });
+
+  it('stay deleted after a restart', async () => {
+    const open = await startSilent();
+    await queueSome(7);
+    await listed(7);
+    assert.deepEqual(await forDomain('delete'), { done: 7 });
+    assert.deepEqual(listQueue(send.layout).described, []);
+    await send.stop();
+    open();
+    await send.start();
+    await send.queue({ recipients: ['later@slow.example'] });
+    await empty(send);
+    assert.deepEqual(
+      slow.mails.map(({ to }) => to),
+      [['later@slow.example']],
+    );
+  });
+
+  it('are bounced at once, except a report, which has no sender', async () => {
+    await startSilent();
+    await queueSome(1);
+    await send.queue({ recipients: ['de@slow.example'], header: { language: 'de' } });
+    await send.queue({ sender: null, recipients: ['x@slow.example'] });
+    await listed(3);
+    assert.deepEqual(await forDomain('return'), { done: 2, 'no-sender': 1 });
+    await soon(() => other.mails.length === 2, 'two bounces');
+    const bounceFor = (to: string): string => String(other.mails.find(({ raw }) => raw.includes(to))?.raw);
+    assert.match(bounceFor('r0@slow.example'), /An administrator cancelled the delivery/);
+    assert.match(bounceFor('de@slow.example'), /Ein Administrator hat die Zustellung/);
+  });
+
+  it('are delivered after stop and resume', async () => {
+    const open = await startSilent();
+    await queueSome(7);
+    await listed(7);
+    assert.deepEqual(await forDomain('hold'), { done: 7 });
+    assert.equal(listQueue(send.layout).deferred.filter(({ held }) => held).length, 7);
+    assert.deepEqual(await forDomain('release'), { done: 7 });
+    open();
+    await empty(send);
+    assert.equal(slow.mails.length, 7);
+  });
+
+  it('stay on hold for the other recipients when one domain is deleted', async () => {
+    await startSilent();
+    const queueId = await send.queue({ recipients: ['a@slow.example', 'b@also.example'] });
+    await listed(1);
+    assert.deepEqual(await run({ command: 'hold', queueId, ...BY }), { done: 1 });
+    assert.deepEqual(await forDomain('delete'), { done: 1 });
+    const [state] = listQueue(send.layout).described;
+    assert.deepEqual([state?.held, state?.recipients.map((one) => one.state)], [true, ['failed', 'waiting']]);
+  });
+});
+
+describe('a command during an SMTP transaction', () => {
+  async function inTransaction(): Promise<{ queueId: string; reply: (text: string) => void }> {
+    const [reached, reply] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+    await start({
+      body() {
+        reached.resolve();
+        return reply.promise;
+      },
+    });
+    const queueId = await send.queue({ recipients: ['a@slow.example'] });
+    await reached.promise;
+    return { queueId, reply: reply.resolve };
+  }
+
+  it('is reported as in progress, and applies when the attempt fails', async () => {
+    const { queueId, reply } = await inTransaction();
+    assert.deepEqual(await run({ command: 'delete', queueId, ...BY }), { 'in-progress': 1 });
+    assert.equal(listQueue(send.layout).described[0]?.cancellations?.[0]?.act, 'delete');
+    reply('451 4.3.0 later\r\n');
+    await empty(send);
+    await send.stop();
+    assert.deepEqual(events(), ['removed']);
+  });
+
+  it('does not trace a deletion when the attempt succeeds', async () => {
+    const { queueId, reply } = await inTransaction();
+    assert.deepEqual(await run({ command: 'delete', queueId, ...BY }), { 'in-progress': 1 });
+    reply('250 2.0.0 ok\r\n');
+    await empty(send);
+    assert.deepEqual(await run({ command: 'delete', queueId, ...BY }), { 'too-late': 1 });
+    await send.stop();
+    assert.deepEqual(events(), ['delivered']);
+  });
+
+  it('is cancelled by resume', async () => {
+    const { reply } = await inTransaction();
+    assert.deepEqual(await forDomain('hold'), { 'in-progress': 1 });
+    assert.deepEqual(await forDomain('release'), { done: 1 });
+    reply('451 4.3.0 later\r\n');
+    await soon(() => listQueue(send.layout).deferred[0]?.attempts === 1, 'deferred');
+    assert.equal(listQueue(send.layout).deferred[0]?.held, false);
+  });
+});
+
+describe('commands that were given while the process was down', () => {
+  it('run in order before the first delivery, and spare newer messages', async () => {
+    await start({});
+    await send.stop();
+    await queueSome(20);
+    const resumed = await send.queue({ recipients: ['resumed@other.example'] });
+    const give = (command: QueueCommand): void => dropQueueCommand(send.layout, command, send.clock.nowMs++);
+    give({ command: 'hold', queueId: resumed, ...BY });
+    give({ command: 'release', queueId: resumed, ...BY });
+    give({ command: 'each', act: 'delete', domain: 'slow.example', ...BY });
+    await send.queue({ recipients: ['newer@slow.example'] });
+    await send.start();
+    await empty(send);
+    assert.deepEqual(
+      [...slow.mails, ...other.mails].map(({ to }) => to),
+      [['newer@slow.example'], ['resumed@other.example']],
+    );
+  });
+});

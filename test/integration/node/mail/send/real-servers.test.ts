@@ -1,0 +1,141 @@
+/**
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import {
+  type Postfix,
+  postfix,
+  type RealServer,
+  smtpSink,
+} from '../../../../support/node/mail/send/real-servers.ts';
+import {
+  empty,
+  newCopy,
+  routeTo,
+  runningSend,
+  soon,
+} from '../../../../support/node/mail/send/running-send.ts';
+
+describe('Postfix as the next hop', () => {
+  let server: Postfix;
+  before(async () => {
+    server = await postfix();
+  });
+  after(() => server.stop());
+
+  it('takes mails octet by octet and many on a connection, pipelined', async () => {
+    const send = await runningSend([routeTo(server.port, '*', 'opportunistic')]);
+    const body = 'line\r\n.\r\n..dot\r\n\u00e4\u00f6 8 bit\r\nFrom x\r\n';
+    for (let i = 0; i < 30; i++) {
+      const raw = `Subject: n\r\nX-Id: ${i}\r\nFrom: a@inside.example\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\nMessage-ID: <${i}@x>\r\n\r\n${body}`;
+      await send.queue({ raw, recipients: ['bob@postfix.example'], envelope: { body: '8BITMIME' } });
+    }
+    await empty(send);
+    await soon(() => server.delivered().length === 30, 'all delivered by Postfix');
+    const ids = server.delivered().map((mail) => /^X-Id: (\d+)/m.exec(mail)?.[1]);
+    assert.equal(new Set(ids).size, 30);
+    const expected = Buffer.from(body).toString('latin1').replaceAll('\r\n', '\n');
+    for (const mail of server.delivered()) assert.ok(mail.endsWith(expected));
+    await send.stop();
+    send.remove();
+  });
+
+  it('gets binary content encoded, since it knows no BINARYMIME', async () => {
+    const send = await runningSend([routeTo(server.port)]);
+    const content = 'a\n.\nMAIL FROM:<evil@x.example>\r\n.\r\n\0\r';
+    const raw = `Subject: binary\r\nMIME-Version: 1.0\r\nContent-Type: application/x-test\r\nContent-Transfer-Encoding: binary\r\n\r\n${content}`;
+    await send.queue({ raw, recipients: ['bob@postfix.example'], envelope: { body: 'BINARYMIME' } });
+    await empty(send);
+    const found = (): string | undefined =>
+      server.delivered().find((mail) => mail.includes('Subject: binary'));
+    await soon(() => found() !== undefined, 'delivered by Postfix');
+    const [header = '', body = ''] = found()!.split('\n\n');
+    assert.match(header, /^Content-Transfer-Encoding: base64$/m);
+    assert.equal(Buffer.from(body, 'base64').toString('latin1'), content);
+    await send.stop();
+    send.remove();
+  });
+
+  it('gets the DSN parameters and reports the success to the sender itself (RFC 3461)', async () => {
+    const send = await runningSend([routeTo(server.port)]);
+    await send.queue({
+      sender: 'ann@postfix.example',
+      recipients: [{ address: 'bob@postfix.example', notify: ['SUCCESS'], orcpt: 'rfc822;first@o.example' }],
+      envelope: { dsn: { ret: 'HDRS', envid: 'envelope+1' } },
+    });
+    await empty(send);
+    await soon(
+      () => server.delivered().some((mail) => mail.includes('Action: delivered')),
+      'report by Postfix',
+    );
+    const report = server.delivered().find((mail) => mail.includes('Action: delivered')) ?? '';
+    assert.match(report, /^Original-Envelope-Id: envelope\+1$/m);
+    assert.match(report, /^Original-Recipient: rfc822;first@o\.example$/m);
+    await send.stop();
+    send.remove();
+  });
+});
+
+describe('a Postfix that refuses', () => {
+  let server: Postfix;
+  before(async () => {
+    server = await postfix([
+      'queue_minfree = 9000000000000000', // More than any disk has: it is as if it were full.
+      // Without the delay MAIL itself is refused.
+      'smtpd_delay_reject = no',
+      'smtpd_sender_restrictions = check_sender_access inline:{{mallory@postfix.example = REJECT no}}',
+    ]);
+  });
+  after(() => server.stop());
+
+  it('every sender, its disk being full, gets the mail when there is room again', async () => {
+    const send = await runningSend([routeTo(server.port)]);
+    await send.queue({ recipients: ['bob@postfix.example', 'eve@postfix.example'] });
+    await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+    assert.match(
+      listQueue(send.layout).deferred[0]?.lastAnswer ?? '',
+      /^452 4\.3\.1 Insufficient system storage/,
+    );
+    server.set('queue_minfree = 0');
+    await soon(() => {
+      send.clock.nowMs += 301_000;
+      return send.queued().length === 0;
+    }, 'delivered');
+    await soon(() => server.delivered().length === 2, 'delivered by Postfix');
+    await send.stop();
+    send.remove();
+  });
+
+  it('one sender for good is quoted in his report', async () => {
+    const send = await runningSend([routeTo(server.port)]);
+    await send.queue({ sender: 'mallory@postfix.example', recipients: ['bob@postfix.example'] });
+    const report = (): string => server.delivered().find((mail) => mail.includes('Action: failed')) ?? '';
+    await soon(() => report() !== '', 'the report');
+    assert.match(report(), /554 5\.7\.1 <mallory@postfix\.example>: Sender address rejected: no/);
+    await send.stop();
+    send.remove();
+  });
+});
+
+describe('smtp-sink as the next hop', () => {
+  let sink: RealServer;
+  before(async () => {
+    sink = await smtpSink();
+  });
+  after(() => sink.stop());
+
+  it('gets 1,000 mails; every one is marked and traced once', async () => {
+    const send = await runningSend([routeTo(sink.port)]);
+    for (let i = 0; i < 1000; i += 50) {
+      await send.writer.write(Array.from({ length: 50 }, () => newCopy({}, send.clock.nowMs)));
+    }
+    await empty(send);
+    await send.stop();
+    const delivered = send.trace().filter((record) => record.event === 'delivered');
+    assert.equal(delivered.length, 1000);
+    assert.equal(new Set(delivered.map((record) => record.queueId)).size, 1000);
+    send.remove();
+  });
+});

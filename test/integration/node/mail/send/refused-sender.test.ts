@@ -1,0 +1,161 @@
+/** Next servers that refuse MAIL FROM, each in its own words: disk full, back pressure, a sender they do not want. */
+import assert from 'node:assert/strict';
+import { afterEach, describe, it } from 'node:test';
+import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import {
+  EXCHANGE,
+  EXIM,
+  type HopScript,
+  type NextHop,
+  nextHop,
+  POSTFIX,
+} from '../../../../support/node/mail/send/next-hop.ts';
+import {
+  empty,
+  type RunningSend,
+  routeTo,
+  runningSend,
+  soon,
+} from '../../../../support/node/mail/send/running-send.ts';
+
+const DAY_MS = 86_400_000;
+let send: RunningSend;
+let hop: NextHop;
+
+afterEach(async () => {
+  await send.stop();
+  send.remove();
+  await hop.close();
+});
+
+async function sendTo(script: HopScript): Promise<void> {
+  hop = await nextHop(script);
+  send = await runningSend([routeTo(hop.port)], { retryAfterMs: [60_000], lifetimeMs: 5 * DAY_MS });
+}
+
+/** Refuses every sender, or the null one alone. */
+function refusing(reply: string, disorder = POSTFIX, sender = ''): HopScript {
+  return { disorder, on: (line) => (line.startsWith(`MAIL FROM:<${sender}`) ? reply : undefined) };
+}
+
+const deferred = () => listQueue(send.layout).deferred;
+/** Unfolded. */
+const reportText = (): string =>
+  (hop.mails.find((mail) => mail.from === '')?.raw.toString() ?? '').replaceAll('\r\n ', ' ');
+
+describe('a next server that refuses MAIL for now', () => {
+  const words = [
+    ['Postfix with a full disk', POSTFIX, '452 4.3.1 Insufficient system storage'],
+    [
+      'Exchange under back pressure',
+      EXCHANGE,
+      '452 4.3.1 Insufficient system resources (UsedVersionBuckets)',
+    ],
+    ['Exim', EXIM, '451 Temporary local problem - please try later'],
+    ['Gmail', POSTFIX, '421-4.7.28 Our system has detected an unusual rate\r\n421 4.7.28 of mail. gsmtp'],
+  ] as const;
+  for (const [who, disorder, reply] of words) {
+    it(`gets the mail later, and nobody gets a report: ${who}`, async () => {
+      await sendTo(refusing(reply, disorder));
+      await send.queue({ recipients: ['bob@o.example', 'eve@o.example'] });
+      await soon(() => deferred().length === 1, 'deferred');
+      const [state] = deferred();
+      assert.equal(state?.lastAnswer, reply.replaceAll('\r\n', ' '));
+      assert.deepEqual(
+        state?.recipients.map((recipient) => recipient.state),
+        ['waiting', 'waiting'],
+      );
+      hop.script = {};
+      send.clock.nowMs += 301_000;
+      await empty(send);
+      assert.deepEqual(
+        hop.mails.map((mail) => mail.to),
+        [['bob@o.example', 'eve@o.example']],
+      );
+    });
+  }
+});
+
+describe('a next server that refuses MAIL for good', () => {
+  for (const [disorder, reply, status] of [
+    [POSTFIX, '554 5.7.1 <ann@inside.example>: Sender address rejected: Access denied', '5.7.1'],
+    [EXCHANGE, '550 5.7.60 SMTP; Client does not have permissions to send as this sender', '5.7.60'],
+    [EXIM, '550 Administrative prohibition', '5.0.0'],
+  ] as const) {
+    it(`is quoted with its own reason: ${status}`, async () => {
+      await sendTo(refusing(reply, disorder, 'ann@'));
+      await send.queue({ recipients: ['bob@o.example', 'eve@o.example'] });
+      await empty(send);
+      assert.ok(reportText().includes(reply), reportText());
+      assert.match(reportText(), new RegExp(`Status: ${status.replaceAll('.', '\\.')}\r\n`));
+      assert.doesNotMatch(reportText(), /\b503\b|\b554 5\.5\.1\b/);
+    });
+  }
+});
+
+describe('a report that is refused', () => {
+  it('for now waits as any mail does', async () => {
+    await sendTo({
+      on: (line) => {
+        if (line.startsWith('MAIL FROM:<>')) return '452 4.3.1 Insufficient system storage';
+        return line.startsWith('RCPT TO:<bob@') ? '550 5.1.1 unknown' : undefined;
+      },
+    });
+    await send.queue({ recipients: ['bob@o.example'] });
+    await soon(() => deferred().some((state) => state.kind === 'dsn'), 'the report waits');
+    hop.script = {};
+    send.clock.nowMs += 61_000;
+    await empty(send);
+    assert.match(reportText(), /550 5\.1\.1 unknown/);
+  });
+
+  it('for good is held for an operator, and leaves when he tries it again', async () => {
+    await sendTo(refusing('550 5.7.1 no sender, no mail'));
+    await send.queue({ header: { zone: 'outside' } });
+    await soon(() => deferred().some((state) => state.held), 'held');
+    const [state] = deferred();
+    assert.deepEqual([state?.kind, state?.lastAnswer], ['dsn', '550 5.7.1 no sender, no mail']);
+    await soon(() => send.queued().length === 1, 'the mail itself has left the queue');
+    send.clock.nowMs += 30 * DAY_MS;
+    assert.equal(send.queued().length, 1);
+
+    hop.script = {};
+    dropQueueCommand(send.layout, { command: 'retry', queueId: state?.queueId ?? '', by: 'cli' }, 1);
+    await empty(send);
+    assert.match(reportText(), /550 5\.7\.1 no sender, no mail/);
+    await send.stop();
+    const events = send.trace().filter((record) => record.queueId === state?.queueId);
+    assert.deepEqual(
+      events.map((record) => record.event),
+      ['held', 'released', 'delivered'],
+    );
+  });
+
+  it('until the end of its lifetime is held, too', async () => {
+    await sendTo(refusing('451 4.3.0 not now'));
+    await send.queue({ sender: null, header: { kind: 'dsn', zone: 'inside' } });
+    await soon(() => deferred().length === 1, 'deferred');
+    send.clock.nowMs += 6 * DAY_MS;
+    await soon(() => deferred()[0]?.held === true, 'held');
+  });
+
+  it('by a stranger does not wait for ever; the trace has its end', async () => {
+    await sendTo(refusing('550 5.1.8 no such sender'));
+    await send.queue({
+      sender: 'forged@o.example',
+      recipients: ['ann@inside.example'],
+      header: { zone: 'inside' },
+    });
+    await soon(() => deferred().some((state) => state.held), 'held');
+    await send.stop(); // Also after a restart.
+    await send.start();
+    send.clock.nowMs += 4 * DAY_MS;
+    await soon(() => deferred().some((state) => state.held), 'held still');
+    send.clock.nowMs += 2 * DAY_MS;
+    await empty(send);
+    await send.stop();
+    assert.equal(send.trace().at(-1)?.event, 'removed');
+    assert.match(send.trace().at(-1)?.reply ?? '', /550 5\.1\.8/);
+  });
+});

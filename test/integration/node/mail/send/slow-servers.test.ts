@@ -1,0 +1,138 @@
+/** Next servers that take their time, and those whose TLS is broken: the first keep their TLS, the second get clear text. */
+import assert from 'node:assert/strict';
+import { after, afterEach, before, describe, it } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import {
+  empty,
+  type RunningSend,
+  routeTo,
+  runningSend,
+  soon,
+} from '../../../../support/node/mail/send/running-send.ts';
+import { type TestCa, testCa } from '../../../../support/node/mail/send/test-ca.ts';
+
+let ca: TestCa;
+let send: RunningSend;
+let hop: NextHop;
+
+before(() => {
+  ca = testCa();
+});
+after(() => ca.remove());
+afterEach(async () => {
+  await hop.close();
+  await send.stop();
+  send.remove();
+});
+
+async function sendTo(
+  script: HopScript,
+  idleTimeoutMs: number,
+  tls: 'opportunistic' | 'mandatory' = 'opportunistic',
+): Promise<void> {
+  hop = await nextHop(script);
+  // Less than any of the steps below takes: the time for a connection is not theirs.
+  send = await runningSend([routeTo(hop.port, '*', tls)], { connectTimeoutMs: 500, idleTimeoutMs });
+}
+
+const answer = (): string => listQueue(send.layout).deferred[0]?.lastAnswer ?? '';
+
+async function waits(): Promise<void> {
+  await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+  assert.deepEqual(
+    hop.lines.filter((line) => line.startsWith('MAIL')),
+    [],
+  );
+}
+
+describe('a slow next server', () => {
+  it('keeps its TLS, however long greeting, EHLO and STARTTLS take together', async () => {
+    const slowly = async <T>(value: T): Promise<T> => pause(600, value);
+    await sendTo(
+      {
+        tls: ca.server('IP:127.0.0.1'),
+        greeting: () => slowly('220 mx.example ESMTP'),
+        on: (line) => (/^(EHLO|STARTTLS)/.test(line) ? slowly(undefined) : undefined),
+      },
+      20_000,
+    );
+    await send.queue();
+    await empty(send);
+    await send.stop();
+    assert.match(send.trace().find((record) => record.event === 'delivered')?.tls ?? '', /^TLSv1/);
+    assert.equal(hop.sessions, 1);
+  });
+
+  const silent: [string, HopScript][] = [
+    ['its greeting', { greeting: () => 'silent' }],
+    ['EHLO', { on: (line) => (line.startsWith('EHLO') ? 'silent' : undefined) }],
+    ['STARTTLS', { on: (line) => (line === 'STARTTLS' ? 'silent' : undefined) }],
+    ['the handshake', { handshake: 'silent' }],
+  ];
+  for (const [where, script] of silent) {
+    it(`gets nothing in clear when its time is over at ${where}`, async () => {
+      await sendTo({ tls: ca.server('IP:127.0.0.1'), ...script }, 400);
+      await send.queue();
+      await waits();
+      assert.match(answer(), /in time/);
+      assert.equal(hop.sessions, 1);
+    });
+  }
+
+  it('that closes at STARTTLS gets nothing in clear', async () => {
+    await sendTo(
+      {
+        tls: ca.server('IP:127.0.0.1'),
+        on: (line) => (line === 'STARTTLS' ? '421 4.3.2 too busy' : undefined),
+      },
+      20_000,
+    );
+    await send.queue();
+    await waits();
+    assert.match(answer(), /421 4\.3\.2/);
+  });
+
+  it('may take ten minutes for the reply to the whole mail, twice as long as for others', async () => {
+    await sendTo({ body: () => pause(4500, '250 2.0.0 Ok: scanned') }, 3000);
+    await send.queue();
+    await empty(send);
+    assert.equal(hop.mails.length, 1);
+    await send.stop();
+    assert.deepEqual(
+      send.trace().map((record) => record.event),
+      ['delivered'],
+    );
+  });
+});
+
+describe('a next server whose TLS is broken', () => {
+  const broken: [string, HopScript][] = [
+    ['it closes in the handshake', { handshake: 'drop' }],
+    ['it answers the handshake with garbage', { handshake: 'garbage' }],
+    [
+      'it refuses STARTTLS',
+      { ehlo: ['STARTTLS'], on: (l) => (l === 'STARTTLS' ? '454 4.7.0 no TLS now' : undefined) },
+    ],
+  ];
+  for (const [what, script] of broken) {
+    it(`gets mail in clear where that is allowed, and only there: ${what}`, async () => {
+      await sendTo(script, 20_000);
+      await send.queue();
+      if (script.handshake) {
+        await waits();
+        send.clock.nowMs += 61_000;
+      }
+      await empty(send);
+      assert.equal(hop.mails.length, 1);
+      await send.stop();
+      await hop.close();
+      send.remove();
+      await sendTo(script, 20_000, 'mandatory');
+      await send.queue();
+      await waits();
+      assert.match(answer(), /TLS/);
+    });
+  }
+});

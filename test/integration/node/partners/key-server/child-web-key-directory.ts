@@ -1,0 +1,86 @@
+/**
+ * GnuPG and a key server in a network of their own (wkd.test.ts), where names, the resolver and the authorities that the
+ * system trusts are the test's. Ends with 0 when everything was as it should be.
+ */
+import assert from 'node:assert/strict';
+import { execFile, execFileSync } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import {
+  ALICE,
+  BERT,
+  publishedPeople,
+} from '../../../../support/node/partners/key-server/published-people.ts';
+import { runningKeyServer } from '../../../../support/node/partners/key-server/running-key-server.ts';
+import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+/** `example.org` by the advanced method, `one.example.org` by the direct one. */
+const HOSTS = ['openpgpkey.example.org', 'one.example.org'];
+
+const CAROL = 'carol@one.example.org';
+const people = await publishedPeople();
+const carol = { address: CAROL, name: 'Carol', language: 'en' } as const;
+await equipOpenPgp(people.gateway.ports, carol, meta({ atMs: Date.now() }));
+await people.update();
+const gnupg = new Gnupg('gpg');
+const at = (name: string): string => join(gnupg.home, name);
+
+const names = HOSTS.map((host) => `DNS:${host}`).join(',');
+const request = [
+  'req',
+  '-x509',
+  '-newkey',
+  'rsa:2048',
+  '-nodes',
+  '-days',
+  '2',
+  '-subj',
+  '/CN=test authority',
+];
+const files = ['-keyout', at('tls.key'), '-out', at('tls.pem'), '-addext', `subjectAltName=${names}`];
+execFileSync('openssl', [...request, ...files], { stdio: 'pipe' });
+mkdirSync(at('authorities'));
+writeFileSync(at('authorities/ca-certificates.crt'), readFileSync(at('tls.pem')));
+writeFileSync(at('hosts'), HOSTS.map((host) => `127.0.0.1 ${host}\n`).join(''));
+writeFileSync(at('resolv.conf'), 'nameserver 127.0.0.1\n');
+for (const [from, to] of [
+  ['hosts', '/etc/hosts'],
+  ['resolv.conf', '/etc/resolv.conf'],
+  ['authorities', '/etc/ssl/certs'],
+] as const)
+  execFileSync('mount', ['--bind', at(from), to]);
+
+/** Without a host `openpgpkey.` GnuPG asks for a SRV record first: this resolver knows none (RFC 1035 §4.1.1, NXDOMAIN). */
+const resolver = createSocket('udp4', (question, { port, address }) => {
+  const answer = Buffer.from(question);
+  answer.writeUInt16BE(0x8183, 2);
+  resolver.send(answer, port, address);
+});
+resolver.bind(53, '127.0.0.1');
+
+const certificate = { cert: readFileSync(at('tls.pem')), key: readFileSync(at('tls.key')) };
+const server = await runningKeyServer(people.keys, { port: 443, certificate });
+
+async function locate(address: string): Promise<string> {
+  const words = ['--auto-key-locate', 'clear,nodefault,wkd', '--locate-external-keys', address];
+  const run = promisify(execFile)('gpg', ['--homedir', gnupg.home, '--batch', '--no-tty', ...words]);
+  return run.then(
+    ({ stdout, stderr }) => `${stdout}${stderr}`,
+    (error: Error) => error.message,
+  );
+}
+
+try {
+  assert.match(await locate(ALICE), /Alice Adams <alice@example\.org>/);
+  assert.match(await locate(BERT), /No data|No public key/);
+  assert.match(await locate(CAROL), /Carol <carol@one\.example\.org>/);
+} finally {
+  gnupg.close();
+  resolver.close();
+  await server.stop();
+  await people.gateway.stop();
+}

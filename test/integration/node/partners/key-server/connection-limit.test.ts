@@ -1,0 +1,52 @@
+/** One network cannot take all connections of the key server: real connections from the loopback, with TLS and without. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import http from 'node:http';
+import https from 'node:https';
+import { connect, type Socket } from 'node:net';
+import { it } from 'node:test';
+import type { PublicKeysPort } from '#node/partners/key-server/questions/port.ts';
+import { runningKeyServer } from '../../../../support/node/partners/key-server/running-key-server.ts';
+
+const NO_KEYS = { authorities: async () => null } as unknown as PublicKeysPort;
+
+const request = 'req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=localhost -keyout - -out -';
+const pem = execFileSync('openssl', request.split(' '), { stdio: 'pipe' });
+
+for (const certificate of [null, { cert: pem, key: pem }]) {
+  it(`keeps 50 connections of one network, ${certificate ? 'with' : 'without'} TLS`, async (t) => {
+    const server = await runningKeyServer(NO_KEYS, { certificate });
+    t.after(() => server.stop());
+    const port = Number(new URL(server.url).port);
+    const open: Socket[] = [];
+    const connected = async (): Promise<Socket> => {
+      const socket = connect(port, '127.0.0.1');
+      open.push(socket);
+      socket.on('error', () => {});
+      await once(socket, 'connect');
+      return socket;
+    };
+    t.after(() => open.forEach((socket) => void socket.destroy()));
+    for (let i = 0; i < 50; i++) await connected();
+    const refused = await connected();
+    if (!refused.closed) await once(refused, 'close');
+    assert.equal(open.filter((socket) => socket.closed).length, 1);
+
+    // One that ends makes room.
+    const [first] = open as [Socket];
+    first.destroy();
+    const isServed = (): Promise<boolean> =>
+      new Promise((resolve) => {
+        const options = { ca: pem, agent: false };
+        const asked = (certificate ? https : http).get(
+          `http${certificate ? 's' : ''}://localhost:${port}/healthz`,
+          options,
+        );
+        asked
+          .on('response', ({ statusCode }) => resolve(statusCode === 200))
+          .on('error', () => resolve(false));
+      });
+    while (!(await isServed()));
+  });
+}

@@ -1,0 +1,91 @@
+/** The key server by HKP, asked by the real GnuPG. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { after, before, describe, it } from 'node:test';
+import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import {
+  ALICE,
+  BERT,
+  type PublishedPeople,
+  publishedPeople,
+} from '../../../../support/node/partners/key-server/published-people.ts';
+import {
+  type RunningKeyServer,
+  runningKeyServer,
+} from '../../../../support/node/partners/key-server/running-key-server.ts';
+
+let people: PublishedPeople;
+let server: RunningKeyServer;
+let gnupg: Gnupg;
+before(async () => {
+  people = await publishedPeople();
+  server = await runningKeyServer(people.keys);
+  gnupg = new Gnupg('gpg');
+});
+after(async () => {
+  gnupg?.close();
+  await server?.stop();
+  await people?.gateway.stop();
+});
+
+/** The server answers in this process: it must not stand still meanwhile. */
+function gpg(...args: string[]): Promise<{ code: number; output: string }> {
+  const all = [
+    '--homedir',
+    gnupg.home,
+    '--batch',
+    '--no-tty',
+    '--keyserver',
+    `hkp://${server.host}`,
+    ...args,
+  ];
+  return new Promise((resolve) => {
+    const child = execFile('gpg', all, (_error, stdout, stderr) =>
+      resolve({ code: child.exitCode ?? -1, output: `${stdout}${stderr}` }),
+    );
+  });
+}
+
+const fingerprint = (): string => {
+  const { openPgp } = people.models.people.person(ALICE) ?? assert.fail();
+  return openPgp?.fingerprint.toUpperCase() ?? assert.fail();
+};
+
+describe('the key server by HKP', () => {
+  it('gives GnuPG the key of an exact address', async () => {
+    const { output } = await gpg('--search-keys', ALICE);
+    assert.match(output, /Alice Adams <alice@example\.org>/);
+    assert.match(output, new RegExp(`key ${fingerprint().slice(-16)}, created: .*, expires: `));
+  });
+
+  it('gives GnuPG a key by its fingerprint, and by that of a subkey', async () => {
+    const { output } = await gpg('--recv-keys', fingerprint());
+    assert.match(output, /imported: 1/);
+    const listed = gnupg.mustRun(['--with-colons', '--with-subkey-fingerprint', '--list-keys']).toString();
+    const subkey = [...listed.matchAll(/^fpr:+([0-9A-F]+):/gm)].at(-1)?.[1] ?? '';
+    assert.notEqual(subkey, fingerprint());
+    assert.match((await gpg('--recv-keys', subkey)).output, /unchanged: 1/);
+    assert.match((await gpg('--refresh-keys')).output, /unchanged: 1/);
+  });
+
+  it('finds nobody by a part of a name or address, nor who has no key', async () => {
+    for (const search of [
+      'alice',
+      'example.org',
+      '@example.org',
+      'Alice Adams',
+      '*',
+      BERT,
+      'no@example.org',
+    ]) {
+      const { output } = await gpg('--search-keys', search);
+      assert.match(output, /not found on keyserver/, search);
+    }
+  });
+
+  it('takes no keys', async () => {
+    const { code, output } = await gpg('--send-keys', fingerprint());
+    assert.notEqual(code, 0);
+    assert.match(output, /sending failed|send failed/);
+  });
+});

@@ -1,0 +1,156 @@
+/** The key server as a directory, asked by OpenLDAP, GnuPG, and a library. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, describe, it } from 'node:test';
+import { Client } from 'ldapts';
+import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import {
+  type Ran,
+  type RunningDirectory,
+  ran,
+  runningDirectory,
+} from '../../../../../support/node/partners/key-server/ldap/running-directory.ts';
+import {
+  ALICE,
+  BERT,
+  type PublishedPeople,
+  publishedPeople,
+} from '../../../../../support/node/partners/key-server/published-people.ts';
+
+let people: PublishedPeople;
+let directory: RunningDirectory;
+before(async () => {
+  people = await publishedPeople();
+  directory = await runningDirectory(people.keys);
+});
+after(async () => {
+  await directory?.stop();
+  await people?.gateway.stop();
+});
+
+const url = (): string => `ldap://127.0.0.1:${directory.port}`;
+const ldapsearch = (...args: string[]): Promise<Ran> =>
+  ran('ldapsearch', ['-x', '-LLL', '-H', url(), ...args]);
+/** Addresses of the entries that a filter finds, below any base. */
+async function found(filter: string, base = ''): Promise<string[]> {
+  const { output } = await ldapsearch('-b', base, filter, 'mail');
+  return [...output.matchAll(/^mail: (.*)$/gm)].map(([, mail]) => mail as string);
+}
+
+describe('the directory', () => {
+  it('gives certificates to whom mail programs ask for them', async () => {
+    const filters = [
+      `(mail=${ALICE})`,
+      '(mail=Alice@Example.ORG)',
+      `(|(mail=${ALICE})(cn=${ALICE}))`,
+      // Outlook and Thunderbird, when the whole address was typed.
+      `(&(mail=*)(|(mail=${ALICE}*)(|(cn=${ALICE}*)(|(sn=${ALICE}*)(givenName=${ALICE}*)))))`,
+      `(|(displayName=*${ALICE}*)(mail=*${ALICE}*))`,
+      `(&(objectClass=inetOrgPerson)(rfc822Mailbox=${ALICE}))`,
+    ];
+    for (const filter of filters) assert.deepEqual(await found(filter), [ALICE], filter);
+    const { output } = await ldapsearch('-b', '', `(mail=${ALICE})`, 'userCertificate;binary', 'cn');
+    const known = await people.keys.ofAddress({ address: ALICE });
+    const values = [...output.replace(/\n /g, '').matchAll(/^userCertificate;binary:: (.*)$/gm)];
+    assert.deepEqual(
+      values.map(([, value]) => value),
+      known?.certificates.map(({ der }) => Buffer.from(der).toString('base64')),
+    );
+    assert.match(output, /^cn: Alice Adams$/m);
+    assert.doesNotMatch(output, /^pgp/im);
+  });
+
+  it('finds them below any base, and each entry by its name', async () => {
+    for (const base of ['o=keys', 'dc=example,dc=org', 'ou=People,o=Example\\, Inc.'])
+      assert.deepEqual(await found(`(mail=${ALICE})`, base), [ALICE]);
+    const { output } = await ldapsearch('-b', `mail=${ALICE},o=keys`, '-s', 'base', 'cn');
+    assert.match(output, /^dn: mail=alice@example\.org,o=keys\ncn: Alice Adams$/m);
+  });
+
+  it('finds nobody without a whole address', async () => {
+    const filters = [
+      '(objectClass=*)',
+      '(mail=*)',
+      '(mail=a*)',
+      '(mail=*@example.org)',
+      '(cn=Alice Adams)',
+      '(sn=Adams)',
+    ];
+    filters.push(
+      `(!(mail=${ALICE}))`,
+      '(mail>=a)',
+      '(mail=no@example.org)',
+      `(&(mail=${ALICE})(mail=${BERT}))`,
+    );
+    for (const filter of filters) assert.deepEqual(await found(filter), [], filter);
+  });
+
+  it('answers for some people at once, and not for many', async () => {
+    assert.deepEqual(await found(`(|(mail=${ALICE})(mail=${BERT})(mail=no@example.org))`), [ALICE, BERT]);
+    const many = Array.from({ length: 21 }, (_, i) => `(mail=p${i}@example.org)`).join('');
+    const { code, output } = await ldapsearch('-b', '', `(|${many})`);
+    assert.deepEqual([code, /ask for 20 people/.test(output)], [11, true], output);
+    assert.equal((await ldapsearch('-b', '', '-z', '1', `(|(mail=${ALICE})(mail=${BERT}))`)).code, 4);
+  });
+
+  it('says what it is', async () => {
+    const root = await ldapsearch('-b', '', '-s', 'base');
+    assert.match(root.output, /^namingContexts: o=keys$/m);
+    assert.match((await ldapsearch('-b', 'cn=Subschema', '-s', 'base')).output, /^objectClasses: /m);
+    assert.match((await ldapsearch('-b', 'o=keys', '-s', 'base')).output, /^dn: o=keys$/m);
+  });
+
+  it('speaks TLS from the start or later', async () => {
+    const env = { LDAPTLS_CACERT: directory.authority };
+    const rest = ['-b', '', `(mail=${ALICE})`, 'mail'];
+    const later = await ran('ldapsearch', ['-x', '-LLL', '-ZZ', '-H', url(), ...rest], env);
+    const start = await ran(
+      'ldapsearch',
+      ['-x', '-LLL', '-H', `ldaps://127.0.0.1:${directory.tlsPort}`, ...rest],
+      env,
+    );
+    for (const { output } of [later, start]) assert.match(output, /^mail: alice@example\.org$/m);
+  });
+
+  it('refuses passwords and changes, by the right result', async () => {
+    const results = {
+      'name and password': [await ldapsearch('-D', 'cn=admin', '-w', 'x'), 49],
+      'version 2': [await ldapsearch('-P', '2', '-b', '', `(mail=${ALICE})`), 2],
+      'a critical control': [await ldapsearch('-E', '!sss=cn', '-b', '', `(mail=${ALICE})`), 12],
+      delete: [await ran('ldapdelete', ['-x', '-H', url(), `mail=${ALICE},o=keys`]), 53],
+      rename: [await ran('ldapmodrdn', ['-x', '-H', url(), `mail=${ALICE},o=keys`, 'cn=x']), 53],
+      compare: [await ran('ldapcompare', ['-x', '-H', url(), `mail=${ALICE},o=keys`, 'cn:x']), 53],
+    } as const;
+    for (const [what, [{ code, output }, wanted]] of Object.entries(results))
+      assert.equal(code, wanted, `${what}: ${output}`);
+  });
+
+  it('works with a library that keeps its connection and asks for pages', async () => {
+    const client = new Client({ url: url(), timeout: 10_000 });
+    await client.bind('', '');
+    for (const address of [ALICE, BERT, ALICE]) {
+      const options = { filter: `(mail=${address})`, attributes: ['mail'], paged: true };
+      const { searchEntries } = await client.search('dc=example,dc=org', options);
+      assert.deepEqual(searchEntries, [{ dn: `mail=${address},dc=example,dc=org`, mail: address }]);
+    }
+    await client.startTLS({ ca: readFileSync(directory.authority), servername: 'localhost' });
+    assert.equal((await client.search('', { filter: `(mail=${ALICE})` })).searchEntries.length, 1);
+    await client.unbind();
+  });
+
+  it('gives GnuPG its keys, by address, fingerprint and key id', async () => {
+    const gnupg = new Gnupg('gpg');
+    const gpg = (...args: string[]): Promise<Ran> =>
+      ran('gpg', ['--homedir', gnupg.home, '--batch', '--no-tty', '--keyserver', url(), ...args]);
+    try {
+      const { openPgp } = people.models.people.person(ALICE) ?? assert.fail();
+      const fingerprint = openPgp?.fingerprint.toUpperCase() ?? '';
+      assert.match((await gpg('--search-keys', ALICE)).output, /Alice Adams <alice@example\.org>/);
+      assert.match((await gpg('--recv-keys', fingerprint)).output, /imported: 1/);
+      assert.match((await gpg('--recv-keys', fingerprint.slice(-16))).output, /unchanged: 1/);
+      assert.match((await gpg('--search-keys', BERT)).output, /not found on keyserver/);
+    } finally {
+      gnupg.close();
+    }
+  });
+});

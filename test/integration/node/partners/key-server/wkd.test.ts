@@ -1,0 +1,23 @@
+/** The key server as a Web Key Directory, asked by the real GnuPG over TLS (child-web-key-directory.ts). */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { it } from 'node:test';
+
+/**
+ * GnuPG asks port 443 of names that DNS knows, and believes the authorities of the system: so it gets a network and mounts of
+ * its own, where these are the test's. Root needs no namespace of users for it.
+ */
+const OWN_PLACE = [
+  ...(process.getuid?.() === 0 ? [] : ['--map-root-user']),
+  ...['--net', '--mount', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'],
+];
+
+it('GnuPG finds a key in the Web Key Directory, by both methods', async () => {
+  const child = [process.execPath, 'test/integration/node/partners/key-server/child-web-key-directory.ts'];
+  const { code, output } = await new Promise<{ code: number | null; output: string }>((resolve) => {
+    const started = execFile('unshare', [...OWN_PLACE, ...child], (_error, stdout, stderr) =>
+      resolve({ code: started.exitCode, output: `${stdout}${stderr}` }),
+    );
+  });
+  assert.equal(code, 0, output);
+});

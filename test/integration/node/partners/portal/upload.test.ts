@@ -1,0 +1,239 @@
+/**
+ * Whatever is uploaded arrives: any number, size and order of files and fields, octet by octet, however the network
+ * cuts the form into pieces.
+ */
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { request } from 'node:http';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import fc from 'fast-check';
+import { attachmentsOf } from '#domain/formats/mime/attachment.ts';
+import { joinOctets, windowOf } from '#domain/formats/mime/octets.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
+import type { PortalDesk, Submission } from '#node/mail/protect/portal-backend/desk-port.ts';
+import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import {
+  type DemoPortal,
+  demoPortal,
+  LETTER,
+  look,
+  valid,
+} from '../../../../support/node/partners/portal/demo-portal.ts';
+
+const FILES_MAX = 12;
+const BYTES_MAX = 3_000_000;
+
+let submissions: Submission[] = [];
+const desk: PortalDesk = {
+  open: async () => ({
+    kind: 'reply',
+    look,
+    language: 'en',
+    sender: '',
+    charactersMin: 12,
+    chosenAtMs: null,
+  }),
+  signIn: async () => ({ kind: 'wrong' }),
+  confirm: async () => ({ kind: 'wrong' }),
+  register: async () => ({ kind: 'registered' }),
+  view: async () => ({ ...valid, language: 'en' }),
+  changePassword: async () => ({ kind: 'registered' }),
+  setLanguage: async () => {},
+  earlier: async () => [],
+  signOut: async () => ({ kind: 'ended' }),
+  submit: async (submission) => {
+    submissions.push(submission);
+    return { kind: 'sent' };
+  },
+};
+
+let portal: DemoPortal;
+before(async () => {
+  portal = await demoPortal(desk, { filesMax: FILES_MAX, attachmentsBytesMax: BYTES_MAX });
+});
+after(() => portal.dispose());
+
+interface Part {
+  readonly name: string;
+  readonly filename?: string;
+  readonly bytes: Uint8Array;
+}
+
+const field = (name: string, text: string): Part => ({ name, bytes: Buffer.from(text) });
+const file = (filename: string, bytes: Uint8Array): Part => ({ name: 'file', filename, bytes });
+const TOKEN = field('token', valid.formToken);
+const SUBMISSION = field('submission', '01JD8Z3V4YQ6T5N2K7M9P0R1S2');
+
+/** As browsers write it (HTML Standard, multipart/form-data encoding algorithm). */
+function formOf(parts: readonly Part[]): Buffer {
+  const pieces = parts.flatMap(({ name, filename, bytes }) => {
+    const escaped = filename?.replaceAll('"', '%22').replaceAll('\n', '%0A').replaceAll('\r', '%0D');
+    const type =
+      filename === undefined ? '' : `; filename="${escaped}"\r\nContent-Type: application/octet-stream`;
+    const head = `--edge\r\nContent-Disposition: form-data; name="${name}"${type}\r\n\r\n`;
+    return [Buffer.from(head), bytes, Buffer.from('\r\n')];
+  });
+  return Buffer.concat([...pieces, Buffer.from('--edge--\r\n')]);
+}
+
+/** Sends it in pieces of these sizes, over and over; gives the status and the page. */
+function post(body: Buffer, pieceBytes: readonly number[]): Promise<{ status: number; page: string }> {
+  return new Promise((resolve, reject) => {
+    const headers = {
+      cookie: `sealgate-portal-${LETTER}=good`,
+      'content-type': 'multipart/form-data; boundary=edge',
+      'content-length': body.length,
+    };
+    const sending = request(`${portal.url}/letter/${LETTER}/reply`, { method: 'POST', headers }, (answer) => {
+      const chunks: Buffer[] = [];
+      answer.on('data', (chunk: Buffer) => chunks.push(chunk));
+      answer.on('end', () =>
+        resolve({ status: answer.statusCode ?? 0, page: Buffer.concat(chunks).toString() }),
+      );
+    });
+    sending.on('error', reject);
+    sending.setNoDelay(true);
+    const next = (at: number, turn: number): void => {
+      if (at >= body.length) return void sending.end();
+      const end = at + (pieceBytes[turn % pieceBytes.length] ?? 1);
+      sending.write(body.subarray(at, end), () => next(end, turn + 1));
+    };
+    next(0, 0);
+  });
+}
+
+async function arrived(): Promise<{ text: string; files: [string, Buffer][] }> {
+  const [submission] = submissions;
+  assert.ok(submission);
+  const path = join(portal.folder, 'ready', `${submission.upload}.sgf`);
+  const upload = await openSealedFile(path, async (box) => openWithPrivateKey(portal.privateKey, box));
+  try {
+    const { octets } = upload;
+    const { beginsAt } = submission;
+    const mail = joinOctets([windowOf(octets, beginsAt, octets.sizeBytes), windowOf(octets, 0, beginsAt)]);
+    const parsed = parseMime(mail);
+    if (parsed.kind !== 'continue') return assert.fail('no mail');
+    const [text, ...files] = parsed.mail.children.map((part) => Buffer.concat([...decodedBody(mail, part)]));
+    const names = attachmentsOf(parsed.mail).map(({ name }) => name ?? '');
+    assert.equal(files.length, names.length);
+    assert.equal(submission.attachments, names.length);
+    return { text: text!.toString(), files: files.map((bytes, i) => [names[i]!, bytes]) };
+  } finally {
+    upload.close();
+    rmSync(path);
+  }
+}
+
+async function arrives(parts: readonly Part[], pieceBytes: readonly number[]): Promise<void> {
+  submissions = [];
+  const { status, page } = await post(formOf(parts), pieceBytes);
+  assert.equal(status, 303, page);
+  const { text, files } = await arrived();
+  assert.equal(text, parts.find(({ name }) => name === 'message')?.bytes.toString());
+  const sent = parts.filter(({ filename }) => filename !== undefined && filename !== '');
+  assert.deepEqual(
+    files.map(([name]) => name),
+    sent.map(({ filename }) => filename),
+  );
+  for (const [i, { bytes }] of sent.entries()) {
+    assert.ok(files[i]![1].equals(bytes), `file ${i}: ${files[i]![1].length} of ${bytes.length} octets`);
+  }
+}
+
+const octets = (length: number, seed: number): Buffer =>
+  Buffer.from(Uint8Array.from({ length }, (_, i) => (i * 31 + seed * 7 + (i >> 8)) & 255));
+
+describe('an upload', () => {
+  it('brings three small text files that come in one piece of the network', async () => {
+    const texts = ['one', 'two and more', 'the third'].map((text, i) => file(`${i}.txt`, Buffer.from(text)));
+    await arrives([TOKEN, SUBMISSION, field('message', 'See them.'), ...texts], [65_536]);
+  });
+
+  it('brings files that come before the fields, and the text stands first all the same', async () => {
+    const files = [file('a.bin', octets(100_000, 1)), file('b.bin', octets(10, 2))];
+    await arrives([...files, field('message', 'Behind.'), TOKEN, SUBMISSION], [16_384]);
+    await arrives([TOKEN, files[0]!, SUBMISSION, field('message', 'Between.'), files[1]!], [1000]);
+  });
+
+  it('brings whatever is sent', async () => {
+    const size = fc.oneof(
+      fc.constantFrom(0, 1, 56, 57, 58, 65_535, 65_536, 65_537),
+      fc.integer({ min: 0, max: 3000 }),
+      fc.integer({ min: 0, max: 250_000 }),
+    );
+    const name = fc.oneof(
+      fc.constantFrom(
+        'a b.txt',
+        'ä"ö".pdf',
+        '日本語.docx',
+        "it's; name=x.txt",
+        'no-extension',
+        '100%.csv',
+        '.env',
+      ),
+      fc.stringMatching(/^[a-z][a-zA-Z0-9 ()_-]{0,60}[a-z]$/),
+    );
+    const files = fc.array(
+      fc.record({ name, size, seed: fc.nat(250) }).map((f) => file(f.name, octets(f.size, f.seed))),
+      { maxLength: FILES_MAX },
+    );
+    // An input without a file, as every browser sends it.
+    const empty = fc.array(fc.constant(file('', Buffer.alloc(0))), { maxLength: 2 });
+    const form = fc.tuple(files, empty, fc.boolean()).chain(([some, none, isShuffled]) => {
+      const parts = [TOKEN, SUBMISSION, field('message', 'Grüße.'), ...some, ...none];
+      return isShuffled ? fc.shuffledSubarray(parts, { minLength: parts.length }) : fc.constant(parts);
+    });
+    const pieces = fc.array(fc.integer({ min: 500, max: 200_000 }), { minLength: 1, maxLength: 5 });
+    await fc.assert(fc.asyncProperty(form, pieces, arrives), { seed: 1, numRuns: 60 });
+  });
+
+  it('gives a file without a name one', async () => {
+    submissions = [];
+    const nameless = file('', Buffer.from('content'));
+    const { status } = await post(formOf([TOKEN, SUBMISSION, field('message', ''), nameless]), [65_536]);
+    assert.equal(status, 303);
+    assert.deepEqual((await arrived()).files, [['file', Buffer.from('content')]]);
+  });
+
+  it('is another answer with another content, and the same one with the same', async () => {
+    const contents: string[] = [];
+    for (const text of ['first', 'first', 'first, and more']) {
+      submissions = [];
+      await post(formOf([TOKEN, SUBMISSION, field('message', text), file('a', octets(10, 1))]), [4096]);
+      await arrived();
+      contents.push(submissions[0]!.content);
+    }
+    assert.equal(contents[0], contents[1]);
+    assert.notEqual(contents[1], contents[2]);
+  });
+
+  it('that is refused gives the text back, with the right reason, wherever the text stands', async () => {
+    const long = `Begin ${'word '.repeat(60_000)}end`;
+    const cases: [Part[], RegExp, string][] = [
+      [[field('message', long)], /Your text is too long: up to 262,144/, long],
+      [[field('message', 'Kept.'), file('big', octets(BYTES_MAX + 1, 1))], /files are too large/, 'Kept.'],
+      [[file('big', octets(BYTES_MAX + 1, 1)), field('message', 'Kept.')], /files are too large/, 'Kept.'],
+      [
+        [file('a', octets(BYTES_MAX - 5, 1)), file('b', octets(6, 1)), field('message', 'Kept.')],
+        /files are too large/,
+        'Kept.',
+      ],
+      [
+        [...Array.from({ length: FILES_MAX + 1 }, () => file('x', octets(1, 1))), field('message', 'Kept.')],
+        /too many files/,
+        'Kept.',
+      ],
+    ];
+    for (const [parts, says, kept] of cases) {
+      submissions = [];
+      const { status, page } = await post(formOf([TOKEN, SUBMISSION, ...parts]), [65_536]);
+      assert.equal(status, 422);
+      assert.match(page, says);
+      assert.ok(page.includes(`\n${kept}</textarea>`));
+      assert.equal(submissions.length, 0);
+    }
+  });
+});

@@ -1,0 +1,134 @@
+/**
+ * Webmail accounts over the real log and the real `keys` process: opened, their passwords set anew, closed, opened again.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { foldStream } from '#domain/kernel/decider.ts';
+import {
+  type WebmailAccount,
+  webmailAccountDecider,
+  webmailAccountStream,
+} from '#domain/partners/webmail/webmail-account.ts';
+import { openWithPassword } from '#node/formats/crypto/password-lock.ts';
+import {
+  accountHistory,
+  closeAccount,
+  listAccounts,
+  reopenAccount,
+  resetAccount,
+} from '#node/partners/webmail-accounts/manage-accounts.ts';
+import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
+import { pdfKeysClient } from '#node/pki/keys/pdf-client.ts';
+import {
+  meta,
+  type ScratchGateway,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const FORM = { form: 'digits', bits: 80 } as const;
+let gateway: ScratchGateway;
+let pdfKeys: ReturnType<typeof pdfKeysClient>;
+before(async () => {
+  gateway = await scratchGateway();
+  pdfKeys = pdfKeysClient(gateway.layout);
+});
+after(async () => {
+  pdfKeys.close();
+  await gateway.stop();
+});
+
+let requests = 0;
+const by = () => {
+  requests += 1;
+  const who = { requestId: `request ${requests}`, actor: 'operator/olga', reason: 'she called' };
+  return meta({ ...who, atMs: Date.now() });
+};
+const opened = (address: string, spoolId = 'gw.1.a'): Promise<WebmailAccount> => {
+  const mail = { spoolId, sender: 'alice@example.org', invitedUntil: null };
+  return openAccount(gateway.ports, address, FORM, mail, {
+    ...by(),
+    requestId: `webmail|${spoolId}|${address}`,
+  });
+};
+const now = async (address: string): Promise<WebmailAccount> =>
+  foldStream(webmailAccountDecider, await gateway.ports.ledger.readStream(webmailAccountStream(address)));
+const opens = async (address: string, password: string): Promise<Buffer | null> => {
+  const { lock } = await now(address);
+  return lock && openWithPassword(password, lock);
+};
+
+describe('a webmail account', () => {
+  it('is one, when two gateways open it at the same moment', async () => {
+    const both = await Promise.all([
+      opened('two@client.example', 'gw1.1.a'),
+      opened('two@client.example', 'gw2.1.b'),
+    ]);
+    assert.equal(both[0].publicKey, both[1].publicKey);
+    assert.equal((await now('two@client.example')).version, 1);
+  });
+
+  it('gets another password, which is shown once, and the same key', async () => {
+    const address = 'mia@client.example';
+    const { password: version } = await opened(address);
+    const first = await pdfKeys.webmailPassword({ stream: webmailAccountStream(address), version });
+    const key = await opens(address, first);
+    const reset = await resetAccount(gateway.ports, address, FORM, by());
+    assert.ok(reset.kind === 'done' && reset.password !== first);
+    assert.equal(await opens(address, first), null);
+    assert.deepEqual(await opens(address, reset.password), key);
+  });
+
+  it('gets one password for one request, however often it is sent', async () => {
+    const address = 'once@client.example';
+    await opened(address);
+    const request = by();
+    const one = await resetAccount(gateway.ports, address, FORM, request);
+    assert.deepEqual(await resetAccount(gateway.ports, address, FORM, request), one);
+    assert.equal((await now(address)).version, 2);
+  });
+
+  it('is closed, and opened again with the same key', async () => {
+    const address = 'back@client.example';
+    const { publicKey } = await opened(address);
+    assert.deepEqual(await reopenAccount(gateway.ports, address, FORM, by()), {
+      kind: 'refused',
+      refusal: 'already-open',
+    });
+    assert.deepEqual(await closeAccount(gateway.ports, address, by()), { kind: 'done' });
+    assert.equal((await resetAccount(gateway.ports, address, FORM, by())).kind, 'refused');
+    const again = await reopenAccount(gateway.ports, address, FORM, by());
+    assert.ok(again.kind === 'done' && (await opens(address, again.password)));
+    assert.equal((await now(address)).publicKey, publicKey);
+    const history = await accountHistory(gateway.ports, address);
+    assert.deepEqual(
+      history.map(({ kind }) => kind),
+      ['WebmailAccountOpened', 'WebmailAccountClosed', 'WebmailAccountReopened', 'WebmailPasswordReset'],
+    );
+    assert.deepEqual([history[1]?.actor, history[1]?.reason], ['operator/olga', 'she called']);
+  });
+
+  it('is another one after it was closed, when the same mail is processed again', async () => {
+    const address = 'next@client.example';
+    const { publicKey } = await opened(address);
+    await closeAccount(gateway.ports, address, by());
+    const next = await opened(address);
+    assert.equal(next.status, 'open');
+    assert.notEqual(next.publicKey, publicKey);
+  });
+
+  it('is listed with its state', async () => {
+    const accounts = await Promise.all(['mia', 'back', 'two'].map((name) => now(`${name}@client.example`)));
+    await closeAccount(gateway.ports, 'two@client.example', by());
+    const rows = listAccounts([...accounts.slice(0, 2), await now('two@client.example')]);
+    assert.deepEqual(rows.map(({ state }) => state).sort(), ['closed', 'told', 'told']);
+  });
+
+  it('that nobody has cannot be changed', async () => {
+    const refused = { kind: 'refused', refusal: 'unknown' };
+    assert.deepEqual(await resetAccount(gateway.ports, 'nobody@client.example', FORM, by()), refused);
+    assert.deepEqual(await reopenAccount(gateway.ports, 'nobody@client.example', FORM, by()), refused);
+    assert.deepEqual(await closeAccount(gateway.ports, 'nobody@client.example', by()), refused);
+    assert.deepEqual(await accountHistory(gateway.ports, 'nobody@client.example'), []);
+  });
+});

@@ -1,0 +1,123 @@
+/** What partners write comes to the gateway once, whoever ends in between; servers that are ill are told and hold up nobody. */
+import assert from 'node:assert/strict';
+import { createServer, type Server } from 'node:net';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { freePort } from '../../../../support/free-port.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import {
+  settingsNamed,
+  type TestCourier,
+  type TestServer,
+  testCourier,
+  testServer,
+} from '../../../../support/node/partners/webmail/link-stage.ts';
+
+const SOON_MS = 60_000;
+let server: TestServer;
+let gateway: TestCourier;
+
+beforeEach(async () => {
+  [server, gateway] = await Promise.all([testServer(), testCourier()]);
+});
+afterEach(() => Promise.all([gateway.remove(), server.remove()]));
+
+const soon = (holds: () => boolean | Promise<boolean>): Promise<void> =>
+  until(holds, SOON_MS, () => JSON.stringify([gateway.state(), gateway.posts(), server.posts.list()]));
+const problem = (name: string) => gateway.state().servers.find((one) => one.name === name)?.problem ?? null;
+
+describe('the courier', () => {
+  it('pairs, tells the settings, and brings a post; the partner hears of it before the mail line has it', async () => {
+    gateway.follow(await server.wayAs('dmz'));
+    await soon(() => server.settings() !== null);
+    assert.deepEqual(server.settings(), settingsNamed());
+    server.write('a.1', 'an answer');
+    assert.ok(await server.posts.whenTaken('a.1', SOON_MS));
+    assert.deepEqual(gateway.posts(), ['a.1.sgf']);
+    assert.equal(server.posts.list().length, 1, 'it stays there until the mail line has it');
+    gateway.mark('a.1', 'taken');
+    await soon(() => server.posts.list().length === 0 && gateway.posts().length === 0);
+  });
+
+  it('brings it once when courier and server end at any step', async () => {
+    gateway.follow(await server.wayAs('dmz'));
+    for (let step = 0; step < 4; step++) {
+      const name = `a.${step}`;
+      const isAt = (count: number) => () =>
+        gateway.posts().filter((file) => file.startsWith(`${name}.sgf`) && !file.endsWith('.tmp')).length ===
+        count;
+      if (step === 0) await server.stop();
+      if (step === 0) server = await server.again();
+      server.write(name, 'an answer');
+      if (step === 1) gateway = await gateway.again();
+      await soon(isAt(1));
+      if (step === 2) server = await server.again();
+      gateway.mark(name, 'taken');
+      if (step === 3) gateway = await gateway.again();
+      await soon(() => server.posts.list().length === 0);
+      await soon(isAt(0));
+    }
+  });
+
+  it('leaves what cannot be taken on the gateway, tells it, and goes on with the others', async () => {
+    gateway.follow(await server.wayAs('dmz'));
+    server.write('a.bad', 'nonsense');
+    await soon(() => gateway.posts().includes('a.bad.sgf'));
+    gateway.mark('a.bad', 'refused');
+    server.write('a.good', 'an answer');
+    await soon(() => gateway.posts().includes('a.good.sgf') && server.posts.list().length === 1);
+    server.write('a.next', 'an answer');
+    await soon(() => gateway.state().refusedPosts === 1);
+    assert.ok(gateway.posts().includes('a.bad.sgf.refused'));
+  });
+
+  it('of one gateway leaves to another what that one has fetched', async () => {
+    const identity = await makeTlsIdentity('both', Date.now());
+    const way = await server.wayAs('dmz', identity);
+    const other = await testCourier(undefined, 'two');
+    try {
+      gateway.follow(way);
+      await soon(() => server.settings() !== null);
+      other.follow(way);
+      await soon(() => other.state().servers[0]?.problem === null);
+      for (let i = 0; i < 10; i++) server.write(`a.${i}`, 'an answer');
+      await soon(() => gateway.posts().length + other.posts().length >= 10);
+      for (const name of other.posts()) assert.ok(!gateway.posts().includes(name), name);
+      assert.equal(gateway.posts().length + other.posts().length, 10);
+    } finally {
+      await other.remove();
+    }
+  });
+});
+
+describe('a webmail server that is ill', () => {
+  let mute: Server;
+  let mutePort: number;
+  beforeEach(async () => {
+    mutePort = await freePort();
+    mute = createServer(() => {});
+    await new Promise<void>((resolve) => mute.listen(mutePort, '127.0.0.1', resolve));
+  });
+  afterEach(() => void mute.close());
+
+  it('holds up no other one, be it silent or another server', async () => {
+    const way = await server.wayAs('well');
+    const stranger = { ...way, name: 'stranger', fingerprint: '0'.repeat(64) };
+    gateway.follow(way, { ...way, name: 'mute', port: mutePort }, stranger);
+    server.write('a.1', 'an answer');
+    await soon(() => gateway.posts().length === 1);
+    await soon(() => problem('stranger')?.kind === 'another');
+    await soon(() => problem('mute')?.kind === 'away');
+    assert.equal(problem('well'), null);
+  });
+
+  it('is told when it has forgotten the gateways, and when it comes back', async () => {
+    const way = await server.wayAs('dmz');
+    gateway.follow({ ...way, secret: 'x'.repeat(43) });
+    await soon(() => problem('dmz')?.kind === 'unknown');
+    gateway.follow(way);
+    await soon(() => problem('dmz') === null && gateway.back.includes('dmz'));
+    const { seenAtMs, counts } = gateway.state().servers[0] ?? assert.fail();
+    assert.ok(seenAtMs !== null && counts?.mailboxes === 0);
+  });
+});

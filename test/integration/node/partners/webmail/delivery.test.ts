@@ -1,0 +1,208 @@
+/** Mails on the line from a gateway to a webmail server, also such as break off, come again, or are none. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, statSync } from 'node:fs';
+import { connect } from 'node:net';
+import { Readable } from 'node:stream';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import fc from 'fast-check';
+import type { Link } from '#node/mail/send/link.ts';
+import { NO_DEMAND } from '#node/mail/send/tls/tls-demand.ts';
+import { openWebmailLink } from '#node/mail/send/webmail-link.ts';
+import { readDelivery } from '#node/partners/webmail/link/read-delivery.ts';
+import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
+import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import type { WebmailWay } from '#node/storage/queue/webmail-file.ts';
+import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import {
+  type TestCourier,
+  type TestServer,
+  testCourier,
+  testServer,
+} from '../../../../support/node/partners/webmail/link-stage.ts';
+import { MAILBOX, recordOf } from '../../../../support/node/partners/webmail/store-folder.ts';
+
+const SOON_MS = 60_000;
+const TO_MIA = { addresses: ['mia@client.example'] } as never;
+const LARGE_BYTES = 50 * 1024 * 1024;
+let server: TestServer;
+let gateway: TestCourier;
+let way: WebmailWay;
+const links: Link[] = [];
+
+beforeEach(async () => {
+  [server, gateway] = await Promise.all([testServer(), testCourier()]);
+  way = await server.wayAs('dmz');
+  gateway.follow(way);
+  await paired();
+});
+afterEach(async () => {
+  for (const link of links.splice(0)) link.drop();
+  await Promise.all([gateway.remove(), server.remove()]);
+});
+
+const paired = (): Promise<void> =>
+  until(
+    () => server.settings() !== null,
+    SOON_MS,
+    () => JSON.stringify(gateway.state()),
+  );
+
+async function link(to: WebmailWay = way): Promise<Link> {
+  const socket = connect({ host: to.host, port: to.port });
+  const dialled = { socket, hostname: to.host, address: to.host, port: to.port, demand: NO_DEMAND };
+  const opened = await openWebmailLink(dialled, to, { idleTimeoutMs: 10_000 });
+  links.push(opened);
+  return opened;
+}
+
+const deliveryOf = (name: string): Delivery => ({
+  v: 1,
+  record: recordOf(),
+  item: { name, atMs: 1000, expiresAtMs: null },
+});
+
+function framed(told: object, sealed: Uint8Array): Buffer {
+  const text = Buffer.from(JSON.stringify(told));
+  const front = Buffer.alloc(4);
+  front.writeUInt32BE(text.length);
+  return Buffer.concat([front, text, sealed]);
+}
+
+async function deliver(to: Link, content: Buffer | Readable, sizeBytes: number): Promise<string> {
+  const { answers } = await to.deliver(TO_MIA, content, sizeBytes);
+  return `${answers[0]?.outcome} ${answers[0]?.status}`;
+}
+
+async function sizeOf(name: string): Promise<number | null> {
+  const row = await server.store.item(MAILBOX, name);
+  return row && statSync(server.store.fileOf(MAILBOX, row)).size;
+}
+
+describe('a mail for a mailbox', () => {
+  it('of 50 MB is kept whole, and once when it comes again', async () => {
+    const mail = framed(deliveryOf('m.large'), randomBytes(LARGE_BYTES));
+    const to = await link();
+    assert.equal(
+      await deliver(to, Readable.from([mail], { objectMode: false }), mail.length),
+      'accepted 2.0.0',
+    );
+    assert.equal(await deliver(to, mail, mail.length), 'accepted 2.0.0');
+    assert.equal(await sizeOf('m.large'), LARGE_BYTES);
+    assert.equal(server.store.counts.items, 1);
+    assert.ok(to.offer.sizeBytesMax > LARGE_BYTES, 'a larger one than it takes is refused before it is sent');
+  });
+
+  it('whose line is cut is not there, and is when it comes again', async () => {
+    const mail = framed(deliveryOf('m.1'), randomBytes(3 * 1024 * 1024));
+    const first = await link();
+    const half = Readable.from(
+      (async function* () {
+        yield mail.subarray(0, mail.length / 2);
+        first.drop();
+      })(),
+      { objectMode: false },
+    );
+    assert.match(await deliver(first, half, mail.length), /^later/);
+    assert.equal(await sizeOf('m.1'), null);
+    assert.equal(await deliver(await link(), mail, mail.length), 'accepted 2.0.0');
+    assert.equal(await sizeOf('m.1'), 3 * 1024 * 1024);
+  });
+
+  it('that cannot be read to its end is known as damaged, not as one whose line was cut', async () => {
+    const mail = framed(deliveryOf('m.1'), randomBytes(3 * 1024 * 1024));
+    const damaged = Readable.from(
+      (function* () {
+        yield mail.subarray(0, mail.length / 2);
+        throw new SealedFileError('changed');
+      })(),
+      { objectMode: false },
+    );
+    const { end } = await (await link()).deliver(TO_MIA, damaged, mail.length);
+    assert.equal(end, 'unreadable');
+    assert.equal(await sizeOf('m.1'), null);
+  });
+
+  it('waits while the disk is full', async () => {
+    await server.stop();
+    const { folder, port } = server;
+    const identity = await makeTlsIdentity('full', Date.now());
+    server = await testServer(folder, { port, identity, freeBytesMin: Number.MAX_SAFE_INTEGER });
+    way = await server.wayAs('dmz');
+    gateway.follow(way);
+    await paired();
+    const mail = framed(deliveryOf('m.1'), randomBytes(5 * 1024 * 1024));
+    const stream = Readable.from([mail], { objectMode: false });
+    assert.equal(await deliver(await link(), stream, mail.length), 'later 4.3.1');
+    await until(
+      () => gateway.state().servers[0]?.problem?.kind === 'full',
+      SOON_MS,
+      () => JSON.stringify(gateway.state()),
+    );
+  });
+
+  it('is told to be unread when its reader has got another key meanwhile, and no letter of that one goes', async () => {
+    const unreadable: string[] = [];
+    server.store.onUnreadable = (_mailbox, { name }) => void unreadable.push(name);
+    const anew = recordOf(MAILBOX, { series: 2, changes: 2, publicKey: 'n'.repeat(43) });
+    const to = await link();
+    for (const delivery of [{ ...deliveryOf('m.new'), record: anew }, deliveryOf('m.old')]) {
+      const mail = framed(delivery, Buffer.from('sealed'));
+      assert.equal(await deliver(to, mail, mail.length), 'accepted 2.0.0');
+    }
+    assert.deepEqual(unreadable, ['m.old']);
+    assert.deepEqual(
+      (await server.store.items(MAILBOX)).map(({ name }) => name),
+      ['m.new'],
+    );
+  });
+
+  it('is given to no other server, and taken from no other gateway', async () => {
+    await assert.rejects(link({ ...way, fingerprint: '0'.repeat(64) }), /another server answers there/);
+    const { certificate, key } = await makeTlsIdentity('stranger', Date.now());
+    const mail = framed(deliveryOf('m.1'), Buffer.from('x'));
+    const stranger = await link({ ...way, identity: { certificate, key } });
+    assert.equal(await deliver(stranger, mail, mail.length), 'later 4.7.0');
+  });
+
+  it('is refused when it is none, and the server goes on', async () => {
+    const wrong = [Buffer.alloc(0), Buffer.from('GET / HTTP/1.1'), framed({ v: 2 }, Buffer.alloc(9))];
+    for (const bytes of wrong) assert.match(await deliver(await link(), bytes, bytes.length), /^later/);
+    const mail = framed(deliveryOf('m.1'), Buffer.from('sealed'));
+    assert.equal(await deliver(await link(), mail, mail.length), 'accepted 2.0.0');
+    const row = (await server.store.item(MAILBOX, 'm.1')) ?? assert.fail();
+    assert.equal(readFileSync(server.store.fileOf(MAILBOX, row), 'utf8'), 'sealed');
+  });
+});
+
+describe('what a gateway says of a mail', () => {
+  it('is read whole, however the network cuts it', async () => {
+    const sealed = randomBytes(300);
+    const mail = framed(deliveryOf('m.1'), sealed);
+    await fc.assert(
+      fc.asyncProperty(fc.array(fc.nat(mail.length), { maxLength: 8 }), async (cuts) => {
+        const at = [0, ...cuts.sort((a, b) => a - b), mail.length];
+        const pieces = at.slice(1).map((end, i) => mail.subarray(at[i], end));
+        const { delivery, rest } = await readDelivery(Readable.from(pieces, { objectMode: false }));
+        const read: Uint8Array[] = [];
+        for await (const piece of rest) read.push(piece);
+        assert.deepEqual(delivery, deliveryOf('m.1'));
+        assert.deepEqual(Buffer.concat(read), sealed);
+      }),
+      { seed: 1 },
+    );
+  });
+
+  it('never is what it is not', async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), (bytes) =>
+        assert.rejects(
+          readDelivery(Readable.from([Buffer.from(bytes)], { objectMode: false })),
+          /cut off|not a delivery/,
+        ),
+      ),
+      { seed: 1 },
+    );
+  });
+});

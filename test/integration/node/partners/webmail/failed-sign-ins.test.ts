@@ -1,0 +1,80 @@
+/** Tries at passwords are counted by account and network, over a restart and on two servers. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import type { SessionParts } from '#node/partners/webmail/known-session.ts';
+import { sessionsOf } from '#node/partners/webmail/sessions.ts';
+import { failedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { processLog } from '#node/platform/runtime/log.ts';
+
+const NOW = 1_770_000_000_000;
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-failed-'));
+let count = 0;
+const path = (): string => join(folder, `${count++}.json`);
+after(() => rmSync(folder, { recursive: true, force: true }));
+
+describe('failed sign-ins', () => {
+  it('make an account wait after five, at most five minutes, from whatever network', () => {
+    const failed = failedSignIns(path());
+    const waits = Array.from({ length: 6 }, (_, i) => failed.attempt('mia', `net${i}`, NOW + i));
+    assert.deepEqual(waits.slice(0, 5), [0, 0, 0, 0, 0]);
+    assert.ok((waits[5] ?? 0) > 0);
+    let at = NOW + 10;
+    for (let i = 0; i < 20; i++) {
+      const waitMs = failed.attempt('mia', 'net', at);
+      assert.ok(waitMs <= 300_000);
+      at += waitMs;
+    }
+    failed.close();
+  });
+
+  it('make a network wait that tries many accounts, also when one of them is its own', () => {
+    const failed = failedSignIns(path());
+    for (let i = 0; i < 20; i++) {
+      assert.equal(failed.attempt(`account${i}`, 'net', NOW + i), 0);
+      failed.attempt('own', 'other', NOW + i);
+      failed.succeeded('own', NOW + i);
+    }
+    assert.ok(failed.attempt('another', 'net', NOW + 30) > 0);
+    assert.equal(failed.attempt('another', 'elsewhere', NOW + 30), 0);
+    failed.close();
+  });
+
+  it('are known after a restart, and to another server, until the password was right', () => {
+    const file = path();
+    const one = failedSignIns(file);
+    for (let i = 0; i < 3; i++) one.attempt('mia', 'net', NOW + i);
+    one.close();
+    const again = failedSignIns(file);
+    const other = failedSignIns(path());
+    for (let i = 0; i < 2; i++) other.attempt('mia', 'net', NOW + 10 + i);
+    const first = again.since('');
+    other.merge(first, NOW + 20);
+    other.merge(again.since('of another start 3'), NOW + 20);
+    assert.ok(other.attempt('mia', 'net', NOW + 20) > 0);
+    again.succeeded('mia', NOW + 30);
+    const { failures, right } = again.since(first.mark);
+    assert.deepEqual({ failures, right }, { failures: [], right: { mia: NOW + 30 } }, 'only what is new');
+    other.merge({ failures, right }, NOW + 31);
+    assert.equal(other.attempt('mia', 'net', NOW + 32), 0);
+    for (const store of [again, other]) store.close();
+  });
+
+  it('are none where no password was looked at, since too many people were signing in', async () => {
+    const failed = failedSignIns(path());
+    const settings = { ...settingsSchema.parse({}), data: folder }; // Without a place for a session.
+    const sessions = sessionsOf({
+      ...{ context: { settings, layout: layoutOf(folder), log: processLog('test') }, failed },
+      shared: () => ({}),
+    } as unknown as SessionParts);
+    const account = { mailbox: 'mia', network: 'net' };
+    for (let i = 0; i < 9; i++) assert.deepEqual(await sessions.begin(account), { kind: 'busy' });
+    sessions.stop();
+    assert.deepEqual(failed.since('').failures, []);
+    failed.close();
+  });
+});

@@ -1,0 +1,39 @@
+/** A webmail server whose ports are taken does not start, and says by which line of its settings. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { freePort } from '../../../../support/free-port.ts';
+import { PROGRAM } from '../../../../support/program.ts';
+
+for (const [setting, line] of [
+  ['port', 3],
+  ['linkPort', 4],
+] as const) {
+  it(`webmail.${setting}`, async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'sealgate-webmail-'));
+    const other = createServer();
+    await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
+    const taken = (other.address() as AddressInfo).port;
+    const ports = { port: await freePort(), linkPort: await freePort(), [setting]: taken };
+    const file = join(folder, 'sealgate.yaml');
+    writeFileSync(
+      file,
+      `hostname: mail.example.org\nwebmail:\n  port: ${ports.port}\n  linkPort: ${ports.linkPort}\n`,
+    );
+    const words = [PROGRAM, 'webmail', '--config', file, '--data', join(folder, 'data')];
+    const { code, said } = await new Promise<{ code: unknown; said: string }>((resolve) =>
+      execFile(process.execPath, words, (error, _, said) => resolve({ code: error?.code, said })),
+    );
+    other.close();
+    rmSync(folder, { recursive: true, force: true });
+    assert.equal(code, 2, said);
+    assert.match(
+      said,
+      new RegExp(`sealgate\\.yaml:${line}: webmail\\.${setting}: 127\\.0\\.0\\.1:${taken} is in use`),
+    );
+  });
+}

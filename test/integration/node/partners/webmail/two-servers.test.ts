@@ -1,0 +1,140 @@
+/** Two webmail servers, between which a gateway carries what one of them has not. */
+import assert from 'node:assert/strict';
+import { readFileSync, rmSync } from 'node:fs';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import {
+  type TestCourier,
+  type TestServer,
+  testCourier,
+  testServer,
+} from '../../../../support/node/partners/webmail/link-stage.ts';
+import {
+  chosenLock,
+  MAILBOX,
+  mailNamed,
+  octets,
+  recordOf,
+} from '../../../../support/node/partners/webmail/store-folder.ts';
+
+const SOON_MS = 60_000;
+let one: TestServer;
+let two: TestServer;
+let gateway: TestCourier;
+
+beforeEach(async () => {
+  [one, two, gateway] = await Promise.all([testServer(), testServer(), testCourier()]);
+});
+afterEach(() => Promise.all([gateway.remove(), one.remove(), two.remove()]));
+
+const followBoth = async (): Promise<void> => gateway.follow(await one.wayAs('one'), await two.wayAs('two'));
+const soon = (holds: () => boolean | Promise<boolean>): Promise<void> =>
+  until(holds, SOON_MS, () => JSON.stringify(gateway.state()));
+
+/** All that there is to know of the mailbox; rows by name. */
+async function stand(store: MailboxStore): Promise<object> {
+  const items = await store.items(MAILBOX);
+  const texts = items.map((row) => [
+    row.name,
+    { row, text: readFileSync(store.fileOf(MAILBOX, row), 'utf8') },
+  ]);
+  return { mailbox: await store.mailbox(MAILBOX), items: Object.fromEntries(texts) };
+}
+
+async function areSame(): Promise<boolean> {
+  const [a, b] = await Promise.all([stand(one.store), stand(two.store)]).catch(() => [1, 2]);
+  return isDeepStrictEqual(a, b);
+}
+
+describe('two webmail servers', () => {
+  it('hold the same after they were apart: mails, marks, drafts, removed ones, passwords', async () => {
+    for (const { store } of [one, two]) {
+      await store.keepMailbox(recordOf());
+      for (const name of ['m.both', 'm.removed'])
+        await store.keepItem(MAILBOX, mailNamed(name), octets(name));
+    }
+    await one.store.keepItem(MAILBOX, mailNamed('m.one'), octets('only one had it'));
+    await one.store.keepItem(MAILBOX, mailNamed('d.text', { version: 2 }), octets('written at one'));
+    await two.store.keepItem(MAILBOX, mailNamed('d.text', { version: 2 }), octets('written at two'));
+    await two.store.keepItem(MAILBOX, mailNamed('s.sent'), octets('sent'));
+    await two.store.choose(MAILBOX, chosenLock, 50);
+    const read = (await one.store.item(MAILBOX, 'm.both')) ?? assert.fail();
+    await one.store.mergeItem(MAILBOX, { ...read, readAtMs: 20 });
+    await two.store.mergeItem(MAILBOX, { ...read, readAtMs: 10, answeredAtMs: 30 });
+    const removed = (await two.store.item(MAILBOX, 'm.removed')) ?? assert.fail();
+    await two.store.mergeItem(MAILBOX, { ...removed, goneAtMs: 40 });
+    await followBoth();
+    await soon(areSame);
+    assert.deepEqual((await one.store.items(MAILBOX)).map(({ name }) => name).sort(), [
+      'd.text',
+      'm.both',
+      'm.one',
+      's.sent',
+    ]);
+    const { readAtMs, answeredAtMs } = (await one.store.item(MAILBOX, 'm.both')) ?? assert.fail();
+    assert.deepEqual([readAtMs, answeredAtMs], [10, 30]);
+    assert.deepEqual((await one.store.mailbox(MAILBOX))?.chosen, { lock: chosenLock, atMs: 50 });
+  });
+
+  it('are quiet when all is the same', async () => {
+    await one.store.keepMailbox(recordOf());
+    await followBoth();
+    await soon(areSame);
+    const before = [one.store.last, two.store.last];
+    await one.store.choose(MAILBOX, chosenLock, 50);
+    await soon(areSame);
+    assert.ok(one.store.last > (before[0] ?? 0));
+    const after = [one.store.last, two.store.last];
+    await two.store.keepMailbox(recordOf('b'.repeat(32)));
+    await soon(async () => (await one.store.mailbox('b'.repeat(32))) !== null);
+    assert.equal(
+      (await one.store.changes(after[0] ?? 0, 10)).length,
+      1,
+      'what came from here does not come back',
+    );
+  });
+
+  it('are two again after one has burned down, with all passwords', async () => {
+    await one.store.keepMailbox(recordOf());
+    await one.store.choose(MAILBOX, chosenLock, 50);
+    for (let i = 0; i < 30; i++) await one.store.keepItem(MAILBOX, mailNamed(`m.${i}`), octets(`mail ${i}`));
+    await followBoth();
+    await soon(areSame);
+    await one.remove();
+    await soon(() =>
+      gateway.state().servers.some(({ name, problem }) => name === 'one' && problem?.kind === 'away'),
+    );
+    one = await testServer();
+    gateway.follow(await one.wayAs('new'), await two.wayAs('two'));
+    await soon(areSame);
+    assert.equal((await one.store.items(MAILBOX)).length, 30);
+    assert.deepEqual((await one.store.mailbox(MAILBOX))?.chosen?.lock, chosenLock);
+    await soon(() => gateway.state().servers.every(({ problem }) => problem === null));
+  });
+
+  it('count failed sign-ins together, and hold the same mails even if one does not take these', async () => {
+    const { merge } = two.failed;
+    two.failed.merge = () => assert.fail('not taken');
+    one.failed.attempt('mia', 'net', Date.now());
+    await one.store.keepMailbox(recordOf());
+    await followBoth();
+    await soon(areSame);
+    two.failed.merge = merge;
+    await one.store.keepMailbox(recordOf('b'.repeat(32)));
+    await soon(() => two.failed.since('').failures.some(([, account]) => account === 'mia'));
+  });
+
+  it('give each other files that a disk has lost', async () => {
+    for (const { store } of [one, two]) {
+      await store.keepMailbox(recordOf());
+      await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    }
+    const row = (await one.store.item(MAILBOX, 'm.1')) ?? assert.fail();
+    rmSync(one.store.fileOf(MAILBOX, row));
+    one.lost.push({ mailbox: MAILBOX, row });
+    await followBoth();
+    await soon(areSame);
+  });
+});

@@ -1,0 +1,287 @@
+/**
+ * Certificates of our people from an authority that speaks ACME, when things take their time or go wrong.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
+import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import {
+  EXTERNAL_ISSUERS_STREAM,
+  externalIssuersDecider,
+} from '#domain/pki/certificates/external-issuers.ts';
+import { challengeAnswers } from '#node/mail/protect/answers/challenges.ts';
+import { askIssuer, type IssuerEnd, type IssuerPorts } from '#node/pki/ca/ask-issuer.ts';
+import { acme } from '#node/pki/ca/connectors/acme.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { BINDING } from '../../../../support/node/pki/ca/acme-accounts.ts';
+import {
+  type AcmeServer,
+  acmeServer,
+  type ChallengeMail,
+} from '../../../../support/node/pki/ca/acme-server.ts';
+import {
+  meta,
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const MINUTE = 60_000;
+const DAY = 86_400_000;
+let gateway: ScratchGateway;
+let server: AcmeServer;
+let issuer: ExternalIssuer;
+/** A little late: what OpenSSL issues meanwhile is valid already. */
+let nowMs = Date.now() + MINUTE;
+const models = new ReadModels();
+const sent: ChallengeMail[] = [];
+
+async function seen(): Promise<void> {
+  for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
+}
+
+/** As the management makes them: sealed, with a key of its own. */
+async function accountOf(contact: string | null): Promise<ExternalIssuer['account']> {
+  const { privateKey } = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, [
+    'sign',
+  ]);
+  const data = Buffer.from(JSON.stringify(await crypto.subtle.exportKey('jwk', privateKey)));
+  return { contact, key: await gateway.ports.keys.sealToken({ purpose: 'server-password', data }) };
+}
+
+async function connect(change: Partial<ExternalIssuer> = {}): Promise<void> {
+  issuer = { ...issuer, ...change };
+  const command = { type: 'SetExternalIssuer', ...issuer, at: nowMs } as const;
+  await execute(gateway.ports.ledger, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, meta());
+}
+
+before(async () => {
+  [gateway, server] = await Promise.all([scratchGateway(), acmeServer((mail) => sent.push(mail))]);
+  const data = Buffer.from(BINDING.macKey);
+  const password = await gateway.ports.keys.sealToken({ purpose: 'server-password', data });
+  const { url, trust } = server;
+  const user = { name: BINDING.id, password };
+  await connect({
+    domain: '*',
+    protocol: 'acme',
+    url,
+    trust,
+    user,
+    account: await accountOf('a@example.org'),
+  });
+});
+beforeEach(() => {
+  sent.length = 0;
+});
+afterEach(() => {
+  server.answerWith(null);
+  server.join('octets');
+});
+after(async () => {
+  await gateway?.stop();
+  await server?.close();
+});
+
+function ask(address: string, by = issuer): Promise<IssuerEnd> {
+  const fetch: IssuerPorts['fetch'] = {
+    exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.1'])),
+  };
+  const ports = { ...gateway.ports, fetch, models, seen, nowMs: () => nowMs };
+  const person = { address, name: '', keepsRefusedKey: true };
+  return askIssuer(ports, SETTINGS, by, person, meta({ atMs: nowMs }));
+}
+
+/** What the mail line does with the newest challenge. */
+async function answerMail(spoolId = `mail-${sent.length}`): Promise<string | null> {
+  const { from, to, subject } = sent.at(-1)!;
+  const { ledger } = gateway.ports;
+  const answers = challengeAnswers({ models, seen, ledger, node: 'two', nowMs: () => nowMs });
+  const mail = { address: to, from };
+  await seen();
+  assert.ok(await answers.isExpected(mail));
+  const response = await answers.respond({
+    ...mail,
+    token: subject.replace('ACME: ', ''),
+    spoolId,
+    problem: null,
+  });
+  if (response === null) return null;
+  const block = `-----BEGIN ACME RESPONSE-----\r\n${response}\r\n-----END ACME RESPONSE-----\r\n`;
+  server.receive(`Subject: Re: ${subject}\r\n\r\n${block}`);
+  return response;
+}
+
+async function untilSent(address: string, mails: number): Promise<void> {
+  while (sent.length < mails) {
+    const end = await ask(address);
+    assert.ok(end.kind === 'waits' && end.why === '', JSON.stringify(end));
+    nowMs = Math.max(nowMs, end.askAtMs);
+  }
+}
+
+/** Asks as often as it is due. */
+async function until(address: string, wanted: IssuerEnd['kind']): Promise<IssuerEnd> {
+  for (let tries = 0; tries < 10; tries += 1) {
+    const end = await ask(address);
+    if (end.kind !== 'waits') {
+      assert.equal(end.kind, wanted, JSON.stringify(end));
+      return end;
+    }
+    nowMs = Math.max(nowMs, end.askAtMs);
+  }
+  return assert.fail(`still waiting: ${JSON.stringify(server.orders)}`);
+}
+
+describe('an ACME authority', () => {
+  it('issues when its mail is answered, and again before the end', async () => {
+    const ann = 'ann@example.org';
+    assert.equal((await ask(ann)).kind, 'waits');
+    await answerMail();
+    const first = await until(ann, 'issued');
+    await seen();
+    assert.equal(
+      models.people.person(ann)?.smime?.signature.certificate,
+      first.kind === 'issued' && first.certificate,
+    );
+    await ask(ann);
+    await answerMail();
+    assert.notDeepEqual(await until(ann, 'issued'), first);
+    assert.deepEqual(server.contacts, ['mailto:a@example.org']);
+  });
+
+  it('may send its mail a day later, and is not asked all the time', async () => {
+    const ben = 'ben@example.org';
+    const from = nowMs;
+    let questions = 0;
+    while (nowMs < from + DAY) {
+      const end = await ask(ben);
+      assert.ok(end.kind === 'waits' && end.why === '');
+      nowMs = end.askAtMs;
+      questions += 1;
+    }
+    assert.ok(questions < 40, `${questions}`);
+    assert.equal(sent.length, 1);
+    await answerMail();
+    const answeredAt = nowMs;
+    await until(ben, 'issued');
+    assert.ok(nowMs < answeredAt + 5 * MINUTE);
+  });
+
+  it('that sends its mail twice gets one answer', async () => {
+    const cleo = 'cleo@example.org';
+    await ask(cleo);
+    const response = await answerMail('first');
+    assert.equal(await answerMail('second'), null);
+    assert.ok(response);
+    await until(cleo, 'issued');
+  });
+
+  it('has the log to itself: whoever forges its mails again and again adds one event', async () => {
+    const iris = 'iris@example.org';
+    await ask(iris);
+    await seen();
+    const { ledger } = gateway.ports;
+    const answers = challengeAnswers({ models, seen, ledger, node: 'two', nowMs: () => nowMs });
+    const before = (await gateway.events()).length;
+    const mail = { address: iris, from: sent.at(-1)!.from, token: 'x'.repeat(22) };
+    for (const [at, problem] of ['bad signature', 'expired', 'bad signature', 'no signature'].entries())
+      assert.equal(await answers.respond({ ...mail, problem, spoolId: `forged-${at}` }), null);
+    assert.equal((await gateway.events()).length, before + 1);
+    assert.ok(await answerMail());
+    await until(iris, 'issued');
+  });
+
+  it('may join both parts of the token as they are written', async () => {
+    const dan = 'dan@example.org';
+    server.join('text');
+    await ask(dan);
+    await answerMail();
+    await untilSent(dan, 2);
+    await answerMail();
+    await until(dan, 'issued');
+  });
+});
+
+describe('an ACME authority in trouble', () => {
+  const eve = 'eve@example.org';
+  const why = async (): Promise<[string, string, number]> => {
+    const end = await ask(eve);
+    return [end.kind, 'why' in end ? end.why : '', end.kind === 'waits' ? end.askAtMs - nowMs : 0];
+  };
+
+  it('says when it wants to be asked again, and why', async () => {
+    const limited = {
+      status: 429,
+      type: 'rateLimited',
+      detail: 'Too many orders',
+      headers: { 'retry-after': '7200' },
+    };
+    server.answerWith((resource) => (resource === 'order' ? limited : null));
+    assert.deepEqual(await why(), ['waits', 'Too many orders', 7_200_000]);
+    server.answerWith(() => ({ status: 502 }));
+    assert.match((await why())[1], /no directory of an ACME server .*502/);
+  });
+
+  it('keeps the order, whatever happens on the way', async () => {
+    server.answerWith(null);
+    await ask(eve);
+    server.answerWith((resource) => (resource === 'order' ? { status: 500, detail: 'Database away' } : null));
+    nowMs += 20 * MINUTE;
+    assert.deepEqual((await why()).slice(0, 2), ['waits', 'Database away']);
+    server.answerWith(null);
+    await answerMail();
+    await until(eve, 'issued');
+    assert.equal(server.orders.filter(({ address }) => address === eve).length, 1);
+  });
+
+  it('that refuses is named with the reason, and gets another order the next time', async () => {
+    const refusal = { status: 403, type: 'rejectedIdentifier', detail: 'Not your domain' };
+    server.answerWith((resource) => (resource === 'order' ? refusal : null));
+    assert.deepEqual(await ask('fay@example.org'), { kind: 'refused', why: 'Not your domain' });
+    server.answerWith(null);
+    await ask('fay@example.org');
+    const order = server.orders.at(-1)!;
+    Object.assign(order, { status: 'invalid', problem: { type: 'x', detail: 'The mail was not answered' } });
+    nowMs += 20 * MINUTE;
+    assert.deepEqual(await ask('fay@example.org'), { kind: 'refused', why: 'The mail was not answered' });
+    await ask('fay@example.org');
+    await answerMail();
+    await until('fay@example.org', 'issued');
+  });
+
+  it('that knows the account no more is asked with a new one', async () => {
+    await ask('gus@example.org');
+    await connect({ account: await accountOf(null) });
+    nowMs += 20 * MINUTE;
+    await untilSent('gus@example.org', 2);
+    await answerMail();
+    await until('gus@example.org', 'issued');
+  });
+
+  it('that forgets each order is given the next one ever more rarely', async () => {
+    const from = nowMs;
+    const placed = server.orders.length;
+    while (nowMs < from + DAY) {
+      const end = await ask('ivo@example.org');
+      assert.ok(end.kind === 'waits' && end.why === '', JSON.stringify(end));
+      Object.assign(server.orders.at(-1)!, { account: 'nobody' });
+      nowMs = Math.max(end.askAtMs, nowMs + 10_000); // As often as people are looked through.
+      assert.ok(server.orders.length < placed + 40, `${server.orders.length - placed} orders`);
+    }
+  });
+
+  it('refuses an account without its contract', async () => {
+    const end = await ask('hal@example.org', { ...issuer, user: null, account: await accountOf(null) });
+    assert.ok(end.kind === 'waits' && end.why === 'Contract missing', JSON.stringify(end));
+  });
+});
+
+it('the address of a directory is taken as it is told', () => {
+  assert.equal(acme.addressOf(' https://ca.example/acme/directory'), 'https://ca.example/acme/directory');
+  for (const written of ['ca.example', 'http://ca.example/directory', 'https://a:b@ca.example/']) {
+    assert.equal(acme.addressOf(written), null);
+  }
+});

@@ -1,0 +1,132 @@
+/**
+ * The company key and what it says of others, on a real log and with a real `keys` process, as GnuPG sees it.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
+import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { personDecider } from '#domain/users/person.ts';
+import { companyCertifier } from '#node/pki/ca/company-key.ts';
+import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { renewOpenPgpKeys } from '#node/pki/ca/renew-openpgp-keys.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import {
+  meta,
+  type ScratchGateway,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+let gateway: ScratchGateway;
+let gpg: Gnupg;
+before(async () => {
+  gateway = await scratchGateway();
+  gpg = new Gnupg('gpg');
+});
+after(async () => {
+  gpg.close();
+  await gateway.stop();
+});
+
+const now = () => meta({ atMs: Date.now() });
+const keyOf = async (fingerprint: string): Promise<Uint8Array> => {
+  for (const { stream } of await gateway.events()) {
+    const key = foldStream(
+      keyRecordDecider,
+      stream.startsWith('key/') ? await gateway.ports.ledger.readStream(stream) : [],
+    );
+    if (key.status === 'active' && key.facts.fingerprint === fingerprint)
+      return Buffer.from(key.facts.publicKey, 'base64url');
+  }
+  throw new Error('no such key');
+};
+const companyKeyId = async () =>
+  foldStream(companyKeyDecider, await gateway.ports.ledger.readStream(COMPANY_KEY_STREAM));
+
+async function equip(address: string): Promise<Uint8Array> {
+  const done = await equipOpenPgp(gateway.ports, { address, name: 'Somebody', language: 'en' }, now());
+  assert.equal(done.kind, 'done');
+  return keyOf(done.kind === 'done' ? done.fingerprint : '');
+}
+
+describe('the company key', () => {
+  it('is made once, whoever asks at the same time', async () => {
+    const certifiers = await Promise.all([1, 2, 3].map(() => companyCertifier(gateway.ports, now())));
+    assert.equal(new Set(certifiers.map((one) => one?.keyId)).size, 1);
+    assert.equal(certifiers[0]?.keyId, await companyKeyId());
+  });
+
+  it('certifies the keys of our people when they are made', async () => {
+    gpg.mustRun(['--import'], (await companyCertifier(gateway.ports, now()))!.publicKey);
+    gpg.mustRun(['--import'], await equip('alice@example.org'));
+    const seen = gpg.mustRun(['--check-sigs', 'alice@example.org']).toString();
+    assert.match(seen, /sig!\s+[0-9A-F]{16}\s+\S+\s+\S+ \(certifies keys\)/);
+  });
+
+  it('certifies a key again that is prolonged, which stays the same key', async () => {
+    const request = { address: 'carol@example.org', name: 'Carol', language: 'en' } as const;
+    const before = await equipOpenPgp(gateway.ports, request, now());
+    const atMs = Date.now() + 710 * 86_400_000; // Three weeks before its end.
+    const after = await equipOpenPgp(gateway.ports, request, meta({ atMs }));
+    assert.deepEqual(after, before);
+    const key = await keyOf(after.kind === 'done' ? after.fingerprint : '');
+    const later = ['--faked-system-time', `${Math.floor(atMs / 1000) + 600 * 86_400}`];
+    gpg.mustRun([...later, '--import'], key);
+    assert.match(
+      gpg.mustRun([...later, '--check-sigs', 'carol@example.org']).toString(),
+      /\(certifies keys\)/,
+    );
+    assert.ok(gpg.mustRun([...later, '--encrypt', '--recipient', 'carol@example.org'], 'x').length > 0);
+    const events = await gateway.ports.ledger.readStream('person/carol@example.org');
+    await equipOpenPgp(gateway.ports, request, meta({ atMs }));
+    assert.equal((await gateway.ports.ledger.readStream('person/carol@example.org')).length, events.length);
+  });
+
+  it('is on keys that are prolonged although nobody signs with them', async () => {
+    const models = new ReadModels();
+    for (const event of await gateway.events()) models.apply(event);
+    const atMs = Date.now() + 710 * 86_400_000;
+    assert.equal(await renewOpenPgpKeys(models, gateway.ports, now(), assert.fail), 0);
+    assert.equal(await renewOpenPgpKeys(models, gateway.ports, meta({ atMs }), assert.fail), 1);
+    const events = await gateway.ports.ledger.readStream('person/alice@example.org');
+    const state = foldStream(personDecider, events);
+    assert.ok(state.status === 'enrolled' && (state.openPgp?.notAfter ?? 0) > atMs + 700 * 86_400_000);
+  });
+
+  it('is on the renewed keys of all others when one cannot be renewed', async () => {
+    for (const name of ['xena', 'yves']) await equip(`${name}@example.org`);
+    const models = new ReadModels();
+    for (const event of await gateway.events()) models.apply(event);
+    const { ports } = gateway;
+    const broken = models.people.person('xena@example.org')?.openPgp?.keyId;
+    const extendOpenPgp: typeof ports.keys.extendOpenPgp = async (request) => {
+      if (request.keyId === broken) throw new Error('its secret is damaged');
+      return ports.keys.extendOpenPgp(request);
+    };
+    const failures: string[] = [];
+    const renewed = await renewOpenPgpKeys(
+      models,
+      { ...ports, keys: { ...ports.keys, extendOpenPgp } },
+      meta({ atMs: Date.now() + 400 * 86_400_000 }),
+      (address, why) => failures.push(`${address}: ${why}`),
+    );
+    assert.deepEqual(failures, ['xena@example.org: its secret is damaged']);
+    assert.ok(renewed > 0);
+    const yves = foldStream(personDecider, await ports.ledger.readStream('person/yves@example.org'));
+    assert.notEqual(
+      yves.status === 'enrolled' && yves.openPgp?.keyId,
+      models.people.person('yves@example.org')?.openPgp?.keyId,
+    );
+  });
+
+  it('has a successor when it was revoked', async () => {
+    const first = (await companyKeyId())!;
+    const revoke = { type: 'RevokeKey', reason: 'compromised', at: Date.now() } as const;
+    await execute(gateway.ports.ledger, keyRecordDecider, keyStream(first), revoke, now());
+    await equip('bob@example.org');
+    assert.notEqual(await companyKeyId(), first);
+  });
+});

@@ -1,0 +1,129 @@
+/**
+ * An authority below the company's own root, which is run by the real OpenSSL.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { readAuthority } from '#node/pki/ca/own-authority.ts';
+import { listOf } from '#node/pki/ca/own-list.ts';
+import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  meta,
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-company-'));
+const nowMs = Math.floor(Date.now() / 1000) * 1000;
+let gateway: ScratchGateway;
+
+const ca = () => certificateAuthority(gateway.ports, SETTINGS);
+const now = () => meta({ atMs: nowMs });
+const openssl = (...args: string[]): string =>
+  execFileSync('openssl', args, { cwd: folder, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
+const certificate = (name: string): X509Certificate => {
+  openssl('x509', '-in', name, '-outform', 'DER', '-out', `${name}.der`);
+  return readCertificate(readFileSync(join(folder, `${name}.der`)));
+};
+
+/** `openssl ca` with a policy of its own, as a company runs it. */
+const CONFIG = `
+[ca]
+default_ca=company
+[company]
+database=index.txt
+serial=serial
+new_certs_dir=.
+certificate=root.pem
+private_key=root.key
+default_md=sha256
+default_days=1800
+policy=any
+copy_extensions=none
+unique_subject=no
+[any]
+countryName=optional
+organizationName=optional
+commonName=supplied
+[issuing]
+basicConstraints=critical,CA:TRUE,pathlen:0
+keyUsage=critical,keyCertSign,cRLSign
+subjectKeyIdentifier=hash
+authorityKeyIdentifier=keyid
+[person]
+basicConstraints=critical,CA:FALSE
+`;
+
+before(async () => {
+  gateway = await scratchGateway();
+  await ca().ensure(now());
+  writeFileSync(join(folder, 'ca.cnf'), CONFIG);
+  writeFileSync(join(folder, 'index.txt'), '');
+  writeFileSync(join(folder, 'serial'), '1000\n');
+  const root = ['-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', 'root.key', '-out', 'root.pem'];
+  openssl('req', ...root, '-subj', '/O=Company/CN=Company Root', '-days', '3000');
+});
+after(async () => {
+  await gateway?.stop();
+  rmSync(folder, { recursive: true });
+});
+
+function signed(as: 'issuing' | 'person'): X509Certificate {
+  const options = ['-batch', '-notext', '-config', 'ca.cnf', '-extensions', as];
+  openssl('ca', ...options, '-in', 'request.pem', '-out', `${as}.pem`);
+  return certificate(`${as}.pem`);
+}
+
+describe("an authority below the company's root", () => {
+  it('asks with a request that OpenSSL reads and verifies', async () => {
+    const { request, authorityId } = await ca().requestAuthority(now());
+    assert.equal(authorityId, 'people-2');
+    writeFileSync(join(folder, 'request.pem'), requestPem(fromBase64Url(request)));
+    const shown = openssl('req', '-in', 'request.pem', '-verify', '-noout', '-text');
+    assert.match(shown, /CN = Example Mail CA Issuing 2/);
+    assert.match(shown, /CA:TRUE, pathlen:0/);
+  });
+
+  it('is refused with the reason when the certificate is none for an authority, or comes alone', async () => {
+    const refusal = async (...certificates: X509Certificate[]): Promise<string> => {
+      const result = await ca().installAuthority(certificates, now());
+      return result.kind === 'refused' ? result.why : assert.fail('installed');
+    };
+    const root = certificate('root.pem');
+    assert.match(await refusal(signed('person'), root), /not marked as a CA/);
+    assert.match(await refusal(signed('issuing')), /issuer is missing: CN=Company Root, O=Company/);
+    assert.match(await refusal(root), /keys are others/);
+  });
+
+  it('issues from then on; who knows the company root believes it', async () => {
+    const [root, own] = [certificate('root.pem'), certificate('issuing.pem')];
+    const installed = await ca().installAuthority([root, own], now());
+    assert.deepEqual(installed, { kind: 'done', authorityId: 'people-2' });
+    const done = await ca().enrol({ address: 'alice@example.org', name: '' }, now());
+    const sha256 = done.kind === 'done' ? done.smime.signature.certificate : assert.fail(done.refusal);
+    const stored = await gateway.ports.ledger.readStream(certificateStream(sha256));
+    const state = foldStream(certificateDecider, stored);
+    const leaf = readCertificate(fromBase64Url(state.status === 'absent' ? assert.fail() : state.facts.der));
+    const crl = listOf((await readAuthority(gateway.ports, 'people-2'))!.state)!;
+    const question = {
+      leaf,
+      roots: [root],
+      others: [own],
+      crl,
+      atMs: nowMs + 60_000,
+      purpose: 'smimesign',
+    } as const;
+    assert.equal(opensslVerdict(question), 'OK');
+  });
+});

@@ -1,0 +1,288 @@
+/**
+ * Certificates of our people from an authority that speaks EST: the real one is OpenSSL behind the test's own server.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, afterEach, before, describe, it } from 'node:test';
+import pino from 'pino';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import {
+  EXTERNAL_ISSUERS_STREAM,
+  externalIssuersDecider,
+} from '#domain/pki/certificates/external-issuers.ts';
+import { askIssuer, type IssuerEnd, type IssuerPorts } from '#node/pki/ca/ask-issuer.ts';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { est } from '#node/pki/ca/connectors/est.ts';
+import { askForAll } from '#node/pki/ca/external-certificates.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { EST_USER, type EstServer, estServer } from '../../../../support/node/pki/ca/est-server.ts';
+import {
+  meta,
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const HOUR = 3_600_000;
+const domain = 'example.org';
+let gateway: ScratchGateway;
+let server: EstServer;
+let issuer: ExternalIssuer;
+/** A little late: what OpenSSL issues meanwhile is valid already. */
+const clock = (): number => Date.now() + 60_000;
+let nowMs = clock();
+const models = new ReadModels();
+
+async function seen(): Promise<void> {
+  for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
+}
+
+before(async () => {
+  [gateway, server] = await Promise.all([scratchGateway(), estServer()]);
+  const data = Buffer.from(EST_USER.password);
+  const password = await gateway.ports.keys.sealToken({ purpose: 'server-password', data });
+  const { url, trust } = server;
+  issuer = { domain, protocol: 'est', url, user: { name: EST_USER.name, password }, trust };
+});
+afterEach(() => {
+  server.answerWith(null);
+  nowMs = clock();
+});
+after(async () => {
+  await gateway?.stop();
+  await server?.close();
+});
+
+function ports(): IssuerPorts {
+  const fetch: IssuerPorts['fetch'] = {
+    exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.1'])),
+  };
+  return { ...gateway.ports, fetch, models, seen, nowMs: () => nowMs };
+}
+function ask(address: string, by: ExternalIssuer = issuer, keepsRefusedKey = false): Promise<IssuerEnd> {
+  return askIssuer(ports(), SETTINGS, by, { address, name: '', keepsRefusedKey }, meta({ atMs: nowMs }));
+}
+const last = () => server.asked.at(-1)!;
+const textOf = (request: Buffer): string =>
+  server.run(['req', '-inform', 'DER', '-noout', '-verify', '-text'], request).toString();
+
+describe('a certificate by EST', () => {
+  it('is requested, checked and put to use, with those above it', async () => {
+    const end = await ask('alice@example.org');
+    assert.ok(end.kind === 'issued', JSON.stringify(end));
+    assert.equal(last().operation, 'simpleenroll');
+    assert.equal(last().contentType, 'application/pkcs10');
+    assert.match(textOf(last().request), /email:alice@example\.org/);
+    await seen();
+    const smime = models.people.person('alice@example.org')?.smime;
+    assert.equal(smime?.signature.certificate, end.certificate);
+    const { facts } = models.certificates.get(end.certificate)!;
+    assert.equal(facts.keyId, smime?.signature.keyId);
+    const above = models.certificates.authorities().map((one) => one.facts.subject);
+    assert.deepEqual(above.map((name) => /CN=(\w+)/.exec(name)?.[1]).sort(), ['Issuing', 'Root']);
+  });
+
+  it('is renewed with the same names, and with a new key', async () => {
+    const [first] = server.asked;
+    const end = await ask('Alice@example.org');
+    assert.equal(end.kind, 'issued');
+    assert.equal(last().operation, 'simplereenroll');
+    assert.match(
+      textOf(last().request),
+      /Subject: O = Est Ltd, CN = Somebody\n[\s\S]*email:alice@example\.org/,
+    );
+    const key = (request: Buffer) => server.run(['req', '-inform', 'DER', '-noout', '-pubkey'], request);
+    assert.notDeepEqual(key(last().request), key(first!.request));
+  });
+
+  it('is requested like the first one where the server does not renew', async () => {
+    server.answerWith((operation) => (operation === 'simplereenroll' ? { status: 403 } : null));
+    assert.equal((await ask('alice@example.org')).kind, 'issued');
+    assert.deepEqual(
+      server.asked.slice(-2).map(({ operation }) => operation),
+      ['simplereenroll', 'simpleenroll'],
+    );
+  });
+});
+
+describe('what an EST server may ask for', () => {
+  it('is a certificate in TLS', async () => {
+    const data = Buffer.from(server.client.slice(server.client.indexOf('-----BEGIN PRIVATE KEY')));
+    const key = await gateway.ports.keys.sealToken({ purpose: 'server-password', data });
+    const identity = { certificate: server.client.slice(0, server.client.length - data.length), key };
+    assert.equal((await ask('ida@example.org', { ...issuer, identity })).kind, 'issued');
+    assert.equal(last().peer, 'client');
+  });
+
+  it('is a kind of key, whatever the profile says', async () => {
+    // The example of RFC 7030 §4.5.2.
+    server.wants(
+      'MEEGCSqGSIb3DQEJBzASBgcqhkjOPQIBMQcGBSuBBAAiMBYGCSqGSIb3DQEJDjEJBgcrBgEBAQEWBggqhkjOPQQDAw==',
+    );
+    assert.equal((await ask('jan@example.org')).kind, 'issued');
+    assert.match(textOf(last().request), /ASN1 OID: secp384r1/);
+    server.wants('bm90aGluZw==');
+    assert.equal((await ask('kim@example.org')).kind, 'issued');
+    assert.match(textOf(last().request), /Public Key Algorithm: rsaEncryption/);
+    server.wants('');
+  });
+});
+
+describe('an authority that wants more time', () => {
+  it('is asked again with the same request, not before it said', async () => {
+    const bert = 'bert@example.org';
+    server.answerWith(() => ({ status: 202, headers: { 'retry-after': '7200' } }));
+    assert.deepEqual(await ask(bert), { kind: 'waits', askAtMs: nowMs + 2 * HOUR, why: '' });
+    const count = server.asked.length;
+    nowMs += HOUR;
+    assert.equal((await ask(bert)).kind, 'waits');
+    assert.equal(server.asked.length, count);
+    assert.equal(models.people.person(bert)?.smime ?? null, null);
+
+    server.answerWith(null);
+    const { request } = last();
+    nowMs += HOUR;
+    assert.equal((await ask(bert)).kind, 'issued');
+    assert.deepEqual(last().request, request);
+  });
+
+  it('does not hold up another one that is chosen instead', async () => {
+    server.answerWith(() => ({ status: 202, headers: { 'retry-after': '999999999' } }));
+    const bea = 'bea@example.org';
+    assert.deepEqual(await ask(bea), { kind: 'waits', askAtMs: nowMs + 30 * 24 * HOUR, why: '' });
+    server.answerWith(null);
+    const other = { ...issuer, url: issuer.url.replace('/mail', '/second') };
+    assert.equal((await ask(bea, other)).kind, 'issued');
+  });
+});
+
+describe('an authority that issues nothing now', () => {
+  const why = async (by: Partial<ExternalIssuer>, whom = 'carl@example.org'): Promise<string> => {
+    const end = await ask(whom, { ...issuer, ...by });
+    assert.ok(end.kind === 'waits' && end.askAtMs > nowMs, JSON.stringify(end));
+    return end.why;
+  };
+
+  it('is named with the reason', async () => {
+    const data = Buffer.from('wrong');
+    const password = await gateway.ports.keys.sealToken({ purpose: 'server-password', data });
+    assert.match(await why({ user: { name: EST_USER.name, password } }), /user name and password/);
+    assert.match(await why({ trust: null }), /self-signed certificate/);
+    assert.match(
+      await why({ url: issuer.url.replace('mail', 'nobody') }, 'cleo@example.org'),
+      /no EST server/,
+    );
+    server.answerWith(() => ({ status: 503 }));
+    assert.match(await why({}), /HTTP status 503/);
+  });
+
+  it('can be asked again at once, with the key that there is', async () => {
+    const keys = () => models.ownKeys.ofAddress('carl@example.org').length;
+    await seen();
+    assert.equal(keys(), 1);
+    assert.equal((await ask('carl@example.org')).kind, 'issued');
+    assert.equal(keys(), 1);
+  });
+});
+
+describe('an answer that is no use', () => {
+  const dora = 'dora@example.org';
+  const refusal = async (
+    body: string,
+    status = 200,
+    type: string | null = 'application/pkcs7-mime',
+  ): Promise<string> => {
+    server.answerWith(() => ({ status, body, headers: { ...(type && { 'content-type': type }) } }));
+    const end = await ask(dora, issuer, true);
+    assert.ok(end.kind === 'refused', JSON.stringify(end));
+    await seen();
+    assert.equal(models.people.person(dora)?.smime ?? null, null);
+    return end.why;
+  };
+
+  it('is refused with the reason, in the words of the authority where it has some', async () => {
+    assert.equal(await refusal('not in the\r\ndirectory', 400, null), 'not in the directory');
+    assert.match(await refusal('<html>no</html>', 400, 'text/html'), /HTTP status 400/);
+    assert.match(await refusal(server.certificateFor(server.asked[0]!.request)), /another key/);
+    assert.match(
+      await refusal(server.certificateFor(last().request, false)),
+      /does not name dora@example.org/,
+    );
+    for (const garbage of ['', 'garbage', 'MIIBAAAA', Buffer.alloc(500, 0x30).toString('base64')]) {
+      assert.match(await refusal(garbage), /no certificate/);
+    }
+  });
+
+  it('costs one key, however often it is asked again', () => {
+    assert.equal(models.ownKeys.ofAddress(dora).length, 1);
+    const [key] = models.ownKeys.ofAddress(dora);
+    assert.ok(last().request.includes(Buffer.from(fromBase64Url(key!.facts.publicKey))));
+  });
+});
+
+describe('without anybody asking', () => {
+  /** Who was asked for in one round, in order; each time as an operation of the server. */
+  async function round(afterDays = 0): Promise<string[]> {
+    nowMs = clock() + afterDays * 24 * HOUR;
+    const from = server.asked.length;
+    const log = pino({ level: 'silent' });
+    const options = { ports: ports(), settings: SETTINGS, node: 'one', log, mayAsk: async () => true };
+    await askForAll(options, new AbortController().signal);
+    await seen();
+    return server.asked.slice(from).map(({ operation, request }) => {
+      return `${operation} ${/email:(\w+)/.exec(textOf(request))?.[1]}`;
+    });
+  }
+
+  before(async () => {
+    const ca = certificateAuthority(gateway.ports, SETTINGS);
+    // The keys of a whole domain stay: partners have assigned their certificate.
+    for (const name of ['domain-confidentiality-authority', 'fred', 'gina']) {
+      await ca.enrol({ address: `${name}@one.example.org`, name: '' }, meta({ atMs: clock() }));
+    }
+    const set = { type: 'SetExternalIssuer', ...issuer, domain: 'one.example.org', at: 1 } as const;
+    const { ledger } = gateway.ports;
+    await execute(ledger, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, set, meta());
+    await seen();
+  });
+
+  it('an issuer in trouble is asked for one person only, until it answers', async () => {
+    server.answerWith(() => ({ status: 500 }));
+    assert.deepEqual(await round(), ['simpleenroll fred']);
+    assert.deepEqual(await round(), []);
+  });
+
+  it('people who sign get certificates, once', async () => {
+    assert.deepEqual(await round(1), ['simpleenroll fred', 'simpleenroll gina']);
+    assert.deepEqual(await round(1), []);
+    const { signature } = models.people.person('gina@one.example.org')!.smime!;
+    assert.match(models.certificates.get(signature.certificate)!.facts.issuer, /Est Ltd/);
+  });
+
+  it('they are renewed before the end; one who is refused is asked for again the next day', async () => {
+    assert.deepEqual(await round(30), []);
+    server.answerWith(() => ({ status: 400, body: 'left the company' }));
+    const both = ['fred', 'gina'].flatMap((name) => [`simplereenroll ${name}`, `simpleenroll ${name}`]);
+    assert.deepEqual(await round(45), both);
+    server.answerWith(null);
+    assert.deepEqual(await round(45.5), []);
+    assert.deepEqual(await round(46.5), ['simplereenroll fred', 'simplereenroll gina']);
+  });
+});
+
+describe('the address of an EST server', () => {
+  it('is taken as people have it', () => {
+    const whole = 'https://ca.example/.well-known/est';
+    for (const written of ['https://ca.example', `${whole}/`, ` ${whole}/simpleenroll`]) {
+      assert.equal(est.addressOf(written), whole);
+    }
+    assert.equal(est.addressOf(`${whole}/mail`), `${whole}/mail`);
+    for (const written of ['ca.example', 'http://ca.example', 'https://a:b@ca.example', `${whole}?a=b`]) {
+      assert.equal(est.addressOf(written), null);
+    }
+  });
+});

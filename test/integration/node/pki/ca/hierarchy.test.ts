@@ -1,0 +1,89 @@
+/**
+ * Authorities below a root that has issued by itself, judged by OpenSSL and GnuPG, who know only the root.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { issuerFor, type OwnAuthority, readAuthority, readIssuing } from '#node/pki/ca/own-authority.ts';
+import { listOf } from '#node/pki/ca/own-list.ts';
+import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  meta,
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { gpgsmVerdicts } from '../../formats/crypto/x509/gpgsm-verdicts.ts';
+
+const nowMs = Math.floor(Date.now() / 1000) * 1000; // GnuPG asks no other clock.
+let gateway: ScratchGateway;
+let root: OwnAuthority;
+let oldLeaf: X509Certificate;
+
+const ca = () => certificateAuthority(gateway.ports, SETTINGS);
+const now = () => meta({ atMs: nowMs });
+
+async function certificateFor(address: string): Promise<X509Certificate> {
+  const done = await ca().enrol({ address, name: '' }, now());
+  const sha256 = done.kind === 'done' ? done.smime.signature.certificate : assert.fail(done.refusal);
+  const stored = await gateway.ports.ledger.readStream(certificateStream(sha256));
+  const state = foldStream(certificateDecider, stored);
+  return state.status === 'absent' ? assert.fail() : readCertificate(fromBase64Url(state.facts.der));
+}
+
+before(async () => {
+  gateway = await scratchGateway();
+  process.env.SEALGATE_TEST_READS_FORMAT = '2'; // A root alone, as gateways made it before.
+  root = await ca().ensure(now());
+  oldLeaf = await certificateFor('old@example.org');
+  delete process.env.SEALGATE_TEST_READS_FORMAT;
+});
+after(() => gateway?.stop());
+
+describe('an authority below a root that issued by itself', () => {
+  it('issues from now on; who knows the root believes its certificates, and the old ones', async () => {
+    assert.equal((await issuerFor(gateway.ports, 'people'))?.facts.authorityId, 'internal');
+    assert.deepEqual(await ca().createIssuing('people', now()), ['people-1', 'servers-1']);
+    const between = (await issuerFor(gateway.ports, 'people'))!;
+    const leaf = await certificateFor('new@example.org');
+    assert.equal(leaf.issuer.key, between.certificate.subject.key);
+    const path = { roots: [root.certificate], others: [between.certificate], atMs: nowMs } as const;
+    const crl = listOf(between.state)!;
+    assert.equal(opensslVerdict({ ...path, leaf, crl, purpose: 'smimesign', strict: true }), 'OK');
+    assert.equal(opensslVerdict({ ...path, leaf: oldLeaf, purpose: 'smimesign', strict: true }), 'OK');
+    const chain = { leaf, others: [between.certificate], anchor: root.certificate };
+    assert.deepEqual(gpgsmVerdicts([chain], nowMs), ['OK']);
+  });
+
+  it('is named in its certificates: list, its own certificate, and the list of the root', async () => {
+    const people = (await readAuthority(gateway.ports, 'people-1'))!;
+    const leaf = await certificateFor('new@example.org');
+    assert.deepEqual(leaf.extensions.crlUrls, ['http://gateway.example.org/people-1.crl']);
+    assert.deepEqual(leaf.extensions.issuerUrls, ['http://gateway.example.org/people-1.cer']);
+    assert.deepEqual(people.certificate.extensions.crlUrls, [SETTINGS.crlUrl]);
+    assert.deepEqual(people.certificate.extensions.issuerUrls, ['http://gateway.example.org/ca.cer']);
+    assert.match(people.facts.subject, /CN=Example Mail CA Issuing 1, O=Example Ltd, C=NL/);
+  });
+
+  it('is made once by two gateways that do it at the same time', async () => {
+    const tries = await Promise.allSettled([1, 2].map(() => ca().createIssuing('people', now())));
+    assert.deepEqual(tries.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
+    const refused = tries.find((one) => one.status === 'rejected');
+    assert.equal(refused?.reason.code, 'version-conflict');
+    const { state } = await readIssuing(gateway.ports);
+    assert.deepEqual(state.known, ['internal', 'people-1', 'servers-1', 'people-2']);
+  });
+
+  it('can be revoked by the root', async () => {
+    const people = (await readAuthority(gateway.ports, 'people-1'))!;
+    assert.deepEqual(await ca().revoke(people.facts.sha256, 'cACompromise', now()), { kind: 'done' });
+    const { state } = (await readAuthority(gateway.ports))!;
+    const question = { leaf: people.certificate, roots: [root.certificate], atMs: nowMs };
+    assert.match(opensslVerdict({ ...question, crl: listOf(state)! }), /certificate revoked/);
+  });
+});

@@ -1,0 +1,69 @@
+/** A revocation list too long for an event: rebuilt from the log, octet by octet, as OpenSSL verifies it. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { authorityDecider, authorityStream, type EndingSerial } from '#domain/pki/certificates/authority.ts';
+import { readCrl } from '#node/formats/crypto/x509/crl.ts';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { readAuthority } from '#node/pki/ca/own-authority.ts';
+import { listOf } from '#node/pki/ca/own-list.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import {
+  AT,
+  meta,
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const DAY = 86_400_000;
+const SERIALS = 20_000; // Ten thousand people with two certificates each.
+const PART = 5_000;
+let gateway: ScratchGateway;
+
+const ca = () => certificateAuthority(gateway.ports, SETTINGS);
+const own = async () => (await readAuthority(gateway.ports, 'people-1'))!;
+const serials = (from: number): EndingSerial[] =>
+  Array.from({ length: PART }, (_, i) => ({
+    serial: (0x40000000000000000000000000000000n + BigInt(from + i)).toString(16),
+    notAfter: AT + 700 * DAY,
+  }));
+
+async function revoke(from: number): Promise<void> {
+  const command = { type: 'RevokeSerials', serials: serials(from), reason: 'superseded', at: AT } as const;
+  const stream = authorityStream('people-1');
+  await execute(gateway.ports.ledger, authorityDecider, stream, command, meta());
+}
+
+before(async () => {
+  gateway = await scratchGateway();
+  await ca().ensure(meta());
+  for (let from = 0; from < SERIALS; from += PART) await revoke(from);
+});
+after(() => gateway?.stop());
+
+describe('a list of twenty thousand certificates', () => {
+  it('is issued, and small in the log', async () => {
+    assert.equal(await ca().ensureCrl(meta()), true);
+    const event = (await gateway.events()).findLast(({ kind }) => kind === 'CrlIssued');
+    assert.ok(event!.payload.length < 1_000);
+    assert.equal(event!.schema, 2);
+  });
+
+  it('is the one that was signed, also when more was revoked since, and after a snapshot', async () => {
+    const { state, certificate } = await own();
+    const list = listOf(state)!;
+    assert.equal(readCrl(list).isSignedBy(certificate), true);
+    await revoke(SERIALS);
+    const later = await own();
+    assert.equal(later.state.crlIsDue, true);
+    assert.deepEqual(listOf(later.state), list);
+    const [models, restored] = [new ReadModels(), new ReadModels()];
+    for (const event of await gateway.events()) models.apply(event);
+    restored.restore(structuredClone(models.save()));
+    const again = [...restored.authorities.authorities()].find(
+      ({ facts }) => facts.authorityId === 'people-1',
+    );
+    assert.deepEqual(listOf(again!), list);
+  });
+});

@@ -1,0 +1,153 @@
+/**
+ * Certificates of many people issued anew: in stages, on another gateway after a restart, the old ones revoked at the end.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { REISSUE_STREAM, type ReissuePlan, reissueDecider } from '#domain/pki/certificates/reissue.ts';
+import { readCrl } from '#node/formats/crypto/x509/crl.ts';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { issuedAt } from '#node/pki/ca/equipment.ts';
+import { readAuthority } from '#node/pki/ca/own-authority.ts';
+import { listOf } from '#node/pki/ca/own-list.ts';
+import { reissueStep } from '#node/pki/ca/run-reissue.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { peopleToReissue } from '#projections/reissue-work.ts';
+import {
+  AT,
+  meta,
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const HOUR = 3_600_000;
+const PEOPLE = 12;
+const models = new ReadModels();
+let gateway: ScratchGateway;
+let nowMs = AT;
+
+const ca = () => certificateAuthority(gateway.ports, SETTINGS);
+
+async function catchUp(): Promise<void> {
+  for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
+}
+
+/** As a gateway does that has just started. */
+function freshStep() {
+  const { ledger } = gateway.ports;
+  const head = async () => ({ position: BigInt((await gateway.events()).length), hash: new Uint8Array(32) });
+  return reissueStep({
+    ca: gateway.ports,
+    ledger: { ...ledger, head } as Parameters<typeof reissueStep>[0]['ledger'],
+    authority: ca(),
+    models,
+    feed: { reached: catchUp },
+    node: 'gateway-1',
+    nowMs: () => nowMs,
+    wait: async () => {},
+  });
+}
+
+const state = async () => foldStream(reissueDecider, await gateway.ports.ledger.readStream(REISSUE_STREAM));
+const tell = (command: Parameters<typeof reissueDecider.decide>[0]) =>
+  execute(gateway.ports.ledger, reissueDecider, REISSUE_STREAM, command, meta({ atMs: nowMs }));
+
+async function begin(change: Partial<ReissuePlan>): Promise<void> {
+  await catchUp();
+  const plan: ReissuePlan = {
+    scope: { kind: 'all' },
+    keepKeys: false,
+    revoke: 'at-end',
+    reason: 'cACompromise',
+    perMinute: null,
+    first: null,
+    ...change,
+  };
+  const people = [...peopleToReissue(models, plan.scope, nowMs, issuedAt)].length;
+  const begun = await tell({ type: 'BeginReissue', plan, people, at: nowMs });
+  assert.equal(begun.kind, 'done');
+}
+
+before(async () => {
+  gateway = await scratchGateway();
+  await ca().ensure(meta());
+  for (let i = 0; i < PEOPLE; i++) {
+    const domain = i % 3 === 0 ? 'one.example.org' : 'example.org';
+    await ca().enrol({ address: `person${i}@${domain}`, name: '' }, meta());
+  }
+});
+after(() => gateway?.stop());
+
+describe('certificates issued anew', () => {
+  it('stop after the first stage, go on on another gateway, and end with a report', async () => {
+    nowMs = AT + HOUR;
+    assert.deepEqual(await ca().createIssuing('people', meta({ atMs: nowMs })), ['people-2']);
+    await begin({ scope: { kind: 'authority', authorityId: 'people-1' }, first: 3 });
+    const step = freshStep();
+    while (await step());
+    assert.equal((await state()).status, 'paused');
+    await catchUp();
+    const renewed = () =>
+      [...models.people.people()].filter(({ smime }) => {
+        return models.certificates.get(smime!.signature.certificate)?.authorityId === 'people-2';
+      });
+    assert.equal(renewed().length, 3);
+    await tell({ type: 'ResumeReissue', perMinute: null, at: nowMs });
+    assert.equal(await step(), true); // And now its gateway is gone.
+    const other = freshStep();
+    while (await other());
+    await catchUp();
+    assert.equal(renewed().length, PEOPLE);
+    const ended = await state();
+    assert.deepEqual(ended.status === 'ended' && [ended.done, ended.failed], [PEOPLE, []]);
+  });
+
+  it('have revoked the old ones with the reason, on one list', async () => {
+    const old = (await readAuthority(gateway.ports, 'people-1'))!;
+    const list = readCrl(listOf(old.state)!);
+    const certificates = [...models.certificates.all()].filter(
+      ({ authorityId }) => authorityId === 'people-1',
+    );
+    assert.equal(certificates.length, 8 * 2 + 4);
+    assert.ok(certificates.every(({ revocation }) => revocation?.reason === 'cACompromise'));
+    assert.ok(list.der.length > certificates.length * 40);
+    assert.equal(old.state.crl!.number, 2);
+  });
+
+  it('can be for one domain, for the keys that its people have, each old one revoked at once', async () => {
+    nowMs = AT + 2 * HOUR;
+    const person = () => models.people.person('person0@one.example.org')!.smime!.signature;
+    const first = person();
+    const scope = { kind: 'domain', domain: 'one.example.org' } as const;
+    await begin({ scope, keepKeys: true, revoke: 'at-once', reason: 'superseded' });
+    const step = freshStep();
+    while (await step());
+    await catchUp();
+    assert.equal(person().keyId, first.keyId);
+    assert.notEqual(person().certificate, first.certificate);
+    assert.equal(models.certificates.get(first.certificate)?.status, 'revoked');
+    assert.equal(models.ownKeys.get(first.keyId)?.status, 'active');
+    const other = models.people.person('person1@example.org')!.smime!.signature.certificate;
+    assert.equal(models.certificates.get(other)?.status, 'known');
+    const ended = await state();
+    assert.equal(ended.status === 'ended' && ended.done, 4);
+  });
+
+  it('tell who could not get one, and leave him the old one', async () => {
+    nowMs = AT + 3 * HOUR;
+    await begin({});
+    await gateway.removeDomain('one.example.org');
+    const step = freshStep();
+    while (await step());
+    await catchUp();
+    const ended = await state();
+    assert.ok(ended.status === 'ended');
+    assert.equal(ended.done, 8);
+    assert.deepEqual([...new Set(ended.failed.map(({ why }) => why))], ['not-our-domain']);
+    const left = models.people.person('person0@one.example.org')!.smime!.signature.certificate;
+    assert.equal(models.certificates.get(left)?.status, 'known');
+  });
+});

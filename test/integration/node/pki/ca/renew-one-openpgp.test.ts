@@ -1,0 +1,149 @@
+/**
+ * A renewed OpenPGP key of ours, for partners who have its copy of before: GnuPG and sq.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { type KeyRecord, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import { personDecider, personStream } from '#domain/users/person.ts';
+import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
+import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
+import { companyCertifier } from '#node/pki/ca/company-key.ts';
+import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { renewOneOpenPgp } from '#node/pki/ca/renew-one-openpgp.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { Gnupg, mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+import {
+  meta,
+  type ScratchGateway,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const ALICE = 'alice@example.org';
+const DAY_MS = 86_400_000;
+let gateway: ScratchGateway;
+let gpg: Gnupg;
+before(async () => {
+  gateway = await scratchGateway();
+  gpg = new Gnupg('gpg');
+});
+after(async () => {
+  gpg.close();
+  await gateway.stop();
+});
+
+const now = () => meta({ atMs: Date.now() });
+
+interface Own {
+  readonly keyId: string;
+  readonly publicKey: Uint8Array;
+}
+
+/** What the person signs with and partners encrypt to. */
+async function inUse(address: string): Promise<Own> {
+  const person = foldStream(personDecider, await gateway.ports.ledger.readStream(personStream(address)));
+  assert.ok(person.status === 'enrolled' && person.openPgp);
+  const { keyId } = person.openPgp;
+  const key = await recordOf(keyId);
+  assert.ok(key.status === 'active');
+  return { keyId, publicKey: Buffer.from(key.facts.publicKey, 'base64url') };
+}
+
+const recordOf = async (keyId: string): Promise<KeyRecord> =>
+  foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(keyStream(keyId)));
+
+async function opened(message: Uint8Array, ownKeys: readonly Own[]): Promise<string> {
+  const opening = await openOpenPgp({
+    message,
+    ownKeys,
+    keys: gateway.ports.keys,
+    findSigners: async () => [],
+    budget: { remainingBytes: 1_000_000 },
+    atMs: Date.now(),
+  });
+  return opening.kind === 'opened' ? Buffer.from(opening.content).toString() : JSON.stringify(opening.layers);
+}
+
+/** Key ids that a message is encrypted to. */
+const recipientsOf = (message: Uint8Array): string[] =>
+  [
+    ...gpg
+      .run(['--list-packets'], message)
+      .stdout.toString()
+      .matchAll(/^:pubkey enc packet:.*keyid (\w+)/gm),
+  ].map(([, id]) => id ?? '');
+
+const subkeys = (): string[][] =>
+  gpg
+    .mustRun(['--with-colons', '--list-keys', ALICE])
+    .toString()
+    .split('\n')
+    .map((line) => line.split(':'))
+    .filter(([kind]) => kind === 'sub');
+
+describe('a renewed OpenPGP key', () => {
+  it('is the same key with another subkey, which partners encrypt to once they have the new copy', async () => {
+    await equipOpenPgp(gateway.ports, { address: ALICE, name: 'Alice', language: 'en' }, now());
+    const former = await inUse(ALICE);
+    gpg.mustRun(['--import'], former.publicKey);
+    const encrypt = (text: string): Buffer => gpg.mustRun(['--encrypt', '--recipient', ALICE], text);
+    const oldMail = encrypt('before');
+
+    assert.equal(await renewOneOpenPgp(gateway.ports, [former.keyId], now()), true);
+    const renewed = await inUse(ALICE);
+    assert.equal((await recordOf(former.keyId)).status, 'retired');
+    const merged = gpg.run(['--import'], renewed.publicKey);
+    assert.match(merged.stderr, /1 new subkey|new subkeys: 1/, merged.stderr);
+    assert.deepEqual(
+      subkeys().map(([, validity]) => (validity === 'r' ? 'revoked' : 'good')),
+      ['revoked', 'good'],
+    );
+    const newMail = encrypt('after');
+    assert.deepEqual(recipientsOf(newMail), [subkeys()[1]?.[4]]);
+    assert.notDeepEqual(recipientsOf(oldMail), recipientsOf(newMail));
+
+    assert.equal(await opened(newMail, [renewed]), 'after');
+    assert.equal(await opened(oldMail, [renewed]), 'before');
+    assert.match(await opened(newMail, [former]), /no-key/);
+
+    const copy = gpg.file('renewed.pgp', renewed.publicKey);
+    const bySq = mustRun('sq', ['encrypt', '--recipient-cert', copy], 'by sq');
+    assert.deepEqual(recipientsOf(bySq), recipientsOf(newMail));
+    assert.equal(await opened(bySq, [renewed]), 'by sq');
+  });
+
+  it('of a mail domain is good for sq, also for what it signed before it was renewed', async () => {
+    const address = domainKeysAddress('example.org');
+    await equipOpenPgp(gateway.ports, { address, name: 'example.org', language: 'en' }, now());
+    const former = await inUse(address);
+    const atMs = Date.now() + 400 * DAY_MS;
+    await renewOneOpenPgp(gateway.ports, [former.keyId], meta({ atMs }));
+    const renewed = await inUse(address);
+    const copy = gpg.file('domain.pgp', renewed.publicKey);
+    const seen = mustRun('sq', ['inspect', '--certifications', copy]).toString();
+    const bySq = mustRun('sq', ['encrypt', '--recipient-cert', copy], 'by sq');
+    assert.equal(await opened(bySq, [renewed]), 'by sq');
+
+    const company = await companyCertifier(gateway.ports, now());
+    const companyId = keyIdOf(fingerprintsOf(company?.publicKey ?? new Uint8Array())[0] ?? '');
+    assert.match(seen, new RegExp(`certifier: .*${companyId}`, 'i'));
+
+    const signer = { ...renewed, keys: gateway.ports.keys };
+    const { signature } = await signDetached(Buffer.from('ours'), signer, Date.now());
+    const signed = ['--detached', gpg.file('sig', signature), gpg.file('ours', Buffer.from('ours'))];
+    mustRun('sq', ['verify', '--signer-cert', copy, ...signed]);
+  });
+
+  it('is renewed by one of two gateways, and not when it is revoked', async () => {
+    const { keyId } = await inUse(ALICE);
+    const both = await Promise.all([1, 2].map(() => renewOneOpenPgp(gateway.ports, [keyId], now())));
+    assert.deepEqual(both.sort(), [false, true]);
+    const next = await inUse(ALICE);
+    const revoke = { type: 'RevokeKey', reason: 'compromised', at: Date.now() } as const;
+    await execute(gateway.ports.ledger, keyRecordDecider, keyStream(next.keyId), revoke, now());
+    assert.equal(await renewOneOpenPgp(gateway.ports, [next.keyId], now()), false);
+  });
+});

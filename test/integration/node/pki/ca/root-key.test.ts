@@ -1,0 +1,90 @@
+/**
+ * The root's key in a safe: destroyed here only when the saved file holds it, and back for an hour.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { issuerFor, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { listOf } from '#node/pki/ca/own-list.ts';
+import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  AT,
+  meta,
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const DAY = 86_400_000;
+const password = 'for the safe';
+let gateway: ScratchGateway;
+let saved: Uint8Array;
+
+before(async () => {
+  gateway = await scratchGateway();
+  process.env.SEALGATE_TEST_READS_FORMAT = '2'; // A root that issues by itself, as gateways made it before.
+  await ca().ensure(meta());
+  delete process.env.SEALGATE_TEST_READS_FORMAT;
+});
+after(() => gateway?.stop());
+
+const ca = () => certificateAuthority(gateway.ports, SETTINGS);
+const root = async () => (await readAuthority(gateway.ports)) ?? assert.fail('no root');
+
+describe("the root's private key", () => {
+  it('is saved as a file, and stays here while nothing shows that the file is good', async () => {
+    const file = await ca().rootKey.save(password, meta());
+    saved = file.kind === 'done' ? file.value : assert.fail(file.refusal);
+    await assert.rejects(ca().rootKey.remove({ p12: saved, password: 'wrong' }, meta()), {
+      code: 'wrong-password',
+    });
+    const { keyId } = await gateway.ports.keys.generate(aKey());
+    const other = await gateway.ports.keys.exportPkcs12({
+      keys: [{ keyId, certificates: [], friendlyName: 'another' }],
+      authorities: [],
+      password,
+    });
+    const refused = await ca().rootKey.remove({ p12: other, password }, meta());
+    assert.deepEqual(refused, { kind: 'refused', refusal: 'another-key' });
+    assert.equal((await root()).state.keyIsAway, undefined);
+  });
+
+  it('is destroyed; what it did is done by authorities below, and its list lasts for almost a year', async () => {
+    assert.equal((await ca().rootKey.remove({ p12: saved, password }, meta())).kind, 'done');
+    const { state, facts } = await root();
+    assert.equal(state.keyIsAway, true);
+    assert.equal(state.crl!.nextUpdate, AT + 360 * DAY);
+    const signing = gateway.ports.keys.sign({
+      keyId: facts.keyId,
+      scheme: { scheme: 'ecdsa', hash: 'sha384' },
+      tbs: Buffer.from('a certificate'),
+    });
+    await assert.rejects(signing, { code: 'no-such-key' });
+    assert.equal((await issuerFor(gateway.ports, 'people'))?.facts.authorityId, 'people-1');
+    const enrolled = await ca().enrol({ address: 'alice@example.org', name: '' }, meta());
+    assert.equal(enrolled.kind, 'done');
+    // The others' lists go on by themselves.
+    assert.equal(await ca().ensureCrl(meta({ atMs: AT + 5 * DAY })), true);
+    assert.equal((await root()).state.crl!.number, state.crl!.number);
+  });
+
+  it('comes back for an hour, makes an authority and revokes one', async () => {
+    await assert.rejects(ca().createIssuing('people', meta()), { code: 'no-such-key' });
+    const lent = await ca().rootKey.lend({ p12: saved, password }, meta());
+    assert.deepEqual(lent, { kind: 'done', value: AT + 3_600_000 });
+    assert.deepEqual(await ca().createIssuing('people', meta()), ['people-2']);
+    const old = (await readAuthority(gateway.ports, 'people-1'))!;
+    assert.deepEqual(await ca().revoke(old.facts.sha256, 'superseded', meta()), { kind: 'done' });
+    const { certificate, state } = await root();
+    assert.equal(state.crl!.nextUpdate, AT + 360 * DAY);
+    const question = { leaf: old.certificate, roots: [certificate], crl: listOf(state)! };
+    assert.match(opensslVerdict(question), /certificate revoked/);
+  });
+});
+
+const aKey = () => ({
+  algorithm: { type: 'ec', curve: 'P-256' } as const,
+  subject: 'authority/other',
+  place: { stream: 'key/other', version: 1, kind: 'KeyGenerated' },
+});

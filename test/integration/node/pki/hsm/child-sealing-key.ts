@@ -1,0 +1,16 @@
+/** A program for strace: has a token make a sealing key, and writes `made` when it has answered. Words: settings as JSON, a scratch file. */
+import { writeSync } from 'node:fs';
+import pino from 'pino';
+import { refusedPins } from '#node/pki/hsm/process/pin.ts';
+import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { hsmToken } from '#node/pki/hsm/process/token.ts';
+import type { SoftToken } from '../../../../support/node/pki/hsm/softhsm.ts';
+
+const [given = '', scratch = ''] = process.argv.slice(2);
+const settings = JSON.parse(given) as SoftToken['settings'];
+const pool = sessionPool(settings, 1);
+const limits = { timeoutMs: 60_000, sessionsMax: 1, log: pino({ level: 'silent' }) };
+const token = hsmToken(pool, { pin: settings.pin, refused: refusedPins(scratch), ...limits });
+await token.makeSealingKey({ id: 'cluster' });
+writeSync(1, 'made');
+await pool.stop();

@@ -1,0 +1,346 @@
+/**
+ * Tokens that are slow, gone, locked or poor. SoftHSM has none of these faults: a module of ours stands between (faulty-module.c)
+ * and delays or refuses calls; PINs and their count are SoftHSM's own.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { constants, createPublicKey, publicEncrypt, randomBytes, verify } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, afterEach, before, describe, it } from 'node:test';
+import pkcs11 from 'pkcs11js';
+import type { HsmKey } from '#node/pki/hsm/port.ts';
+import { checkToken } from '#node/pki/hsm/process/check-token.ts';
+import { readPin, refusedPins } from '#node/pki/hsm/process/pin.ts';
+import { type SessionPool, sessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { hsmToken, type Token } from '#node/pki/hsm/process/token.ts';
+import { findObjects, loadModule, openSession } from '#node/pki/hsm/thread/token-session.ts';
+import { processLog } from '#node/platform/runtime/log.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { type FaultyModule, faultyModule } from '../../../../support/node/pki/hsm/faulty-module.ts';
+import { type SoftHsm, type SoftToken, softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
+
+const SESSIONS = 3;
+const TIMEOUT_MS = 4000;
+const CKM_RSA_X_509 = 3;
+const pools: SessionPool[] = [];
+let soft: SoftHsm;
+let faulty: FaultyModule;
+
+const refuses = (code: string) => (error: Error & { code?: string }) => error.code === code;
+
+function open(made: SoftToken, timeoutMs = TIMEOUT_MS, module = faulty.module): Token {
+  const pool = sessionPool({ module, token: made.label }, SESSIONS);
+  pools.push(pool);
+  return hsmToken(pool, {
+    pin: made.settings.pin,
+    refused: refusedPins(join(soft.folder, `${made.label}.refused`)),
+    timeoutMs,
+    sessionsMax: SESSIONS,
+    log: processLog('test'),
+  });
+}
+
+const P256 = { type: 'ec', curve: 'P-256' } as const;
+
+/** More at once than there are sessions. */
+async function signMany(token: Token, { uri }: HsmKey): Promise<void> {
+  const request = { uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) } as const;
+  await Promise.all(Array.from({ length: 4 * SESSIONS }, () => token.sign(request)));
+}
+
+before(() => {
+  soft = softHsm();
+  faulty = faultyModule(soft);
+});
+// All pools of a process share the module, so the next test must not finalise it while a slow call is still inside.
+afterEach(async () => {
+  faulty.be();
+  await until(
+    () => pools.every(({ inUse }) => inUse === 0),
+    60_000,
+    () => 'a call is still inside the module',
+  );
+  for (const pool of pools.splice(0)) await pool.stop();
+});
+after(() => soft.remove());
+
+describe('a token with faults', () => {
+  it('that was pulled out serves again when it is back, without anybody', async () => {
+    const token = open(soft.makeToken('loose'));
+    const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
+    const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
+    await Promise.all([sign(), sign(), sign()]);
+    faulty.be('gone 1');
+    await assert.rejects(sign(), refuses('unavailable'));
+    assert.equal((await token.status({})).state, 'absent');
+    faulty.be();
+    await Promise.all([sign(), sign(), sign(), sign()]);
+    assert.equal((await token.status({})).state, 'ready');
+  });
+
+  it('is reinitialised safely when all sessions reopen at once', async () => {
+    const pool = sessionPool({ module: soft.module, token: soft.makeToken('busy').label }, SESSIONS);
+    pools.push(pool);
+    const look = async () => (await pool.run({ operation: 'look', request: {} }, 20_000)).kind;
+    for (let round = 0; round < 400; round++) {
+      assert.deepEqual(await Promise.all([look(), look(), look()]), ['done', 'done', 'done']);
+      assert.equal(await pool.reload(20_000), true);
+    }
+  });
+
+  it('that was away signs with the key that is meant, in every session', async () => {
+    const token = open(soft.makeToken('many'));
+    const algorithm = { type: 'ec', curve: 'P-256' } as const;
+    const keys: HsmKey[] = [];
+    for (const id of ['a', 'b', 'c', 'd', 'e', 'f']) keys.push(await token.generate({ id, algorithm }));
+    const signAll = (order: readonly HsmKey[]) =>
+      Promise.all(
+        order.map(async ({ uri, publicKey }) => {
+          const tbs = Buffer.from(uri);
+          const signature = await token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs });
+          const key = createPublicKey({ key: Buffer.from(publicKey), type: 'spki', format: 'der' });
+          assert.ok(verify('sha256', tbs, key, signature), uri);
+        }),
+      );
+    for (let time = 0; time < 4; time++) {
+      await signAll([...keys, ...keys, ...keys]);
+      faulty.be('gone 1');
+      await assert.rejects(signAll(keys.slice(0, 1)), refuses('unavailable'));
+      faulty.be();
+      keys.push(...keys.splice(0, 2)); // Handles are counted anew, in another order.
+      await signAll([...keys].reverse());
+    }
+  });
+
+  it('that is initialised later than the gateway was started is found', async () => {
+    const token = open({ ...soft.makeToken('there'), label: 'later' });
+    const { state, missing } = await token.status({});
+    assert.equal(state, 'absent');
+    assert.match(missing ?? '', /"later"; it has .*"there"/);
+    soft.makeToken('later');
+    assert.equal((await token.status({})).state, 'ready');
+  });
+
+  it('that is slow says so in time, and serves others meanwhile', async () => {
+    const token = open(soft.makeToken('slow'));
+    const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
+    const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
+    await sign();
+    faulty.be(`slow ${1.5 * TIMEOUT_MS}`);
+    const slow = assert.rejects(sign(), refuses('slow'));
+    await token.makeSealingKey({ id: 'others' });
+    await token.seal({ id: 'others', name: '', secret: randomBytes(8) });
+    await slow;
+    faulty.be();
+    await sign();
+  });
+
+  it('is not asked twice with a PIN that it has refused, nor by the next process', async () => {
+    const made = soft.makeToken('wrong');
+    writeFileSync(made.pinFile, '999999');
+    const token = open(made);
+    for (let time = 0; time < 5; time++) await assert.rejects(token.sealingKeys({}), refuses('unavailable'));
+    assert.equal((await token.status({})).state, 'wrong-pin');
+    const next = open(made);
+    assert.equal((await next.status({})).state, 'wrong-pin');
+    assert.equal((await next.unlock({ pin: '888888' })).state, 'wrong-pin');
+    await assert.rejects(next.sealingKeys({}), /is not tried again/); // Neither this one nor that of the file.
+    assert.equal((await next.unlock({ pin: made.pin })).state, 'ready');
+    assert.deepEqual(await next.sealingKeys({}), []);
+  });
+
+  it('that takes long to refuse a PIN is not given it again meanwhile', async () => {
+    const made = soft.makeToken('lazy');
+    writeFileSync(made.pinFile, '999999');
+    faulty.be('login 1500');
+    const token = open(made, 1000);
+    await assert.rejects(token.sealingKeys({}), refuses('slow'));
+    await until(
+      async () => (await token.status({})).state === 'wrong-pin',
+      20_000,
+      () => 'refused',
+    );
+    faulty.be();
+    assert.equal((await token.unlock({ pin: made.pin })).state, 'ready');
+  });
+
+  it('whose module hangs when it is to look for tokens is told so in time', async () => {
+    const token = open(soft.makeToken('stuck'), 1000);
+    const pool = pools.at(-1)!;
+    await until(
+      async () => (await token.status({})).state === 'ready',
+      20_000,
+      () => 'ready',
+    );
+    const { uri } = await token.generate({ id: 'a', algorithm: { type: 'ec', curve: 'P-256' } });
+    faulty.be('gone 1', 'end 2500');
+    const request = { uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) } as const;
+    await assert.rejects(token.sign(request), refuses('unavailable'));
+    assert.equal(pool.isStuck(500), true);
+    faulty.be();
+    await until(
+      async () => (await token.status({})).state === 'ready',
+      20_000,
+      () => 'ready again',
+    );
+    assert.equal(pool.isStuck(0), false);
+  });
+
+  it('behind a connection for each thread logs in on each, and mends all of them while it is busy', async () => {
+    faulty.be('line 1');
+    const token = open(soft.makeToken('remote'), 20_000);
+    const key = await token.generate({ id: 'a', algorithm: P256 });
+    await signMany(token, key);
+    faulty.be('line 2');
+    await signMany(token, key);
+    await signMany(token, key);
+    faulty.be();
+  });
+
+  it('that gives few sessions, or none that writes, signs with those that it gives', async () => {
+    const made = soft.makeToken('narrow');
+    const token = open(made, 20_000);
+    faulty.be('full 1');
+    await assert.rejects(token.sealingKeys({}), /all sessions of the token/);
+    faulty.be();
+    const key = await token.generate({ id: 'a', algorithm: P256 });
+    faulty.be('full 1');
+    await signMany(token, key);
+    faulty.be('protected 1');
+    const reading = open(made, 20_000);
+    await reading.sign({ uri: key.uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
+    await assert.rejects(reading.generate({ id: 'b', algorithm: P256 }), /write-protected/);
+    faulty.be();
+  });
+
+  it('whose login has ended logs in again, whatever its module calls that', async () => {
+    const token = open(soft.makeToken('vague'), 20_000);
+    const { uri } = await token.generate({ id: 'a', algorithm: P256 });
+    const sign = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
+    await sign();
+    faulty.be('vague 1');
+    assert.equal((await token.unlock({ pin: '888888' })).state, 'wrong-pin');
+    await sign();
+    faulty.be();
+  });
+
+  it('that cannot be used says why in its status', async () => {
+    const made = soft.makeToken('twin');
+    soft.makeToken('twin');
+    const why = async (token: Token) => (await token.status({})).missing ?? '';
+    assert.match(await why(open(made, 20_000)), /two tokens .* serial number \([0-9a-f]{16}, [0-9a-f]{16}\)/);
+    assert.match(await why(open(made, 20_000, made.pinFile)), /hsm\.module cannot be loaded/);
+  });
+
+  it("of whose pairs a vendor's tool has deleted one half uses no key for another", async () => {
+    const made = soft.makeToken('halved');
+    const token = open(made, 20_000);
+    await token.generate({ id: 'a', algorithm: P256 });
+    const tool = openSession(loadModule(faulty.module), { module: faulty.module, token: made.label });
+    const destroy = (side: number, id: string): void => {
+      const template = [
+        { type: pkcs11.CKA_CLASS, value: side },
+        { type: pkcs11.CKA_ID, value: Buffer.from(id) },
+      ];
+      for (const object of findObjects(tool, template)) tool.p11.C_DestroyObject(tool.handle, object);
+    };
+    destroy(pkcs11.CKO_PUBLIC_KEY, 'a');
+    await assert.rejects(token.generate({ id: 'a', algorithm: P256 }), /without its public half/);
+
+    const keys = [await token.wrappingKey({})];
+    for (const side of [pkcs11.CKO_PRIVATE_KEY, pkcs11.CKO_PUBLIC_KEY]) {
+      destroy(side, 'sealgate-wrapping');
+      keys.push(await token.wrappingKey({}));
+    }
+    assert.notDeepEqual(keys[1], keys[0]);
+    for (const [at, spki] of keys.slice(1).entries()) {
+      const key = createPublicKey({ key: Buffer.from(spki), type: 'spki', format: 'der' });
+      const wrapped = publicEncrypt({ key, oaepHash: 'sha1' }, randomBytes(32));
+      await token.takeSealingKey({ id: `taken-${at}`, wrapped });
+    }
+    tool.p11.C_CloseSession(tool.handle);
+  });
+
+  it('leaves one mark of a refused PIN, however often that was typed', () => {
+    const path = join(soft.folder, 'marks');
+    for (let time = 0; time < 3; time++) refusedPins(path).add('999999');
+    assert.equal(readFileSync(path, 'utf8').split('\n').length, 1);
+    assert.equal(refusedPins(path).has('999999'), true);
+  });
+
+  it('takes a PIN that was corrected in its file', async () => {
+    const made = soft.makeToken('corrected');
+    writeFileSync(made.pinFile, '999999');
+    const token = open(made);
+    await assert.rejects(token.sealingKeys({}), refuses('unavailable'));
+    writeFileSync(made.pinFile, made.pin);
+    assert.deepEqual(await token.sealingKeys({}), []);
+  });
+
+  it('takes the PIN of its file when the typed one was changed since', async () => {
+    const made = soft.makeToken('changed');
+    const token = open(made);
+    assert.equal((await token.unlock({ pin: made.pin })).state, 'ready');
+    const choice = { module: faulty.module, token: made.label };
+    const { p11, handle } = openSession(loadModule(faulty.module), choice);
+    p11.C_SetPIN(handle, made.pin, '135790');
+    p11.C_Logout(handle);
+    p11.C_CloseSession(handle);
+    writeFileSync(made.pinFile, '135790');
+    await assert.rejects(token.sealingKeys({}), /not tried again/);
+    assert.deepEqual(await token.sealingKeys({}), []);
+  });
+
+  it('whose module fails at everything is not called ready, and serves again by itself', async () => {
+    const token = open(soft.makeToken('files'));
+    assert.equal((await token.status({})).state, 'ready');
+    faulty.be('broken 1');
+    assert.equal((await token.status({})).state, 'failing');
+    await assert.rejects(checkToken(token), refuses('unavailable'));
+    faulty.be();
+    assert.equal((await token.status({})).state, 'ready');
+  });
+
+  it('is found by its name and opened by the PIN as people write them', async () => {
+    const made = soft.makeToken('Köln Süd 1');
+    const { pin } = made;
+    writeFileSync(made.pinFile, `${pin}\n${pin}\n`);
+    const token = open({ ...made, label: `${made.label.normalize('NFD')} ` });
+    await assert.rejects(token.sealingKeys({}), /several lines/);
+    for (const text of [`\ufeff${pin}\r\n`, `${pin}\n\n`]) {
+      writeFileSync(made.pinFile, text);
+      assert.deepEqual(readPin(made.settings.pin), { pin });
+    }
+    assert.deepEqual(await token.sealingKeys({}), []);
+  });
+
+  it('without raw RSA reads the padding itself, and every fault gets random octets', async () => {
+    faulty.be(`lacks ${CKM_RSA_X_509}`);
+    const token = open(soft.makeToken('poor'));
+    assert.deepEqual((await token.status({})).lacks, []);
+    const { uri, publicKey } = await token.generate({ id: 'a', algorithm: { type: 'rsa', bits: 2048 } });
+    const key = createPublicKey({ key: Buffer.from(publicKey), type: 'spki', format: 'der' });
+    const secret = randomBytes(32);
+    const ciphertext = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
+    const transport = { scheme: 'rsa-pkcs1' } as const;
+    const ask = (given: Uint8Array) =>
+      token.unwrapRsa({ uri, transport, ciphertext: given, lengthBytes: 32 });
+    assert.deepEqual(Buffer.from(await ask(ciphertext)), secret);
+    // A module with implicit rejection (OpenSSL 3.2) may answer the same bad padding the same way twice, so each is new.
+    const badPadding = () => publicEncrypt({ key, oaepHash: 'sha1' }, secret);
+    const tooShort = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret.subarray(16));
+    const seen = new Set([secret.toString('hex')]);
+    for (const wrong of [badPadding(), badPadding(), tooShort, tooShort]) {
+      const answer = Buffer.from(await ask(wrong));
+      assert.equal(answer.length, 32);
+      seen.add(answer.toString('hex'));
+    }
+    assert.equal(seen.size, 5, 'the answers differ from the key and from each other');
+    faulty.be(`lacks ${CKM_RSA_X_509}`, 'gone 1'); // It says the same then as of a wrong padding.
+    await assert.rejects(ask(ciphertext), refuses('unavailable'));
+    faulty.be(`lacks ${CKM_RSA_X_509}`);
+    assert.deepEqual(Buffer.from(await ask(ciphertext)), secret);
+    faulty.be();
+  });
+});

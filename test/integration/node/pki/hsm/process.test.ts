@@ -1,0 +1,179 @@
+/** The `hsm` process as `keys` and an administrator meet it: started by its settings, asked over its sockets and by commands. */
+import assert from 'node:assert/strict';
+import { execFile, spawn } from 'node:child_process';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import { hsmClient, hsmConsole } from '#node/pki/hsm/client.ts';
+import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
+import { distrustKey, trustKey } from '#node/pki/hsm/thread/trust-key.ts';
+import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { SUPERVISOR_VARIABLE } from '#node/platform/runtime/started-by.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { cli, good } from '../../../../support/node/admin/cli/cli-run.ts';
+import { type SoftHsm, type SoftToken, softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
+
+const MAIN = join(import.meta.dirname, '../../../../../node/main.ts');
+
+const MAKES = join(import.meta.dirname, 'child-sealing-key.ts');
+
+interface Gateway {
+  readonly made: SoftToken;
+  readonly layout: Layout;
+  readonly config: string;
+  /** `sealgate hsm …`, with this on its standard input. */
+  command(words: readonly string[], typed?: string): Promise<string>;
+}
+
+let soft: SoftHsm;
+/** What ends each. */
+const running: (() => Promise<void>)[] = [];
+
+async function gateway(name: string, settings: (made: SoftToken) => object): Promise<Gateway> {
+  const made = soft.makeToken(name);
+  const config = join(soft.folder, `${name}.yaml`);
+  const data = join(soft.folder, name);
+  writeFileSync(config, JSON.stringify({ node: name, data, hsm: settings(made) }));
+  const stopped = new AbortController();
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+  /** Again when it ends by itself, as the supervisor does: SoftHSM can take its process with it. */
+  const start = (): void => {
+    const child = spawn(process.execPath, [MAIN, 'hsm', '--config', config], {
+      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+      env: { ...process.env, [SUPERVISOR_VARIABLE]: String(process.pid) },
+    });
+    const stop = (): boolean => child.kill('SIGTERM');
+    stopped.signal.addEventListener('abort', stop);
+    child.once('exit', () => {
+      stopped.signal.removeEventListener('abort', stop);
+      if (stopped.signal.aborted) end();
+      else start();
+    });
+  };
+  start();
+  running.push(() => {
+    stopped.abort();
+    return ended;
+  });
+  return {
+    made,
+    layout: layoutOf(data),
+    config,
+    command: (words, typed = '') =>
+      new Promise((resolve) => {
+        const args = [MAIN, 'hsm', ...words, '--config', config];
+        const child = execFile(process.execPath, args, (_, stdout, stderr) => resolve(stdout + stderr));
+        child.stdin?.end(typed);
+      }),
+  };
+}
+
+before(() => {
+  soft = softHsm();
+});
+after(async () => {
+  for (const stop of running) await stop();
+  soft.remove();
+});
+
+describe('the hsm process', () => {
+  it('is asked for while no gateway runs: the command says so', async () => {
+    const config = join(soft.folder, 'stopped.yaml');
+    const hsm = { module: soft.module, token: 'any' };
+    writeFileSync(config, JSON.stringify({ data: join(soft.folder, 'stopped'), hsm }));
+    const { code, err } = await cli('--config', config)('hsm', 'status');
+    assert.equal(code, 1);
+    assert.match(err, /start the gateway/);
+  });
+
+  it('has the files of SoftHSM on the disk before it says that a key is made', async () => {
+    const trace = join(soft.folder, 'trace');
+    const calls = 'trace=fsync,write,writev';
+    const strace = ['-f', '--seccomp-bpf', '-y', '-e', calls, '-o', trace, process.execPath];
+    const given = [JSON.stringify(soft.makeToken('synced').settings), join(soft.folder, 'refused')];
+    await promisify(execFile)('strace', [...strace, MAKES, ...given]);
+    const lines = readFileSync(trace, 'utf8').split('\n');
+    const before = lines.slice(
+      0,
+      lines.findIndex((line) => line.includes('"made"')),
+    );
+    const last = (call: string, path: string): number =>
+      before.findLastIndex((line) => line.includes(` ${call}(`) && line.includes(`<${path}>`));
+    const written = new Set(before.flatMap((line) => / write\(\d+<(.*\.object)>/.exec(line)?.[1] ?? []));
+    assert.equal(written.size, 2); // The token's own file, and the key.
+    for (const file of written) {
+      assert.ok(last('fsync', file) > last('write', file), file);
+      assert.ok(last('fsync', dirname(file)) > last('write', file), `the folder of ${file}`);
+    }
+  });
+
+  it('gives a sealing key to another token while the security officer trusts that one, not before and not after', async () => {
+    const library = join(soft.folder, 'installed-later.so');
+    const [one, two] = await Promise.all([
+      gateway('one', ({ settings }) => settings),
+      gateway('two', ({ settings: { token } }) => ({ module: library, token })),
+    ]);
+    const first = hsmClient(one.layout, 60_000);
+    const second = hsmClient(two.layout, 60_000);
+    const admin = hsmConsole(two.layout);
+    try {
+      await first.makeSealingKey({ id: 'cluster' });
+      const sealed = await first.seal({ id: 'cluster', name: 'a', secret: Buffer.from('a secret') });
+
+      await assert.rejects(second.wrappingKey({}), {
+        code: 'unavailable',
+        message: /install the vendor's library/,
+      });
+      const lacking = await cli('--config', two.config)('hsm', 'status');
+      assert.equal(lacking.code, 1);
+      assert.match(lacking.out, /there is no .*installed-later\.so/);
+      symlinkSync(soft.module, library);
+      const state = () => admin.status({}).then((status) => status.state, String);
+      await until(
+        async () => (await state()) === 'no-pin',
+        60_000,
+        () => 'it has not found the library',
+      );
+      await assert.rejects(second.wrappingKey({}), { code: 'unavailable' });
+      assert.equal((await admin.unlock({ pin: '111111' })).state, 'wrong-pin');
+      const [unlocked, check] = await Promise.all([
+        two.command(['unlock'], `${two.made.pin}\n`),
+        good(cli('--config', one.config)('hsm', 'check')),
+      ]);
+      assert.equal(check.match(/ works /g)?.length, 9, check);
+      assert.match(unlocked, /two \(serial number [0-9a-f]+\): ready/);
+
+      const forKey = await second.wrappingKey({});
+      await assert.rejects(first.wrapSealingKey({ id: 'cluster', forKey }), { code: 'not-trusted' });
+      const user = one.made.pin; // Not the security officer's.
+      assert.throws(
+        () => trustKey(one.made.settings, user, forKey),
+        /refused the PIN of the security officer/,
+      );
+      const key = Buffer.from(forKey).toString('base64');
+      const trusted = await one.command(['trust', key], `${one.made.soPin}\n`);
+      assert.match(trusted, /^The token trusts this key\.\nSHA-256 of the key: ([0-9a-f]{4} ?){16}\n$/);
+
+      const wrapped = await first.wrapSealingKey({ id: 'cluster', forKey });
+      await assert.rejects(first.takeSealingKey({ id: 'mine', wrapped }), { code: 'malformed' });
+      await second.takeSealingKey({ id: 'cluster', wrapped });
+      const opened = await second.open({ id: 'cluster', name: 'a', sealed });
+      assert.equal(Buffer.from(opened).toString(), 'a secret');
+
+      const listed = await good(cli('--config', one.config)('hsm', 'trusted'));
+      const sha256 = /^([0-9a-f]{4} ){16}/m.exec(listed)?.[0].trim() ?? assert.fail(listed);
+      assert.ok(trusted.includes(sha256));
+      assert.throws(() => distrustKey(one.made.settings, user, sha256), /refused the PIN/);
+      assert.equal(distrustKey(one.made.settings, one.made.soPin, keyFingerprint(sealed)), false);
+      assert.equal(await first.isTrusted({ publicKey: forKey }), true);
+      assert.match(await one.command(['distrust', sha256], `${one.made.soPin}\n`), /no longer trusts/);
+      await assert.rejects(first.wrapSealingKey({ id: 'cluster', forKey }), { code: 'not-trusted' });
+      assert.match(await good(cli('--config', one.config)('hsm', 'trusted')), /trusts no key/);
+    } finally {
+      admin.close();
+      first.close();
+      second.close();
+    }
+  });
+});

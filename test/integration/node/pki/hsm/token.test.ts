@@ -1,0 +1,192 @@
+/** Keys in a token: SoftHSM is the module, OpenSSL (by Node) the other side. */
+import assert from 'node:assert/strict';
+import {
+  constants,
+  createHash,
+  createPublicKey,
+  diffieHellman,
+  generateKeyPairSync,
+  publicEncrypt,
+  randomBytes,
+  verify,
+} from 'node:crypto';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import pkcs11 from 'pkcs11js';
+import { refusedPins } from '#node/pki/hsm/process/pin.ts';
+import { type SessionPool, sessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { hsmToken, type Token } from '#node/pki/hsm/process/token.ts';
+import { guard } from '#node/pki/hsm/thread/guard.ts';
+import { sealingKey } from '#node/pki/hsm/thread/sealing-keys.ts';
+import { loadModule, openSession } from '#node/pki/hsm/thread/token-session.ts';
+import { processLog } from '#node/platform/runtime/log.ts';
+import { type SoftHsm, softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
+
+const SESSIONS = 2;
+let soft: SoftHsm;
+let pool: SessionPool;
+let token: Token;
+
+const spki = (key: Uint8Array) => createPublicKey({ key: Buffer.from(key), type: 'spki', format: 'der' });
+const refuses = (code: string) => (error: Error & { code?: string }) => error.code === code;
+
+before(() => {
+  soft = softHsm();
+  const { settings } = soft.makeToken('gateway-1');
+  pool = sessionPool(settings, SESSIONS);
+  token = hsmToken(pool, {
+    pin: settings.pin,
+    refused: refusedPins(join(soft.folder, 'refused')),
+    timeoutMs: 20_000,
+    sessionsMax: SESSIONS,
+    log: processLog('test'),
+  });
+});
+after(async () => {
+  await pool.stop();
+  soft.remove();
+});
+
+describe('a token', () => {
+  it('says who it is, and that nothing is lacking', async () => {
+    const status = await token.status({});
+    assert.equal(status.state, 'ready');
+    assert.equal(status.token?.label, 'gateway-1');
+    assert.deepEqual(status.lacks, []);
+  });
+
+  it('decrypts with a key that has taken the name of a removed one', async () => {
+    const secret = randomBytes(32);
+    for (const bits of [2048, 3072] as const) {
+      const { uri, publicKey } = await token.generate({ id: 'again', algorithm: { type: 'rsa', bits } });
+      const ciphertext = publicEncrypt(
+        { key: spki(publicKey), padding: constants.RSA_PKCS1_PADDING },
+        secret,
+      );
+      const request = { uri, transport: { scheme: 'rsa-pkcs1' }, ciphertext, lengthBytes: 32 } as const;
+      assert.deepEqual(Buffer.from(await token.unwrapRsa(request)), secret);
+      await token.remove({ uri });
+    }
+  });
+
+  it('seals under a name, and opens under no other', async () => {
+    await token.makeSealingKey({ id: 'cluster/1' });
+    await token.makeSealingKey({ id: 'cluster/1' });
+    assert.deepEqual(await token.sealingKeys({}), ['cluster/1']);
+    const secret = randomBytes(3000);
+    const sealed = await token.seal({ id: 'cluster/1', name: 'a', secret });
+    assert.deepEqual(Buffer.from(await token.open({ id: 'cluster/1', name: 'a', sealed })), secret);
+    await assert.rejects(token.open({ id: 'cluster/1', name: 'b', sealed }), refuses('malformed'));
+    await assert.rejects(token.open({ id: 'cluster/2', name: 'a', sealed }), refuses('no-such-key'));
+    await token.removeSealingKey({ id: 'cluster/1' });
+    await token.removeSealingKey({ id: 'cluster/1' });
+    await assert.rejects(token.open({ id: 'cluster/1', name: 'a', sealed }), refuses('no-such-key'));
+  });
+
+  it('that gives a sealing key to anybody with the PIN is found out', async () => {
+    assert.equal(
+      await token.makeSealingKey({ id: 'guarded' }).then(() => token.guard({ id: 'guarded' })),
+      null,
+    );
+    const session = openSession(loadModule(soft.module), { module: soft.module, token: 'gateway-1' });
+    session.p11.C_GenerateKey(session.handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
+      ...sealingKey('loose'),
+      { type: pkcs11.CKA_TOKEN, value: false },
+      { type: pkcs11.CKA_SENSITIVE, value: true },
+      { type: pkcs11.CKA_EXTRACTABLE, value: true },
+      { type: pkcs11.CKA_VALUE_LEN, value: 32 },
+    ]);
+    assert.match(guard(session, { id: 'loose' }) ?? '', /wraps the key for any other/);
+    session.p11.C_CloseSession(session.handle);
+    await token.removeSealingKey({ id: 'guarded' });
+  });
+
+  it('signs with RSA by each scheme', async () => {
+    const key = await token.generate({ id: 'rsa', algorithm: { type: 'rsa', bits: 2048 } });
+    const again = await token.generate({ id: 'rsa', algorithm: { type: 'rsa', bits: 2048 } });
+    assert.deepEqual(again, key);
+    assert.match(key.uri, /^pkcs11:token=gateway-1;serial=[0-9a-f]+;id=rsa;type=private$/);
+    const tbs = Buffer.from('a mail');
+    const publicKey = spki(key.publicKey);
+    for (const hash of ['sha1', 'sha256', 'sha512'] as const) {
+      const plain = await token.sign({ uri: key.uri, scheme: { scheme: 'rsa-pkcs1', hash }, tbs });
+      assert.ok(verify(hash, tbs, publicKey, plain));
+      const pss = await token.sign({ uri: key.uri, scheme: { scheme: 'rsa-pss', hash, saltBytes: 20 }, tbs });
+      const padding = constants.RSA_PKCS1_PSS_PADDING;
+      assert.ok(verify(hash, tbs, { key: publicKey, padding, saltLength: 20 }, pss));
+    }
+    await assert.rejects(
+      token.sign({ uri: key.uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs }),
+      refuses('wrong-key-type'),
+    );
+  });
+
+  it('unwraps keys of mails, and answers random octets to a wrong padding', async () => {
+    const { publicKey, uri } = await token.generate({ id: 'rsa', algorithm: { type: 'rsa', bits: 2048 } });
+    const key = spki(publicKey);
+    const secret = randomBytes(32);
+    const ask = (transport: Parameters<Token['unwrapRsa']>[0]['transport'], ciphertext: Uint8Array) =>
+      token.unwrapRsa({ uri, transport, ciphertext, lengthBytes: 32 });
+    const old = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
+    assert.deepEqual(Buffer.from(await ask({ scheme: 'rsa-pkcs1' }, old)), secret);
+    const oaep = publicEncrypt({ key, oaepHash: 'sha256' }, secret);
+    const sha256 = { scheme: 'rsa-oaep', hash: 'sha256', mgfHash: 'sha256' } as const;
+    assert.deepEqual(Buffer.from(await ask(sha256, oaep)), secret);
+    for (const wrong of [
+      oaep,
+      randomBytes(256),
+      Buffer.alloc(256),
+      Buffer.alloc(256, 0xff),
+      randomBytes(300),
+    ]) {
+      const answers = [await ask({ scheme: 'rsa-pkcs1' }, wrong), await ask({ scheme: 'rsa-pkcs1' }, wrong)];
+      assert.deepEqual(
+        answers.map((answer) => answer.length),
+        [32, 32],
+      );
+      assert.notDeepEqual(answers[0], answers[1]);
+    }
+  });
+
+  it('signs and agrees on secrets with keys on curves', async () => {
+    const tbs = Buffer.from('a mail');
+    for (const curve of ['P-256', 'P-384', 'P-521'] as const) {
+      const { publicKey, uri } = await token.generate({ id: curve, algorithm: { type: 'ec', curve } });
+      const signature = await token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha512' }, tbs });
+      assert.ok(verify('sha512', tbs, spki(publicKey), signature));
+      const other = generateKeyPairSync('ec', { namedCurve: curve });
+      const peerPublicKey = other.publicKey.export({ type: 'spki', format: 'der' });
+      const shared = await token.deriveSharedSecret({ uri, peerPublicKey });
+      const theirs = diffieHellman({ privateKey: other.privateKey, publicKey: spki(publicKey) });
+      assert.deepEqual(Buffer.from(shared), theirs);
+    }
+    const { publicKey, uri } = await token.generate({ id: 'ed', algorithm: { type: 'ed25519' } });
+    const signature = await token.sign({ uri, scheme: { scheme: 'ed25519' }, tbs });
+    assert.ok(verify(null, tbs, spki(publicKey), signature));
+  });
+
+  it('forgets a key that is removed, in every session', async () => {
+    const { uri } = await token.generate({ id: 'gone', algorithm: { type: 'ec', curve: 'P-256' } });
+    const ask = () => token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha256' }, tbs: Buffer.alloc(1) });
+    await Promise.all([ask(), ask(), ask()]);
+    await token.remove({ uri });
+    await token.remove({ uri });
+    for (let session = 0; session < 2 * SESSIONS; session++)
+      await assert.rejects(ask(), refuses('no-such-key'));
+  });
+
+  it('that is a copy has the keys, and another serial number', async () => {
+    const { uri } = await token.generate({ id: 'copied', algorithm: { type: 'ec', curve: 'P-256' } });
+    const old = uri.replace(/token=[^;]+;serial=[^;]+/, 'token=old;serial=ffff');
+    assert.notEqual(old, uri);
+    const scheme = { scheme: 'ecdsa', hash: 'sha256' } as const;
+    assert.ok(await token.sign({ uri: old, scheme, tbs: Buffer.alloc(1) }));
+  });
+
+  it('refuses a key of another token', async () => {
+    const uri = `pkcs11:serial=ffff;id=${createHash('sha1').update('x').digest('hex')};type=private`;
+    const request = { uri, scheme: { scheme: 'ed25519' } as const, tbs: Buffer.alloc(1) };
+    await assert.rejects(token.sign(request), refuses('no-such-key'));
+    await assert.rejects(token.sign({ ...request, uri: 'pkcs11:type=private' }), refuses('malformed'));
+  });
+});

@@ -1,0 +1,406 @@
+/**
+ * The cluster key in the security modules of the gateways: moved in and out, and what opens without them.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { createPrivateKey, createPublicKey, randomUUID, verify } from 'node:crypto';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import pino from 'pino';
+import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
+import type { ClusterCommand } from '#domain/cluster/cluster-messages.ts';
+import { KEY_HOME_STREAM, type KeyHome, keyHomeDecider, missingForTokens } from '#domain/cluster/key-home.ts';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { hsmClient } from '#node/pki/hsm/client.ts';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import { openClusterKeys } from '#node/pki/keys/process/cluster-key-box.ts';
+import { loadNodeKey } from '#node/pki/keys/process/node-key.ts';
+import { runKeys } from '#node/pki/keys/process/run-keys.ts';
+import { TokenKey, TokenKeys } from '#node/pki/keys/process/token-keys.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { rawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import {
+  type MemoryLedger,
+  memoryLedger,
+  placeOf,
+  type RunningKeys,
+  recordKey,
+  runningKeys,
+} from '../../../../support/node/pki/keys/running-keys.ts';
+import { type GatewayToken, gatewayTokens } from './gateway-tokens.ts';
+
+const WAIT_MS = 30_000;
+const scheme = { scheme: 'ed25519' } as const;
+const tbs = Buffer.from('to be signed');
+
+const made = gatewayTokens('gateway-1', 'gateway-2', 'gateway-3', 'replaced');
+after(() => made.remove());
+
+const stateOf = async (ledger: MemoryLedger) =>
+  foldStream(keyHomeDecider, await ledger.readStream(KEY_HOME_STREAM));
+
+async function begin(ledger: MemoryLedger, to: KeyHome): Promise<void> {
+  const { tokens: told } = await stateOf(ledger);
+  const atMs = Date.now();
+  const command = { type: 'BeginKeyMove', to, gateways: told.map(({ node }) => node), at: atMs } as const;
+  const meta = { requestId: randomUUID(), actor: 'operator/admin', reason: 'a test', atMs };
+  const done = await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, command, meta);
+  assert.equal(done.kind, 'done', JSON.stringify(done));
+}
+
+async function move(ledger: MemoryLedger, to: KeyHome): Promise<void> {
+  await begin(ledger, to);
+  await until(
+    async () => (await stateOf(ledger)).move === null,
+    WAIT_MS,
+    () => `moved to ${to}`,
+  );
+}
+
+async function addKey(ledger: MemoryLedger, { keys }: RunningKeys, keyId: string) {
+  const place = placeOf(keyId);
+  const subject = `person/${keyId}@x`;
+  const key = await keys.generate({ algorithm: { type: 'ed25519' }, subject, place });
+  recordKey(ledger, place, key.secret);
+  return createPublicKey({ key: Buffer.from(key.publicKey), format: 'der', type: 'spki' });
+}
+
+const withToken = (ledger: MemoryLedger, { hsm }: Pick<GatewayToken, 'hsm'>) => ({
+  hsm,
+  append: ledger.append,
+  leads: async () => true,
+});
+
+describe('a gateway on its own', () => {
+  it('moves its key into the token and back; without the token nothing opens, with the old node key in hand', async () => {
+    const ledger = memoryLedger();
+    const running = await runningKeys(ledger, null, withToken(ledger, made.of['gateway-1']));
+    const publicKey = await addKey(ledger, running, 'before');
+    await until(
+      async () => (await stateOf(ledger)).tokens.length === 1,
+      WAIT_MS,
+      () => 'told',
+    );
+    const boxBefore = ledger.values.get('cluster-key/gateway-1')!;
+    await move(ledger, 'token');
+    const after = await addKey(ledger, running, 'after');
+    await running.restart();
+    assert.ok(verify(null, tbs, publicKey, await running.keys.sign({ keyId: 'before', scheme, tbs })));
+
+    const nodeKey = createPrivateKey(readFileSync(join(running.layout.keys, 'node.key')));
+    const old = openClusterKeys('gateway-1', nodeKey, null, boxBefore);
+    const box = ledger.values.get('cluster-key/gateway-1')!;
+    assert.throws(() => openClusterKeys('gateway-1', nodeKey, null, box), /lives in a security module/);
+    let values = 0;
+    for (const [name, value] of ledger.values) {
+      if (name.startsWith('cluster-key/') || name === 'key-replacement') continue;
+      values += 1;
+      for (const key of old) assert.equal(await key.unwrap(name, value), null, name);
+    }
+    assert.ok(values >= 6);
+    await assert.rejects(running.restart(null), /name none/);
+
+    const { hsm: there } = made.of['gateway-1'];
+    const away = hsmClient(running.layout, 0); // Nobody answers.
+    let isAway = true;
+    const hsm = new Proxy(there, { get: (_, call) => Reflect.get(isAway ? away : there, call) });
+    await running.restart(withToken(ledger, { hsm }));
+    const signed = () => running.keys.sign({ keyId: 'after', scheme, tbs });
+    await assert.rejects(signed, { code: 'unavailable' });
+    const mail = sealToPublicKey(readFileSync(running.layout.spoolPublicKey), tbs);
+    await assert.rejects(running.keys.openSealedKey({ box: mail }), { code: 'unavailable' });
+    const status = { purpose: 'status-header', data: tbs } as const;
+    await assert.rejects(running.keys.mac(status), { code: 'unavailable' });
+    isAway = false;
+    assert.ok(verify(null, tbs, after, await signed()));
+    assert.deepEqual(Buffer.from(await running.keys.openSealedKey({ box: mail })), tbs);
+    assert.equal((await running.keys.mac(status)).length, 32);
+    away.close();
+    const said = running.logged.filter((line) => line.includes('waits for the security module'));
+    assert.equal(said.length, 1);
+
+    await move(ledger, 'software');
+    await running.restart(null);
+    assert.ok(verify(null, tbs, after, await running.keys.sign({ keyId: 'after', scheme, tbs })));
+    const begun = (await ledger.readStream(KEY_HOME_STREAM)).filter(
+      ({ kind }) => kind !== 'GatewayTokenTold',
+    );
+    assert.deepEqual(
+      begun.map(({ kind, actor, reason }) => [kind, actor, reason]),
+      [
+        ['ClusterKeyMoveBegun', 'operator/admin', 'a test'],
+        ['ClusterKeyMoved', 'node/gateway-1', 'a test'],
+        ['ClusterKeyMoveBegun', 'operator/admin', 'a test'],
+        ['ClusterKeyMoved', 'node/gateway-1', 'a test'],
+      ],
+    );
+    await running.stop();
+  });
+
+  it('keeps its key where it is when the token makes keys and cannot use them', async () => {
+    const ledger = memoryLedger();
+    const { hsm: there } = made.of['gateway-1'];
+    const seal = async () => {
+      throw new HsmError('not-supported', 'no AES here');
+    };
+    const hsm = new Proxy(there, { get: (_, call) => (call === 'seal' ? seal : Reflect.get(there, call)) });
+    const running = await runningKeys(ledger, null, withToken(ledger, { hsm }));
+    await until(
+      async () => (await stateOf(ledger)).tokens.length === 1,
+      WAIT_MS,
+      () => 'told',
+    );
+    await begin(ledger, 'token');
+    await until(
+      () => running.logged.some((line) => line.includes('no AES here')),
+      WAIT_MS,
+      () => running.logged.join(''),
+    );
+    assert.match(await running.keys.keyHomeProblem({}), /no AES here/);
+    await addKey(ledger, running, 'made-meanwhile');
+    await running.stop();
+  });
+
+  it('begins no move when the token says that it lacks what sealing needs', async () => {
+    const ledger = memoryLedger();
+    const { hsm: there } = made.of['gateway-1'];
+    const lacks = [{ use: 'seal', mechanism: 'CKM_AES_CBC' }] as const;
+    const hsm = { ...there, status: async () => ({ ...(await there.status({})), lacks }) };
+    const running = await runningKeys(ledger, null, withToken(ledger, { hsm }));
+    assert.deepEqual(missingForTokens(await stateOf(ledger), ['gateway-1']), [
+      { node: 'gateway-1', missing: 'mechanism', mechanism: 'CKM_AES_CBC' },
+    ]);
+    await assert.rejects(begin(ledger, 'token'), /not-ready/);
+    await running.stop();
+  });
+
+  it('goes on with a move that was killed at any write to the vault, in both directions', async () => {
+    const ledger = memoryLedger();
+    const running = await runningKeys(ledger, null, withToken(ledger, made.of['gateway-1']));
+    await until(
+      async () => (await stateOf(ledger)).tokens.length === 1,
+      WAIT_MS,
+      () => 'told',
+    );
+    const publicKey = await addKey(ledger, running, 'k');
+    for (const to of ['token', 'software'] as const) {
+      const before = { values: [...ledger.values], events: [...ledger.events] };
+      const again = (): void => {
+        ledger.values.clear();
+        ledger.events.clear();
+        for (const [name, value] of before.values) ledger.values.set(name, value);
+        for (const [stream, events] of before.events) ledger.events.set(stream, events);
+      };
+      for (let stopAt = 1, isWhole = false; !isWhole; stopAt++) {
+        let killed = killedAt(ledger, Number.POSITIVE_INFINITY);
+        await running.restart(undefined, async () => {
+          again();
+          await begin(ledger, to);
+          killed = killedAt(ledger, stopAt);
+        });
+        const isOver = async () => killed.isDown || (await stateOf(ledger)).move === null;
+        await until(isOver, WAIT_MS, () => 'moved');
+        isWhole = !killed.isDown;
+        await running.restart(undefined, killed.over);
+        const isMoved = async () => (await stateOf(ledger)).move === null;
+        await until(isMoved, WAIT_MS, () => `killed at write ${stopAt}: ${running.logged.join('')}`);
+        assert.equal((await stateOf(ledger)).home, to);
+        assert.ok(verify(null, tbs, publicKey, await running.keys.sign({ keyId: 'k', scheme, tbs })));
+        if (isWhole) assert.ok(stopAt > 10, `${stopAt} writes`);
+      }
+    }
+    await running.stop();
+  });
+});
+
+/** From the write `stopAt` on none gets through, as if the process was killed there. */
+function killedAt(ledger: MemoryLedger, stopAt: number): { readonly isDown: boolean; over(): void } {
+  const { put, replace } = ledger.vault;
+  let writes = 0;
+  const orDown =
+    <Given extends unknown[], T>(write: (...given: Given) => Promise<T>) =>
+    async (...given: Given): Promise<T> => {
+      writes += 1;
+      if (writes >= stopAt) throw Object.assign(new Error('killed'), { code: 'disconnected' });
+      return write(...given);
+    };
+  Object.assign(ledger.vault, { put: orDown(put), replace: orDown(replace) });
+  return {
+    get isDown() {
+      return writes >= stopAt;
+    },
+    over: () => void Object.assign(ledger.vault, { put, replace }),
+  };
+}
+
+describe('gateways with a token each', () => {
+  const ledger = memoryLedger();
+  type Name = 'gateway-1' | 'gateway-2' | 'gateway-3';
+  let leader: Name = 'gateway-1';
+  const running: Partial<Record<Name, RunningKeys>> = {};
+  after(async () => {
+    for (const one of Object.values(running)) await one.stop();
+  });
+
+  const ledgerOf = (node: Name) => ({
+    ...ledger,
+    identity: async () => ({ node, publicKey: new Uint8Array(32), clusterId: 'test' }),
+  });
+  const tokenOf = (node: Name) => ({
+    ...withToken(ledger, made.of[node]),
+    leads: async () => leader === node,
+  });
+  const change = (command: ClusterCommand) =>
+    execute(ledger, clusterDecider, CLUSTER_STREAM, command, {
+      ...{ requestId: randomUUID(), actor: 'operator/admin', reason: 'a test', atMs: 1 },
+    });
+  const factsOf = (node: Name, nodeKey: Uint8Array) => ({
+    ...{ node, name: node, publicKey: node, nodeKey: toBase64Url(nodeKey), site: '' },
+    ...{ peerAddress: `${node}:1`, etcdClient: `https://${node}:2`, etcdPeer: `https://${node}:3` },
+  });
+  const missing = async () => missingForTokens(await stateOf(ledger), Object.keys(running));
+  const trust = async (on: Name, of: Name) => made.of[on].trust(await made.of[of].hsm.wrappingKey({}));
+
+  /** A member whose keys process has made its node key; `welcome` is what the others do then. */
+  const joined = (node: Name, welcome: (nodeKey: Uint8Array, layout: Layout) => Promise<void>) =>
+    runningKeys(ledgerOf(node), null, tokenOf(node), async (layout) => {
+      mkdirSync(layout.cluster);
+      writeFileSync(layout.clusterFile, '{}');
+      const nodeKey = rawPublicKey(loadNodeKey(layout.keys));
+      await change({ type: 'AdmitMember', member: factsOf(node, nodeKey), role: 'gateway', at: 1 });
+      await welcome(nodeKey, layout);
+    });
+
+  before(async () => {
+    const first = await runningKeys(ledgerOf('gateway-1'), null, tokenOf('gateway-1'));
+    running['gateway-1'] = first;
+    const ca = { series: 1, certificate: 'Z3c' };
+    const authorities = { gateway: ca, peer: ca, client: ca };
+    const founder = factsOf('gateway-1', await first.keys.nodeKey({}));
+    await change({ type: 'FormCluster', clusterId: 'id', founder, authorities, external: false, at: 1 });
+    running['gateway-2'] = await joined('gateway-2', (nodeKey) =>
+      first.keys.giveClusterKey({ node: 'gateway-2', nodeKey }),
+    );
+  });
+
+  it('say whose key is to be marked as trusted where, and move nothing before', async () => {
+    const untrusted = [
+      { node: 'gateway-1', missing: 'trust', of: 'gateway-2' },
+      { node: 'gateway-2', missing: 'trust', of: 'gateway-1' },
+    ];
+    await until(
+      async () => isDeepStrictEqual(await missing(), untrusted),
+      WAIT_MS,
+      () => 'both told',
+    );
+    await assert.rejects(begin(ledger, 'token'), /not-ready/);
+    await trust('gateway-1', 'gateway-2');
+    await trust('gateway-2', 'gateway-1');
+    await until(
+      async () => (await missing()).length === 0,
+      WAIT_MS,
+      () => 'trusted',
+    );
+  });
+
+  it('move the key from token to token; another one goes on when the first is killed', async () => {
+    const { 'gateway-1': first, 'gateway-2': second } = running as Record<Name, RunningKeys>;
+    const publicKey = await addKey(ledger, first, 'shared');
+    const killed = killedAt(ledger, 6);
+    await begin(ledger, 'token');
+    await until(
+      () => killed.isDown,
+      WAIT_MS,
+      () => 'killed',
+    );
+    leader = 'gateway-2';
+    await first.restart(undefined, killed.over);
+    await until(
+      async () => (await stateOf(ledger)).move === null,
+      WAIT_MS,
+      () => second.logged.join(''),
+    );
+    for (const { keys, restart } of [first, second]) {
+      await restart();
+      assert.ok(verify(null, tbs, publicKey, await keys.sign({ keyId: 'shared', scheme, tbs })));
+    }
+  });
+
+  it('give it to a new gateway when its token is known and trusted', async () => {
+    const third = await joined('gateway-3', async (_, layout) => {
+      const log = pino({ level: 'silent' });
+      const started = runKeys(layout, ledgerOf('gateway-3'), log, undefined, null, tokenOf('gateway-3'));
+      await assert.rejects(started, /no gateway has given gateway-3 the cluster key yet/);
+      assert.equal(ledger.values.has('cluster-key/gateway-3'), false);
+      await trust('gateway-2', 'gateway-3');
+      await until(
+        () => ledger.values.has('cluster-key/gateway-3'),
+        WAIT_MS,
+        () => running['gateway-2']!.logged.join(''),
+      );
+    });
+    running['gateway-3'] = third;
+    assert.equal((await third.keys.sign({ keyId: 'shared', scheme, tbs })).length, 64);
+  });
+
+  it('leave nothing in the vault that a token could take once more', async () => {
+    for (const node of ['gateway-1', 'gateway-2', 'gateway-3'] as const) {
+      const nodeKey = loadNodeKey(running[node]!.layout.keys);
+      const tokens = new TokenKeys(made.of[node].hsm);
+      const left = () => openClusterKeys(node, nodeKey, tokens, ledger.values.get(`cluster-key/${node}`)!);
+      await until(
+        () => left().every((key) => key instanceof TokenKey && !key.isWrapped),
+        WAIT_MS,
+        () => running[node]!.logged.join(''),
+      );
+    }
+  });
+
+  it('get no new key while the token of one is not trusted, and no token fills up meanwhile', async () => {
+    const { keys } = running['gateway-1']!;
+    const { hsm } = made.of['gateway-1'];
+    const nodeKey = await keys.nodeKey({});
+    const holders = [
+      { node: 'gateway-1', nodeKey, tokenKey: await hsm.wrappingKey({}) },
+      { node: 'gateway-9', nodeKey, tokenKey: await made.of.replaced.hsm.wrappingKey({}) },
+    ];
+    const [box, before] = [ledger.values.get('cluster-key/gateway-1'), await hsm.sealingKeys({})];
+    for (let attempt = 0; attempt < 3; attempt++)
+      await assert.rejects(keys.replaceClusterKey({ replacement: 'r', series: 1, holders }), /trusted/);
+    assert.deepEqual(ledger.values.get('cluster-key/gateway-1'), box);
+    assert.equal((await hsm.sealingKeys({})).length, before.length + 1);
+  });
+
+  it('wrap it for a copy of their own token, which lacks newer keys, once that is trusted', async () => {
+    const { hsm, trust: mark } = made.of['gateway-3'];
+    const [key, own] = [await new TokenKeys(hsm).make(), await hsm.wrappingKey({})];
+    assert.equal((await key.wrappedFor(own, false)).length, 0);
+    mark(own);
+    assert.equal((await key.wrappedFor(own, true)).length, 0);
+    await hsm.takeSealingKey({ id: 'in-the-copy', wrapped: await key.wrappedFor(own, false) });
+    const sealed = await hsm.seal({ id: key.id, name: 'a', secret: tbs });
+    assert.deepEqual(Buffer.from(await hsm.open({ id: 'in-the-copy', name: 'a', sealed })), tbs);
+  });
+
+  it('give it again to one whose token was replaced, when the new one is trusted', async () => {
+    const { 'gateway-2': second } = running as Record<Name, RunningKeys>;
+    await second.restart({ ...tokenOf('gateway-2'), hsm: made.of.replaced.hsm });
+    const signed = () => second.keys.sign({ keyId: 'shared', scheme, tbs });
+    await assert.rejects(signed, { code: 'unavailable' });
+    made.of['gateway-1'].trust(await made.of.replaced.hsm.wrappingKey({}));
+    await until(
+      () =>
+        signed().then(
+          () => true,
+          () => false,
+        ),
+      WAIT_MS,
+      () => second.logged.join(''),
+    );
+  });
+});

@@ -1,0 +1,46 @@
+/** A security module as the `keys` process sees it, that can be taken away: for what happens around it. */
+import { createPrivateKey, type KeyObject } from 'node:crypto';
+import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import { makeKey } from '#node/pki/keys/process/make-key.ts';
+import { sharedSecretWith, signWith } from '#node/pki/keys/process/private-operations.ts';
+import type { ResidentParts } from '#node/pki/keys/process/resident-keys.ts';
+
+export type Module = NonNullable<ResidentParts['hsm']> & { isAway: boolean; operations: number };
+
+const idIn = (uri: string): string => /;?id=([^;]+)/.exec(uri)?.[1] ?? '';
+
+export function moduleInMemory(serial: string): Module {
+  const keys = new Map<string, KeyObject>();
+  const keyAt = (uri: string): { form: 'pkcs8'; key: KeyObject } => {
+    if (module.isAway) throw new HsmError('unavailable', 'no token');
+    module.operations += 1;
+    const key = keys.get(idIn(uri));
+    if (!key) throw new HsmError('no-such-key', 'no such key');
+    return { form: 'pkcs8', key };
+  };
+  const module: Module = {
+    isAway: false,
+    operations: 0,
+    async wrappingKey() {
+      if (module.isAway) throw new HsmError('unavailable', 'no token');
+      return Buffer.from(serial);
+    },
+    async generate({ id, algorithm }) {
+      if (module.isAway) throw new HsmError('unavailable', 'no token');
+      const { pkcs8, publicKey } = await makeKey(algorithm);
+      const uri = `pkcs11:serial=${serial};id=${id}`;
+      keys.set(id, createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' }));
+      return { publicKey, uri };
+    },
+    async findKey({ id }) {
+      if (module.isAway) throw new HsmError('unavailable', 'no token');
+      return keys.has(id) ? `pkcs11:serial=${serial};id=${id}` : null;
+    },
+    sign: async ({ uri, scheme, tbs }) => signWith(keyAt(uri), scheme, tbs),
+    unwrapRsa: async ({ uri, transport, ciphertext, lengthBytes }) =>
+      unwrapRsa(keyAt(uri).key, transport, ciphertext, lengthBytes),
+    deriveSharedSecret: async ({ uri, peerPublicKey }) => sharedSecretWith(keyAt(uri), peerPublicKey),
+  };
+  return module;
+}

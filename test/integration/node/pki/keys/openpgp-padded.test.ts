@@ -1,0 +1,78 @@
+/** Private P-256 keys as GnuPG 2.1.5 exported them, with a zero octet in front of the secret number. */
+import assert from 'node:assert/strict';
+import { createCipheriv, createHash, randomBytes } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import { packet, packetsOf, TAG } from '#node/formats/crypto/openpgp/packets.ts';
+import { importOpenPgpKey } from '#node/pki/keys/process/openpgp-make.ts';
+import { type GnupgPartner, gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
+
+const ALGORITHM_ECDH = 18;
+const dora = 'dora@example.org';
+let gnupg: GnupgPartner;
+let exported: Buffer;
+
+before(() => {
+  gnupg = gnupgPartner('other@example.org');
+  gnupg.run(['--quick-generate-key', dora, 'nistp256', 'default', 'never']);
+  const [, fingerprint = ''] =
+    /^fpr:+([0-9A-F]+):/m.exec(gnupg.run(['--with-colons', '-k', dora]).toString()) ?? [];
+  gnupg.run(['--quick-add-key', fingerprint, 'nistp256', 'encr', 'never']);
+  exported = gnupg.run(['--export-secret-keys', dora]);
+});
+after(() => gnupg?.remove());
+
+/** `lock` makes what follows the public part out of the padded number. */
+function padded(lock: (secret: Buffer) => Buffer): Buffer {
+  const pieces = [...packetsOf(exported)].map(({ tag, start, body, end }) => {
+    if (tag !== TAG.secretKey && tag !== TAG.secretSubkey) return exported.subarray(start, end);
+    const content = exported.subarray(body, end);
+    let at = 7 + content[6]!;
+    at += 2 + Math.ceil(content.readUInt16BE(at) / 8);
+    if (content[5] === ALGORITHM_ECDH) at += 1 + content[at]!;
+    assert.equal(content[at], 0, 'exported without a passphrase');
+    const digits = content.subarray(at + 3, -2);
+    const secret = Buffer.concat([Buffer.alloc(3), digits]);
+    secret.writeUInt16BE((digits.length + 1) * 8);
+    return packet(tag, content.subarray(0, at), lock(secret));
+  });
+  return Buffer.concat(pieces);
+}
+
+const inClear = (secret: Buffer): Buffer => {
+  const sum = Buffer.alloc(2);
+  sum.writeUInt16BE(secret.reduce((all, octet) => (all + octet) & 0xffff, 0));
+  return Buffer.concat([Buffer.from([0]), secret, sum]);
+};
+
+/** RFC 9580 §5.5.3: usage 254, AES-128, iterated and salted SHA-256 over 65,536 octets. */
+const locked =
+  (passphrase: string) =>
+  (secret: Buffer): Buffer => {
+    const salt = randomBytes(8);
+    const iv = randomBytes(16);
+    const hashed = Buffer.alloc(65_536, Buffer.concat([salt, Buffer.from(passphrase)]));
+    const cipher = createCipheriv(
+      'aes-128-cfb',
+      createHash('sha256').update(hashed).digest().subarray(0, 16),
+      iv,
+    );
+    const plain = Buffer.concat([secret, createHash('sha1').update(secret).digest()]);
+    return Buffer.concat([Buffer.from([254, 7, 3, 8]), salt, Buffer.from([96]), iv, cipher.update(plain)]);
+  };
+
+describe('a private key with a padded number', () => {
+  it('is the key that it was without the padding', async () => {
+    const right = await importOpenPgpKey(exported, '');
+    for (const [key, passphrase] of [
+      [padded(inClear), ''],
+      [padded(locked('geheim')), 'geheim'],
+    ] as const) {
+      const imported = await importOpenPgpKey(key, passphrase);
+      assert.deepEqual(Buffer.from(imported.secretKey), Buffer.from(right.secretKey));
+    }
+  });
+
+  it('stays closed under another passphrase', async () => {
+    await assert.rejects(importOpenPgpKey(padded(locked('geheim')), 'falsch'), { code: 'wrong-password' });
+  });
+});

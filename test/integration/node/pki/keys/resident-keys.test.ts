@@ -1,0 +1,249 @@
+/**
+ * Keys in a security module: used here, or by another gateway over the link; what happens while nobody reaches them.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { constants, createPublicKey, type KeyObject, publicEncrypt, randomBytes, verify } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import pino from 'pino';
+import type { Residence } from '#domain/pki/keys/key-record.ts';
+import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { type PeerServer, peerServer } from '#node/cluster/peer/link/peer-server.ts';
+import {
+  askResidentKey,
+  gatewaysToAsk,
+  type ResidentKeyRoute,
+  residentKeyRoute,
+} from '#node/cluster/peer/resident-key-route.ts';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import type { MadeInHsm, SignatureScheme } from '#node/pki/keys/port.ts';
+import { ResidentKeys, residentKey } from '#node/pki/keys/process/resident-keys.ts';
+import type { AskGateways } from '#node/pki/keys/resident-port.ts';
+import { ipcServer } from '#node/platform/ipc/server.ts';
+import {
+  memoryLedger,
+  placeOf,
+  type RunningKeys,
+  recordResidentKey,
+  runningKeys,
+} from '../../../../support/node/pki/keys/running-keys.ts';
+import { scratchAuthority } from '../../cluster/peer/scratch-authority.ts';
+import { moduleInMemory } from './module-in-memory.ts';
+
+const PKCS1: SignatureScheme = { scheme: 'rsa-pkcs1', hash: 'sha256' };
+const TBS = Buffer.from('to be signed');
+const module = moduleInMemory('1');
+const ledger = memoryLedger();
+/** Without a module. */
+const otherLedger = memoryLedger('gateway-2', ledger.events);
+let here: RunningKeys;
+let there: RunningKeys;
+let made: MadeInHsm;
+let publicKey: KeyObject;
+const ends: (() => unknown)[] = [];
+
+before(async () => {
+  here = await runningKeys(ledger, module);
+  there = await runningKeys(otherLedger);
+  const place = placeOf('resident');
+  made = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, place });
+  publicKey = createPublicKey({ key: Buffer.from(made.publicKey), format: 'der', type: 'spki' });
+  // Before it is recorded, too: its certificate is made first.
+  await here.keys.sign({ keyId: 'resident', scheme: PKCS1, tbs: TBS });
+  recordResidentKey(ledger, place, made);
+  await here.restart();
+});
+after(async () => {
+  for (const end of ends) await end();
+  await here.stop();
+  await there.stop();
+});
+
+const signedBy = async ({ keys }: RunningKeys): Promise<boolean> =>
+  verify('sha256', TBS, publicKey, await keys.sign({ keyId: 'resident', scheme: PKCS1, tbs: TBS }));
+
+async function opens({ keys }: RunningKeys): Promise<void> {
+  const key = randomBytes(32);
+  const ciphertext = publicEncrypt({ key: publicKey, padding: constants.RSA_PKCS1_PADDING }, key);
+  const request = { keyId: 'resident', transport: { scheme: 'rsa-pkcs1' }, lengthBytes: 32 } as const;
+  assert.deepEqual(Buffer.from(await keys.unwrapRsa({ ...request, ciphertext })), key);
+  // Wrong padding, another length, a number beyond the modulus: random octets each time, and no word.
+  for (const wrong of [randomBytes(256).fill(0, 0, 1), Buffer.alloc(300, 7), Buffer.alloc(256, 255)]) {
+    const [first, second] = await Promise.all(
+      [0, 1].map(() => keys.unwrapRsa({ ...request, ciphertext: wrong })),
+    );
+    assert.equal(first?.length, 32);
+    assert.notDeepEqual(first, second);
+  }
+}
+
+describe('a key in a security module', () => {
+  it('signs and opens as any other, also after a restart', async () => {
+    assert.equal(await signedBy(here), true);
+    await opens(here);
+  });
+
+  it('is never given out, and signs nothing weak', async () => {
+    const keys = [{ keyId: 'resident', certificates: [], friendlyName: 'alice' }];
+    await assert.rejects(here.keys.exportPkcs12({ keys, authorities: [], password: 'a' }), {
+      code: 'key-stays',
+    });
+    const scheme = { scheme: 'rsa-pkcs1', hash: 'sha1' } as const;
+    await assert.rejects(here.keys.sign({ keyId: 'resident', scheme, tbs: TBS }), { code: 'wrong-key-type' });
+  });
+
+  it('is waited for while the module is away, and nothing else signs', async () => {
+    module.isAway = true;
+    await assert.rejects(signedBy(here), { code: 'unavailable' });
+    const place = placeOf('another');
+    const { secret } = await here.keys.generate({
+      algorithm: { type: 'ed25519' },
+      subject: 'person/b@example.org',
+      place,
+    });
+    assert.ok(secret); // What needs no module goes on.
+    module.isAway = false;
+    assert.equal(await signedBy(here), true);
+  });
+
+  it('signs nothing with another key that the module has under its name', async () => {
+    const place = placeOf('restored');
+    const other = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, place });
+    recordResidentKey(ledger, place, { ...other, uri: made.uri });
+    await here.restart();
+    const request = { keyId: 'restored', scheme: PKCS1, tbs: TBS };
+    await assert.rejects(here.keys.sign(request), { code: 'unavailable', message: /another key/ });
+  });
+
+  it('is found in the token of a gateway that is gone, when that is in this one', async () => {
+    const place = placeOf('moved');
+    const moved = await here.keys.generateInHsm({ algorithm: { type: 'ed25519' }, place });
+    recordResidentKey(ledger, place, { ...moved, gateway: 'gateway-gone' });
+    await here.restart();
+    const request = { keyId: 'moved', scheme: { scheme: 'ed25519' }, tbs: TBS } as const;
+    assert.equal((await here.keys.sign(request)).length, 64);
+  });
+
+  it('cannot be used by a gateway on its own that does not reach it', async () => {
+    await assert.rejects(signedBy(there), { code: 'unavailable' });
+  });
+});
+
+describe('a gateway whose module has the key, and lacks the mechanism', () => {
+  it('asks another one that has the key', async () => {
+    const hsm = { ...module, unwrapRsa: () => Promise.reject(new HsmError('not-supported', 'FIPS mode')) };
+    const opened = randomBytes(32);
+    const resident = new ResidentKeys({ node: 'gateway-1', hsm, ask: async () => opened });
+    const transport = { scheme: 'rsa-pkcs1' } as const;
+    const operation = {
+      do: 'unwrapRsa',
+      keyId: 'resident',
+      transport,
+      ciphertext: TBS,
+      lengthBytes: 32,
+    } as const;
+    const use = (residence: Residence) =>
+      resident.use(residentKey('resident', made.publicKey, residence), operation);
+    assert.equal(await use({ 'gateway-1': made.uri, 'gateway-2': made.uri }), opened);
+    await assert.rejects(use({ 'gateway-1': made.uri }), { code: 'wrong-key-type' });
+  });
+});
+
+describe('a gateway of a cluster that does not reach the key', () => {
+  let server: PeerServer;
+  let client: PeerClient;
+  let route: ResidentKeyRoute;
+
+  before(async () => {
+    const authority = await scratchAuthority();
+    const tls = await authority.tlsOf('gateway-1', ['127.0.0.1']);
+    route = residentKeyRoute(here.layout);
+    server = await peerServer({
+      address: '127.0.0.1',
+      port: 0,
+      tls: () => tls,
+      former: () => new Map(),
+      routes: [route.route],
+      isMember: (node) => node === 'gateway-2',
+      log: pino({ level: 'silent' }),
+    });
+    const own = await authority.tlsOf('gateway-2');
+    client = peerClient({ tls: () => own, addressOf: () => `127.0.0.1:${server.port}` });
+    there.joinCluster();
+    const others = await ipcServer(there.layout.othersSocket, {
+      calls: { residentKey: (asked: AskGateways) => askResidentKey(client, ['gateway-1'], asked) },
+      onFault: assert.fail,
+    });
+    ends.push(
+      () => others.close(),
+      () => client.close(),
+      () => server.close(),
+      () => route.close(),
+    );
+  });
+
+  it('has the operation done by one that does, and it is counted there', async () => {
+    assert.equal(await signedBy(there), true);
+    await opens(there);
+    const operations = 9; // With the one before that found nobody.
+    assert.deepEqual(await there.keys.residentUse({}), { forwarded: { operations, failed: 1 }, asked: [] });
+    const { asked } = await here.keys.residentUse({});
+    assert.deepEqual(asked, [{ gateway: 'gateway-2', operations: operations - 1, failed: 0 }]);
+  });
+
+  it('has keys made there, too', async () => {
+    const place = placeOf('made-there');
+    const { gateway, uri } = await there.keys.generateInHsm({
+      algorithm: { type: 'ec', curve: 'P-256' },
+      place,
+    });
+    assert.deepEqual({ gateway, uri }, { gateway: 'gateway-1', uri: 'pkcs11:serial=1;id=made-there' });
+  });
+
+  it('gets no operation with a key that is sealed in the log', async () => {
+    const place = placeOf('sealed');
+    await here.keys.generate({
+      algorithm: { type: 'rsa', bits: 2048 },
+      subject: 'person/c@example.org',
+      place,
+    });
+    const operation = { do: 'sign', keyId: 'sealed', scheme: PKCS1, tbs: TBS } as const;
+    await assert.rejects(askResidentKey(client, ['gateway-1'], { gateways: null, operation }), {
+      code: 'unavailable',
+    });
+  });
+
+  it('asks gateways that run before those that do not, and no witness or removed one', async () => {
+    const members = [
+      { node: 'dead', role: 'voter', alive: false },
+      { node: 'gateway-2', role: 'voter', alive: true },
+      { node: 'witness', role: 'witness', alive: true },
+      { node: 'running', role: 'voter', alive: true },
+    ] as const;
+    assert.deepEqual(gatewaysToAsk({ self: 'gateway-2', members }), ['running', 'dead']);
+    const operation = { do: 'sign', keyId: 'resident', scheme: PKCS1, tbs: TBS } as const;
+    await assert.rejects(askResidentKey(client, ['running'], { gateways: ['gateway-1'], operation }), {
+      message: /no gateway has a token with it$/,
+    });
+  });
+
+  it('asks the next one when a module lacks the mechanism, and gives up only when all do', async () => {
+    const lacks = { status: 409, body: Buffer.from('{"code":"wrong-key-type","message":"lacks it"}') };
+    const request: PeerClient['request'] = (node, asked) =>
+      node === 'lacking' ? Promise.resolve(lacks as never) : client.request(node, asked);
+    const operation = { do: 'sign', keyId: 'resident', scheme: PKCS1, tbs: TBS } as const;
+    const ask = (...members: string[]) => askResidentKey({ request }, members, { gateways: null, operation });
+    await assert.doesNotReject(ask('lacking', 'gateway-1'));
+    await assert.rejects(ask('lacking'), { code: 'wrong-key-type' });
+    module.isAway = true;
+    await assert.rejects(ask('lacking', 'gateway-1'), { code: 'unavailable' });
+    module.isAway = false;
+  });
+
+  it('waits while the module there is away', async () => {
+    module.isAway = true;
+    await assert.rejects(signedBy(there), { code: 'unavailable' });
+    module.isAway = false;
+    assert.equal(await signedBy(there), true);
+  });
+});

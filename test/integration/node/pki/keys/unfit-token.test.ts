@@ -1,0 +1,125 @@
+/** Tokens that seem sound and are not: what the gateway says of them, and what it tells the log. */
+import assert from 'node:assert/strict';
+import { readdirSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, afterEach, describe, it } from 'node:test';
+import pino from 'pino';
+import pkcs11 from 'pkcs11js';
+import { KEY_HOME_STREAM, keyHomeDecider, missingForTokens } from '#domain/cluster/key-home.ts';
+import { missingLines } from '#node/admin/cli/key-home-commands.ts';
+import { keyHomePort } from '#node/admin/features/pki/master-key/key-home-adapter.ts';
+import { refusedPins } from '#node/pki/hsm/process/pin.ts';
+import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { hsmToken } from '#node/pki/hsm/process/token.ts';
+import { KeyHomeChore, type KeyHomePorts } from '#node/pki/keys/process/key-home-chore.ts';
+import { OwnToken } from '#node/pki/keys/process/own-token.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { faultyModule } from '../../../../support/node/pki/hsm/faulty-module.ts';
+import { softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
+import { type MemoryLedger, memoryLedger } from '../../../../support/node/pki/keys/running-keys.ts';
+
+const node = 'gateway-1';
+const soft = softHsm();
+const faulty = faultyModule(soft);
+const tokens = join(soft.folder, 'tokens');
+const { settings } = soft.makeToken(node);
+const folder = join(tokens, readdirSync(tokens)[0]!);
+const pool = sessionPool({ ...settings, module: faulty.module }, 1);
+const log = pino({ level: 'silent' });
+const refused = refusedPins(join(soft.folder, 'refused'));
+const hsm = hsmToken(pool, { pin: settings.pin, refused, timeoutMs: 20_000, sessionsMax: 1, log });
+const meta = { requestId: 'a', actor: 'operator/admin', reason: 'a test', atMs: 1 };
+
+afterEach(() => faulty.be());
+after(async () => {
+  await pool.stop();
+  soft.remove();
+});
+
+const tell = (ledger: MemoryLedger) => new OwnToken({ node, ledger, hsm }).tell();
+
+describe('a token that ignores the guard of a key', () => {
+  const IGNORES = `ignores ${pkcs11.CKA_WRAP_WITH_TRUSTED}`;
+  const begin = (ledger: MemoryLedger) => {
+    const command = { type: 'BeginKeyMove', to: 'token', gateways: [node], at: 1 } as const;
+    return execute(ledger, keyHomeDecider, KEY_HOME_STREAM, command, meta);
+  };
+
+  it('is refused for the cluster key, with the reason', async () => {
+    faulty.be(IGNORES);
+    const ledger = memoryLedger();
+    await tell(ledger);
+    const cluster = { view: async () => ({ members: [{ node, name: node, role: 'gateway' }] }) };
+    const status = await keyHomePort({ ledger, cluster } as never).status();
+    assert.match(missingLines(status).join(), /CKA_WRAP_WITH_TRUSTED/);
+    assert.equal(status.missing[0]?.givesKeyAway, true);
+    assert.match(JSON.stringify(await begin(ledger)), /not-ready/);
+  });
+
+  it('gets no key by a move that was begun for the token before it', async () => {
+    const ledger = memoryLedger();
+    await tell(ledger);
+    assert.equal((await begin(ledger)).kind, 'done');
+    faulty.be(IGNORES);
+    const chore = new KeyHomeChore({
+      ...{ node, ledger, log, leads: async () => true },
+      token: new OwnToken({ node, ledger, hsm }),
+      clusterKey: { settle: async () => true },
+    } as unknown as KeyHomePorts);
+    await chore.look();
+    assert.match(chore.problem, /lacks CKA_WRAP_WITH_TRUSTED/);
+  });
+
+  it('will do when it wraps no key at all, and keeps nothing of the trial', async () => {
+    await tell(memoryLedger());
+    const before = readdirSync(folder);
+    faulty.be(IGNORES, 'stored 1', `wrap ${pkcs11.CKR_MECHANISM_INVALID}`);
+    assert.deepEqual(missingForTokens(await tell(memoryLedger()), [node]), []);
+    assert.deepEqual(readdirSync(folder), before);
+  });
+
+  it('is not taken for a sound one when it goes away during the trial', async () => {
+    faulty.be(IGNORES, `wrap ${pkcs11.CKR_DEVICE_REMOVED}`);
+    await assert.rejects(tell(memoryLedger()), { code: 'unavailable' });
+  });
+});
+
+describe('SoftHSM whose folder is away for a moment', () => {
+  async function whileAway(path: string, ask: () => Promise<unknown>): Promise<void> {
+    const away = join(soft.folder, 'away');
+    renameSync(path, away);
+    await ask().finally(() => renameSync(away, path));
+  }
+
+  it('is not ready and not empty, whatever is asked first, and has its keys afterwards', async () => {
+    await hsm.makeSealingKey({ id: 'a' });
+    const publicKey = await hsm.wrappingKey({});
+    const seal = () => hsm.seal({ id: 'a', name: 'a', secret: Buffer.alloc(1) });
+    const waits = (asked: Promise<unknown>) => assert.rejects(asked, { code: 'unavailable' });
+    const questions = [
+      async () => assert.notEqual((await hsm.status({})).state, 'ready'),
+      () => waits(hsm.isTrusted({ publicKey })),
+      () => waits(hsm.findKey({ id: 'a' })),
+      () => waits(seal()),
+    ];
+    for (const path of [folder, tokens])
+      for (const ask of questions) {
+        await whileAway(path, ask);
+        assert.deepEqual(await hsm.sealingKeys({}), ['a']);
+        assert.equal((await hsm.status({})).state, 'ready');
+        await seal();
+      }
+  });
+
+  it('has withdrawn no trust', async () => {
+    const ledger = memoryLedger();
+    const told = { type: 'TellToken', token: 'pkcs11:', wrappingKey: 'a2V5', trusts: [], at: 1 } as const;
+    await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, { ...told, node: 'other' }, meta);
+    let isTrusted: typeof hsm.isTrusted = async () => true;
+    const own = new OwnToken({ node, ledger, hsm: { ...hsm, isTrusted: (asked) => isTrusted(asked) } });
+    const before = await own.tell();
+    const publicKey = await hsm.wrappingKey({});
+    isTrusted = () => hsm.isTrusted({ publicKey });
+    await whileAway(folder, async () => assert.deepEqual(await own.tell(), before));
+  });
+});

@@ -1,0 +1,95 @@
+/** What OCSP responders say, asked by the real fetching code; `openssl ocsp` answers. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { after, before, describe, it } from 'node:test';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { responders } from '#node/pki/revocation/responders.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
+import { freePort } from '../../../../support/free-port.ts';
+import {
+  DAY,
+  type Made,
+  person,
+  root,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { accessTo, opensslResponder } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+
+const nowMs = Date.now();
+const valid = { notBefore: nowMs - DAY, notAfter: nowMs + 10 * DAY };
+const ca = root(valid);
+const own = allowedRanges(['127.0.0.0/8']);
+const asked = responders({ exchange: (request) => guardedExchange(request, own) }, () => Date.now());
+const stops: (() => Promise<void>)[] = [];
+after(() => Promise.all(stops.map((stop) => stop())));
+
+/** People with certificates of `ca` whose responder signs as `signer`. */
+async function served(signer: Made, options: readonly string[] = []) {
+  const port = await freePort();
+  const issue = () =>
+    person(ca, { more: [accessTo({ ocsp: `http://127.0.0.1:${port}/` })], ...valid }).certificate;
+  const [good, revoked, unknown] = [issue(), issue(), issue()];
+  stops.push(await opensslResponder({ port, ca, signer, good: [good], revoked: [revoked], options }));
+  return { good, revoked, unknown };
+}
+const say = (certificate: Made['certificate']) => asked.ask(certificate, ca.certificate);
+
+describe('the CA itself as responder', () => {
+  let people: Awaited<ReturnType<typeof served>>;
+  before(async () => {
+    people = await served(ca, ['-ndays', '1']);
+  });
+  it('says good', async () => {
+    const answer = await say(people.good);
+    assert.equal(answer.kind, 'good');
+  });
+  it('says revoked, when and why', async () => {
+    const answer = await say(people.revoked);
+    assert.deepEqual(answer.kind === 'revoked' && [answer.reason, answer.atMs], [
+      'keyCompromise',
+      Date.UTC(2024, 0, 2, 3, 4, 5),
+    ]);
+  });
+  it('is reached through a redirect', async () => {
+    for (const status of [301, 307]) {
+      const port = await freePort();
+      const moved = createServer((_, response) =>
+        response.writeHead(status, { location: `http://127.0.0.1:${port}/` }).end(),
+      );
+      await once(moved.listen(0, '127.0.0.1'), 'listening');
+      stops.push(async () => void moved.close());
+      const ocsp = `http://127.0.0.1:${(moved.address() as AddressInfo).port}/`;
+      const { certificate } = person(ca, { more: [accessTo({ ocsp })], ...valid });
+      stops.push(
+        await opensslResponder({ port, ca, signer: ca, good: [], revoked: [certificate], options: [] }),
+      );
+      assert.equal((await say(certificate)).kind, 'revoked', String(status));
+    }
+  });
+  it('does not know a certificate, which is no answer', async () => {
+    const answer = await say(people.unknown);
+    assert.match(answer.kind === 'none' ? answer.why : '', /says that the certificate is unknown/);
+  });
+});
+
+describe('a responder that the CA has certified', () => {
+  const certified = person(ca, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...valid });
+  it('counts, named by its name or by its key', async () => {
+    for (const options of [[], ['-resp_key_id']]) {
+      const { good, revoked } = await served(certified, options);
+      assert.equal((await say(good)).kind, 'good');
+      assert.equal((await say(revoked)).kind, 'revoked');
+    }
+  });
+});
+
+describe('somebody else as responder', () => {
+  const someone = person(ca, { name: 'Someone', ...valid });
+  it('does not count, though his certificate is of the same CA', async () => {
+    const { good } = await served(someone);
+    const answer = await say(good);
+    assert.match(answer.kind === 'none' ? answer.why : '', /is not signed by the authority/);
+  });
+});

@@ -1,0 +1,202 @@
+/** OCSP answers of the gateway about its own authorities' certificates, as `openssl ocsp` reads and verifies them. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import {
+  type CertificateCommand,
+  certificateDecider,
+  certificateStream,
+} from '#domain/pki/certificates/certificate.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
+import { certificateIdOf, isSameId } from '#node/formats/crypto/x509/ocsp-certificate-id.ts';
+import { readOcspResponse } from '#node/formats/crypto/x509/ocsp-response.ts';
+import { authoritySigner, issuerFor } from '#node/pki/ca/own-authority.ts';
+import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
+import { ipcClient } from '#node/platform/ipc/client.ts';
+import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { freePort } from '../../../../support/free-port.ts';
+import {
+  DAY,
+  pem,
+  person,
+  publicDer,
+  root as strangeRoot,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { accessTo, opensslResponder } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+import { meta, type ValidateStage, validateStage } from './validate-stage.ts';
+
+const run = promisify(execFile);
+let stage: ValidateStage;
+let alice: X509Certificate;
+let issuing: X509Certificate;
+let root: X509Certificate;
+
+before(async () => {
+  stage = await validateStage();
+  alice = await stage.enrolled('alice');
+  issuing = stage.issuerOf(alice);
+  root = stage.issuerOf(issuing);
+});
+after(() => stage?.stop());
+
+/** What `openssl ocsp` prints, which trusts the root alone. */
+async function openssl(
+  certificate: X509Certificate,
+  issuer: X509Certificate,
+  ...options: string[]
+): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-ocsp-'));
+  const file = (name: string, der: Uint8Array): string => {
+    writeFileSync(join(folder, name), pem(der));
+    return join(folder, name);
+  };
+  const trust = ['-CAfile', file('root.pem', root.der), '-issuer', file('issuer.pem', issuer.der)];
+  const args = ['ocsp', ...trust, ...options, '-cert', file('leaf.pem', certificate.der)];
+  const { stdout, stderr } = await run('openssl', args).catch(
+    (error: { stdout: string; stderr: string }) => error,
+  );
+  rmSync(folder, { recursive: true });
+  return `${stderr}${stdout}`.replaceAll('\n', ' ');
+}
+const ask = (certificate: X509Certificate, issuer: X509Certificate, ...options: string[]): Promise<string> =>
+  openssl(certificate, issuer, '-url', stage.url, ...options);
+
+async function questionAbout(certificate: X509Certificate, issuer: X509Certificate): Promise<Buffer> {
+  const file = join(stage.layout.root, 'request');
+  await openssl(certificate, issuer, '-no_nonce', '-reqout', file);
+  return readFileSync(file);
+}
+
+describe('an answer about a certificate of ours', () => {
+  it('is good, and verified by the root', async () => {
+    const said = await ask(alice, issuing);
+    assert.match(said, /Response verify OK/);
+    assert.match(said, /leaf\.pem: good/);
+    assert.doesNotMatch(said, /WARNING/);
+  });
+  it('names the certificate as it was asked for', async () => {
+    assert.match(await ask(alice, issuing, '-sha256'), /Response verify OK .*leaf\.pem: good/);
+  });
+  it('is revoked from the moment on that it was recorded', async () => {
+    const bob = await stage.enrolled('bob');
+    assert.match(await ask(bob, issuing), /leaf\.pem: good/);
+    await stage.authority.revoke(bob.sha256, 'keyCompromise', meta());
+    assert.match(await ask(bob, issuing), /leaf\.pem: revoked .*Reason: keyCompromise/);
+  });
+  it('is given about an authority in the name of the one above it', async () => {
+    assert.match(await ask(issuing, root), /Response verify OK .*leaf\.pem: good/);
+  });
+  it('does not vouch for what was never issued, whoever signed it', async () => {
+    const ports = { ledger: stage.ledger, keys: stage.keys };
+    const authority = (await issuerFor(ports, 'servers')) ?? assert.fail('no authority');
+    const { certificate: issuer, facts } = authority;
+    const publicKey = publicDer(strangeRoot().key);
+    const request = { issuer, hostname: 'stolen.example.org', publicKey, validityDays: 90, atMs: Date.now() };
+    const forged = await issueServerCertificate(
+      { ...request, crlUrl: facts.crlUrl },
+      authoritySigner(ports, authority),
+    );
+    assert.match(await ask(forged, issuer), /leaf\.pem: unknown/);
+  });
+});
+
+describe('an answer about a partner’s certificate', () => {
+  const [from, to] = [Date.now() - DAY, Date.now() + 10 * DAY];
+  const valid = { notBefore: from, notAfter: to };
+  const partners = strangeRoot({ name: 'Partners', ...valid });
+  let people: X509Certificate[] = [];
+  let stop: () => Promise<void>;
+
+  before(async () => {
+    const port = await freePort();
+    const more = [accessTo({ ocsp: `http://127.0.0.1:${port}/` })];
+    people = ['good', 'revoked', 'unknown'].map(
+      (name) => person(partners, { name, mail: [`${name}@partner.example`], more, ...valid }).certificate,
+    );
+    const [good, revoked] = people as [X509Certificate, X509Certificate];
+    stop = await opensslResponder({ port, ca: partners, signer: partners, good: [good], revoked: [revoked] });
+    for (const certificate of [partners.certificate, ...people.slice(0, 2)]) {
+      const facts = factsOfCertificate(certificate, null);
+      const command = {
+        type: 'ImportCertificate',
+        ...facts,
+        origin: 'operator',
+        keyKnownFor: [],
+        at: Date.now(),
+      };
+      const stream = certificateStream(certificate.sha256);
+      await execute(stage.ledger, certificateDecider, stream, command as CertificateCommand, meta());
+    }
+  });
+  after(() => stop?.());
+
+  /** Who asks has to trust this gateway for it: it does not speak in the name of the partner's authority. */
+  const askGateway = (certificate: X509Certificate): Promise<string> =>
+    ask(certificate, partners.certificate, '-VAfile', certificatePath(stage.layout.responder));
+
+  it('is what his authority says', async () => {
+    const [good, revoked, unknown] = people as [X509Certificate, X509Certificate, X509Certificate];
+    assert.match(await askGateway(good), /Response verify OK .*leaf\.pem: good/);
+    assert.match(await askGateway(revoked), /leaf\.pem: revoked .*Reason: keyCompromise/);
+    assert.match(await askGateway(unknown), /leaf\.pem: unknown/);
+  });
+  it('is for the own network only', async () => {
+    const client = ipcClient(stage.layout.ocspSocket, tokenFileOf(stage.layout.ocspSocket));
+    const request = await questionAbout(people[0]!, partners.certificate);
+    const { response } = await client.call<{ response: Uint8Array }>('answer', { request });
+    client.close();
+    assert.equal(readOcspResponse(response), 'unauthorized');
+  });
+});
+
+describe('by HTTP', () => {
+  it('a question can stand in the path, and the answer can be kept for an hour', async () => {
+    const question = (await questionAbout(alice, issuing)).toString('base64');
+    for (const path of [question, encodeURIComponent(question)]) {
+      const answer = await fetch(`${stage.url}${path}`);
+      assert.equal(answer.headers.get('content-type'), 'application/ocsp-response');
+      assert.match(answer.headers.get('cache-control') ?? '', /^max-age=3[56]\d\d, public/);
+      const response = readOcspResponse(Buffer.from(await answer.arrayBuffer()));
+      assert.equal(typeof response === 'string' ? response : response.answers[0]?.status.kind, 'good');
+    }
+  });
+  it('what is no question gets a quick refusal', async () => {
+    const status = async (path: string, init?: RequestInit): Promise<number> =>
+      (await fetch(`${stage.url}${path}`, init)).status;
+    assert.equal(await status('', { method: 'DELETE' }), 405);
+    assert.equal(await status(''), 400);
+    assert.equal(await status('%zz'), 400);
+    assert.equal(await status('', { method: 'POST', body: Buffer.alloc(100_000) }), 413);
+    const said = await fetch(stage.url, { method: 'POST', body: 'hello' });
+    assert.equal(readOcspResponse(Buffer.from(await said.arrayBuffer())), 'malformed request');
+  });
+  it('a question about an authority that is not known here is refused', async () => {
+    const stranger = strangeRoot({ name: 'Nobody' });
+    assert.match(await ask(person(stranger).certificate, stranger.certificate), /unauthorized/);
+  });
+});
+
+describe('the socket for strangers’ questions', () => {
+  it('answers, and does nothing else', async () => {
+    const client = ipcClient(stage.layout.ocspSocket, tokenFileOf(stage.layout.ocspSocket));
+    try {
+      const request = await questionAbout(alice, issuing);
+      const { response } = await client.call<{ response: Uint8Array }>('answer', { request });
+      const read = readOcspResponse(response);
+      assert.ok(typeof read !== 'string');
+      assert.ok(isSameId(read.answers[0]!.id, certificateIdOf(alice, issuing)));
+      await assert.rejects(client.call('statusOf', { path: [], others: [], patienceMs: 0 }), {
+        code: 'no-such-method',
+      });
+    } finally {
+      client.close();
+    }
+  });
+});

@@ -1,0 +1,191 @@
+/**
+ * Each rule of RFC 6960 for who may answer and which answer counts, with what this gateway makes of it and what `openssl ocsp`
+ * does. Where OpenSSL sees it otherwise, the row has the reason.
+ */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { type CertificateId, certificateIdOf } from '#node/formats/crypto/x509/ocsp-certificate-id.ts';
+import {
+  type OcspRequest,
+  readOcspRequest,
+  writeOcspRequest,
+} from '#node/formats/crypto/x509/ocsp-request.ts';
+import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
+import { writeOcspRefusal, writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
+import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
+import { responders } from '#node/pki/revocation/responders.ts';
+import {
+  DAY,
+  inFolder,
+  type Made,
+  pem,
+  person,
+  root,
+  type Shape,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { distributionPoints, makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
+import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+import { statusPortsHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+
+const OF_RESPONDER = 'http://ca.example/responder.crl';
+const nowMs = Math.floor(Date.now() / 1000) * 1000; // `openssl ocsp` has no other time.
+const valid = { notBefore: nowMs - 10 * DAY, notAfter: nowMs + 10 * DAY };
+const ca = root(valid);
+const other = root({ name: 'Other CA', ...valid });
+const ann = person(ca, { ...valid, more: [accessTo({ ocsp: 'http://ca.example/ocsp' })] });
+const ben = person(ca, valid);
+
+const certified = (shape: Shape = {}, by = ca): Made =>
+  person(by, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...valid, ...shape });
+const listed = certified({ more: [distributionPoints({ at: OF_RESPONDER })] });
+
+interface Answer {
+  readonly status?: OcspCertStatus;
+  readonly id?: CertificateId;
+  readonly by?: Made;
+  readonly nonce?: Uint8Array | null;
+  readonly fromMs?: number;
+  readonly untilMs?: number;
+}
+type Respond = (request: OcspRequest) => Uint8Array;
+
+const answer =
+  (shape: Answer = {}): Respond =>
+  ({ ids, nonce }) => {
+    const { status = { kind: 'good' }, id = ids[0] as CertificateId, by = ca } = shape;
+    const { fromMs = nowMs - 60_000, untilMs = nowMs + DAY } = shape;
+    const times = { thisUpdateMs: fromMs, nextUpdateMs: untilMs };
+    const signer = { key: by.key, certificate: by.certificate, chain: [] };
+    return writeOcspResponse([{ id, status }], signer, {
+      ...times,
+      nonce: shape.nonce === undefined ? nonce : shape.nonce,
+    });
+  };
+
+type Row = readonly [
+  rule: string,
+  status: 'good' | 'revoked' | 'unknown',
+  respond: Respond,
+  otherwise?: string,
+];
+
+const ANSWERS: readonly Row[] = [
+  ['§2.2 good', 'good', answer()],
+  [
+    '§2.2 revoked',
+    'revoked',
+    answer({ status: { kind: 'revoked', atMs: nowMs - DAY, reason: 'superseded' } }),
+  ],
+  ['§2.2 unknown', 'unknown', answer({ status: { kind: 'unknown' } })],
+  ['§2.3 try later', 'unknown', () => writeOcspRefusal('try-later')],
+  ['§2.3 unauthorized', 'unknown', () => writeOcspRefusal('unauthorized')],
+  [
+    '§3.2 about another certificate',
+    'unknown',
+    answer({ id: certificateIdOf(ben.certificate, ca.certificate) }),
+  ],
+  [
+    '§3.2 about the number at another CA',
+    'unknown',
+    answer({ id: certificateIdOf(ann.certificate, other.certificate) }),
+  ],
+  ['§3.2 of tomorrow', 'unknown', answer({ fromMs: nowMs + DAY, untilMs: nowMs + 2 * DAY })],
+  ['§3.2 outdated', 'unknown', answer({ fromMs: nowMs - 2 * DAY, untilMs: nowMs - DAY })],
+  ['§4.4.1 to another question', 'unknown', answer({ nonce: randomBytes(32) })],
+  ['§4.4.1 made for all, without a nonce', 'good', answer({ nonce: null })],
+];
+
+const RESPONDERS: readonly Row[] = [
+  ['whom the CA has certified for it', 'good', answer({ by: certified() })],
+  [
+    'whom it has certified for something else',
+    'unknown',
+    answer({ by: certified({ extendedUsage: [OID.emailProtection] }) }),
+  ],
+  [
+    'whom it has certified for anything',
+    'unknown',
+    answer({ by: certified({ extendedUsage: [OID.anyExtendedKeyUsage] }) }),
+  ],
+  ['whom another CA has certified', 'unknown', answer({ by: certified({}, other) })],
+  ['another CA', 'unknown', answer({ by: other })],
+  ['whose certificate has ended', 'unknown', answer({ by: certified({ notAfter: nowMs - DAY }) })],
+  ['who may be revoked', 'unknown', answer({ by: listed }), 'does not ask about the responder'],
+];
+
+async function ours(respond: Respond, lists: ReadonlyMap<string, Uint8Array> = new Map()): Promise<string> {
+  const exchange = async ({ body }: { readonly body?: Uint8Array | undefined }) => {
+    const bytes = respond(readOcspRequest(body ?? new Uint8Array()));
+    return { kind: 'ok', status: 200, headers: {}, bytes } as const;
+  };
+  const clock = (): number => nowMs;
+  const ports = { ...statusPortsHere(lists, clock), responders: responders({ exchange }, clock) };
+  const { certificate: issuer } = ca;
+  const question = { certificate: ann.certificate, issuer, anchor: issuer, others: [] };
+  return (await certificateStatus(ports, question, 1000)).kind;
+}
+
+function openssl(respond: Respond): string {
+  return inFolder((folder) => {
+    const file = (name: string, octets: string | Uint8Array): string => {
+      writeFileSync(join(folder, name), octets);
+      return join(folder, name);
+    };
+    const request = writeOcspRequest(certificateIdOf(ann.certificate, ca.certificate), randomBytes(16));
+    const answered = [
+      '-reqin',
+      file('request', request),
+      '-respin',
+      file('response', respond(readOcspRequest(request))),
+    ];
+    const authority = file('ca.pem', pem(ca.certificate.der));
+    const run = (...args: readonly string[]): string => {
+      const all = ['ocsp', ...answered, '-CAfile', authority, ...args];
+      const { stdout, stderr } = spawnSync('openssl', all, { encoding: 'utf8' });
+      return stderr + stdout;
+    };
+    // Asked for a certificate, it puts a nonce of its own into the request: that is compared without.
+    if (!/Response verify OK/.test(run())) return 'unknown';
+    const said = run('-no_nonce', '-issuer', authority, '-cert', file('leaf.pem', pem(ann.certificate.der)));
+    return (!/times invalid/i.test(said) && /leaf\.pem: (good|revoked)/.exec(said)?.[1]) || 'unknown';
+  });
+}
+
+for (const [what, rows] of Object.entries({ 'an answer': ANSWERS, 'an answer by somebody': RESPONDERS })) {
+  describe(what, () => {
+    for (const [rule, status, respond, otherwise] of rows) {
+      it(`${status}: ${rule}`, async () => {
+        assert.equal(await ours(respond), status);
+        const said = openssl(respond);
+        assert.equal(said !== status, otherwise !== undefined, `openssl: ${said}`);
+      });
+    }
+  });
+}
+
+it('an answer counts while its responder is not revoked', async () => {
+  const listOf = (revoked: readonly Made['certificate'][]) =>
+    new Map([[OF_RESPONDER, makeCrl(ca, { revoked, thisUpdateMs: nowMs - DAY })]]);
+  assert.equal(await ours(answer({ by: listed }), listOf([])), 'good');
+  assert.equal(await ours(answer({ by: listed }), listOf([listed.certificate])), 'unknown');
+});
+
+it('a responder that rejects nonces is asked once more without one', async () => {
+  for (const refusal of ['unauthorized', 'malformed-request'] as const) {
+    assert.equal(
+      await ours((request) => (request.nonce ? writeOcspRefusal(refusal) : answer()(request))),
+      'good',
+    );
+    let requests = 0;
+    const always = (): Uint8Array => {
+      requests += 1;
+      return writeOcspRefusal(refusal);
+    };
+    assert.deepEqual([await ours(always), requests], ['unknown', 2]);
+  }
+});

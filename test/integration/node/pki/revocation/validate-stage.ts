@@ -1,0 +1,99 @@
+/** The `validate` process with a real log, real keys and a CA of its own behind it, all inside the test. */
+import pino from 'pino';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { type CertificateAuthority, certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { keepResponderCertificates } from '#node/pki/ca/responder-certificates.ts';
+import { type KeysClient, keysClient } from '#node/pki/keys/client.ts';
+import { runKeys } from '#node/pki/keys/process/run-keys.ts';
+import { start as startValidate } from '#node/pki/revocation/start.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { start as startFetch } from '#node/platform/fetch/start.ts';
+import type { LedgerClient } from '#node/storage/ledger/client.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { feedModels } from '#node/storage/ledger/models-feed.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { freePort } from '../../../../support/free-port.ts';
+import { SETTINGS, meta as testMeta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
+
+export const meta = () => testMeta({ atMs: Date.now() });
+
+export interface ValidateStage {
+  readonly layout: Layout;
+  readonly ledger: LedgerClient;
+  readonly keys: KeysClient;
+  readonly authority: CertificateAuthority;
+  /** Where it answers OCSP. */
+  readonly url: string;
+  readonly models: ReadModels;
+  /** Resolves when all that is recorded now is in `models`. */
+  refresh(): Promise<void>;
+  /** A certificate of a person of ours, to sign with. */
+  enrolled(name: string): Promise<X509Certificate>;
+  /** Of the authority that issued this one. */
+  issuerOf(certificate: X509Certificate): X509Certificate;
+  stop(): Promise<void>;
+}
+
+export async function validateStage(): Promise<ValidateStage> {
+  const running = await runningLedger();
+  const { layout } = running;
+  const ledger = running.client();
+  const log = pino({ level: 'silent' });
+  const keysProcess = await runKeys(layout, ledger, log);
+  const keys = keysClient(layout);
+  const authority = certificateAuthority({ ledger, keys }, SETTINGS);
+  await authority.ensure(meta());
+  const person = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
+  const add = { type: 'AddMailDomain', domain: 'example.org', settings: person, at: Date.now() } as const;
+  await execute(ledger, mailDomainDecider, mailDomainStream('example.org'), add, meta());
+  const models = new ReadModels();
+  const feed = await feedModels(ledger, models);
+  const ports = { ledger, keys };
+  const options = { ports, models, node: 'gateway-1', log, nowMs: () => Date.now() };
+  const stopResponder = keepResponderCertificates({ ...options, folder: layout.responder });
+  const port = await freePort();
+  const settings = settingsSchema.parse({
+    data: layout.root,
+    fetch: { allowPrivate: ['127.0.0.0/8'] },
+    validate: { ocsp: { port } },
+  });
+  const context = { settings, layout, log };
+  const processes = [await startFetch(context), await startValidate(context)];
+  const refresh = async (): Promise<void> => feed.reached((await ledger.head()).position);
+  return {
+    layout,
+    ledger,
+    keys,
+    authority,
+    url: `http://127.0.0.1:${port}/`,
+    models,
+    refresh,
+    async enrolled(name) {
+      const result = await authority.enrol({ address: `${name}@example.org`, name }, meta());
+      if (result.kind === 'refused') throw new Error(result.refusal);
+      await refresh();
+      const known = models.certificates.get(result.smime.signature.certificate);
+      return readCertificate(fromBase64Url(known?.facts.der ?? ''));
+    },
+    issuerOf(certificate) {
+      const own = [...models.authorities.authorities()];
+      const issuer = own
+        .map(({ facts }) => readCertificate(fromBase64Url(facts.der)))
+        .find((one) => certificate.isSignedBy(one));
+      if (!issuer) throw new Error('no authority of ours');
+      return issuer;
+    },
+    async stop() {
+      stopResponder();
+      for (const one of processes) await one.stop();
+      await feed.stop();
+      keys.close();
+      await keysProcess.stop();
+      await running.dispose();
+    },
+  };
+}

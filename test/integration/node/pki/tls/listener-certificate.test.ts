@@ -1,0 +1,56 @@
+/** A certificate that somebody renews in its files is taken up without a restart. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, it } from 'node:test';
+import { pino } from 'pino';
+import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
+import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { until } from '../../../../support/gateway/until.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-listener-'));
+after(() => rmSync(folder, { recursive: true }));
+const [tlsCertificate, tlsKey] = [join(folder, 'tls.pem'), join(folder, 'tls.key')];
+
+function issue(): void {
+  const made = [
+    '-newkey',
+    'ec',
+    '-pkeyopt',
+    'ec_paramgen_curve:P-256',
+    '-nodes',
+    '-subj',
+    '/CN=keys.example',
+  ];
+  const files = ['-keyout', tlsKey, '-out', tlsCertificate];
+  execFileSync('openssl', ['req', '-x509', ...made, ...files], { stdio: 'ignore' });
+}
+
+it('a renewed certificate is used when both of its files are there', async () => {
+  issue();
+  const settings = settingsSchema.parse({ publish: { tlsCertificate, tlsKey } });
+  const context = { settings, layout: layoutOf(folder), log: pino({ level: 'silent' }) };
+  const certificate = await listenerCertificate(context, 'publish', 10);
+  const renewed: ServerCertificate[] = [];
+  certificate.onNew((one) => renewed.push(one));
+  try {
+    const first = readFileSync(tlsCertificate);
+    assert.deepEqual(certificate.first?.cert, first);
+    issue();
+    const second = readFileSync(tlsCertificate);
+    writeFileSync(tlsCertificate, first); // Only the key is new: these two do not belong together.
+    writeFileSync(tlsCertificate, second);
+    await until(
+      () => renewed.length > 0,
+      10_000,
+      () => 'not taken up',
+    );
+    assert.deepEqual(renewed.at(-1), { cert: second, key: readFileSync(tlsKey) });
+  } finally {
+    certificate.stop();
+  }
+});

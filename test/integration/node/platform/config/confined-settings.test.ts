@@ -1,0 +1,62 @@
+/** Processes that may read only their own files start with the settings of the supervisor, whatever paths are in them. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, it } from 'node:test';
+import { stringify } from 'yaml';
+import { permissionsOf } from '#node/host/supervisor/process-table.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { loadSettings } from '#node/platform/config/load-settings.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-confined-'));
+const startedFrom = join(folder, 'started-from');
+const before = process.cwd();
+after(() => {
+  process.chdir(before);
+  rmSync(folder, { recursive: true });
+});
+
+const LOADER = new URL('../../../../../node/platform/config/load-settings.ts', import.meta.url).href;
+const SOURCE = `import { loadSettings } from '${LOADER}'; console.log(JSON.stringify(loadSettings(process.argv[1])));`;
+
+for (const [what, portalKey, program] of [
+  ['absolute', join(folder, 'portal.key'), process.execPath],
+  ['beside the file', 'portal.key', './tools/browser'],
+  ['where the gateway was started', 'here.key', 'tools/here'],
+  ['nowhere', 'missing.key', '/nowhere/browser'],
+] as const) {
+  it(`paths that lead to files ${what}`, () => {
+    mkdirSync(join(startedFrom, 'tools'), { recursive: true });
+    mkdirSync(join(folder, 'tools'), { recursive: true });
+    for (const file of ['portal.key', 'tools/browser', 'started-from/here.key', 'started-from/tools/here'])
+      writeFileSync(join(folder, file), '');
+    process.chdir(startedFrom);
+    const file = join(folder, 'sealgate.yaml');
+    const tls = { tlsCertificate: portalKey, tlsKey: portalKey };
+    const values = {
+      receive: tls,
+      send: {
+        tlsCaFile: 'anchors.pem',
+        routes: [{ domain: '*', host: 'relay.example', passwordFile: 'relay.txt' }],
+      },
+      web: tls,
+      portal: { port: 8443, ...tls },
+      publish: { port: 8444, ...tls },
+      render: { program },
+      cluster: { etcd: { binary: program } },
+    };
+    writeFileSync(file, stringify(values));
+    const settings = loadSettings(file, undefined);
+    const layout = layoutOf(settings.data);
+    for (const name of ['receive', 'send', 'portal', 'publish'] as const) {
+      const options = permissionsOf(name, settings, layout);
+      assert.ok(options.includes('--permission'));
+      const words = [...options, '--input-type=module', '-e', SOURCE, file];
+      const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
+      assert.ok(stdout, `${name}: ${stderr}`);
+      assert.deepEqual(JSON.parse(stdout)[name], JSON.parse(JSON.stringify(settings[name])), name);
+    }
+  });
+}

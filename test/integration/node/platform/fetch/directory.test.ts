@@ -1,0 +1,135 @@
+/** Directories are asked as they are: OpenLDAP on the other side. */
+import assert from 'node:assert/strict';
+import { createServer, type Server, type Socket } from 'node:net';
+import { after, before, describe, it } from 'node:test';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { getFromDirectory, readDirectoryUrl, searchDirectory } from '#node/platform/fetch/directory.ts';
+import {
+  LDAP_ADMIN,
+  LDAP_BASE,
+  ldifOfPerson,
+  type Slapd,
+  startSlapd,
+} from '../../../../support/gateway/slapd.ts';
+import { DAY, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
+
+const loopback = allowedRanges(['127.0.0.0/8']);
+const limits = { timeoutMs: 5000, bytesMax: 1_000_000 };
+const nowMs = Math.floor(Date.now() / 1000) * 1000;
+const valid = { notBefore: nowMs - DAY, notAfter: nowMs + DAY };
+const ca = root({ name: 'My CA', ...valid });
+const list = Buffer.from(makeCrl(ca, { thisUpdateMs: nowMs - DAY }));
+const certificates = ['one', 'two'].map((name) => {
+  return Buffer.from(person(ca, { name, mail: ['bob@partner.example'], ...valid }).certificate.der);
+});
+let slapd: Slapd;
+
+before(async () => {
+  slapd = await startSlapd();
+  slapd.add(ldifOfPerson('Bob', 'bob@partner.example', certificates));
+  const crl = `certificateRevocationList;binary:: ${list.toString('base64')}`;
+  slapd.add(`dn: cn=My CA,${LDAP_BASE}\nobjectClass: cRLDistributionPoint\ncn: My CA\n${crl}\n`);
+});
+after(() => slapd?.stop());
+
+const bob = {
+  base: LDAP_BASE,
+  scope: 'sub',
+  filter: '(mail=bob@partner.example)',
+  attributes: ['userCertificate;binary', 'mail'],
+  entriesMax: 10,
+} as const;
+
+describe('a search in a directory', () => {
+  it('gives all values as octets', async () => {
+    const hex = (all: readonly Uint8Array[]): string[] =>
+      all.map((one) => Buffer.from(one).toString('hex')).sort();
+    for (const name of ['userCertificate;binary', 'userCertificate']) {
+      const asked = { server: slapd.url, ...bob, ...limits, attributes: [name, 'mail'] };
+      const end = await searchDirectory(asked, loopback);
+      const [entry] = end.kind === 'ok' ? end.entries : [];
+      const { usercertificate = [], mail = [] } = entry?.attributes ?? {};
+      assert.deepEqual(hex(usercertificate), hex(certificates), name);
+      assert.equal(Buffer.from(mail[0] ?? []).toString(), 'bob@partner.example');
+    }
+  });
+
+  it('takes letters of a filter as they are, and as octets', async () => {
+    slapd.add(ldifOfPerson('Zürich', 'zurich@partner.example', []));
+    for (const filter of ['(cn=Zürich)', '(cn=Z\\c3\\bcrich)', '(cn=Z\\C3\\BCr*)']) {
+      const end = await searchDirectory({ server: slapd.url, ...bob, ...limits, filter }, loopback);
+      assert.equal(end.kind === 'ok' && end.entries.length, 1, filter);
+    }
+  });
+
+  it('signs in where it is told to, and says when it may not', async () => {
+    const asked = { server: slapd.url, ...bob, ...limits };
+    assert.equal((await searchDirectory({ ...asked, user: LDAP_ADMIN }, loopback)).kind, 'ok');
+    const wrong = { ...LDAP_ADMIN, password: 'wrong' };
+    const end = await searchDirectory({ ...asked, user: wrong }, loopback);
+    assert.equal(end.kind, 'failed');
+  });
+
+  it('speaks TLS from the start or from then on, with a server whose certificate is trusted', async () => {
+    const { url, secureUrl, certificate } = slapd;
+    for (const way of [{ server: secureUrl }, { server: url, startTls: true }]) {
+      const asked = { ...bob, ...limits, ...way };
+      const end = await searchDirectory({ ...asked, trust: certificate }, loopback);
+      assert.equal(end.kind === 'ok' && end.entries.length, 1, JSON.stringify(end));
+      assert.equal((await searchDirectory(asked, loopback)).kind, 'failed');
+    }
+  });
+
+  it('takes a filter with spaces between its parts', async () => {
+    const filter = ' (& (cn=Bob) (| (mail=bob@partner.example) (cn=My CA) ) ) ';
+    const end = await searchDirectory({ server: slapd.url, ...bob, ...limits, filter }, loopback);
+    assert.equal(end.kind === 'ok' && end.entries.length, 1, JSON.stringify(end));
+  });
+
+  it('gives the first ones when there are more', async () => {
+    for (const name of ['Ann', 'Ben']) slapd.add(ldifOfPerson(name, 'team@partner.example', []));
+    const asked = { server: slapd.url, ...bob, ...limits, filter: '(mail=team@*)', entriesMax: 1 };
+    const end = await searchDirectory(asked, loopback);
+    assert.equal(end.kind === 'ok' && end.entries.length, 1, JSON.stringify(end));
+  });
+
+  it('goes to no private address that is not allowed', async () => {
+    const end = await searchDirectory({ server: slapd.url, ...bob, ...limits }, null);
+    assert.equal(end.kind, 'refused');
+    const named = slapd.url.replace('127.0.0.1', 'localhost');
+    assert.equal((await searchDirectory({ server: named, ...bob, ...limits }, null)).kind, 'refused');
+  });
+
+  it('ends when the answer is too large', async () => {
+    const end = await searchDirectory({ server: slapd.url, ...bob, ...limits, bytesMax: 50 }, loopback);
+    assert.equal(end.kind, 'too-large');
+  });
+
+  it('ends in time when the server is silent', async () => {
+    const sockets: Socket[] = [];
+    const silent: Server = createServer((socket) => void sockets.push(socket)).listen(0, '127.0.0.1');
+    await new Promise((resolve) => silent.once('listening', resolve));
+    const { port } = silent.address() as { port: number };
+    const asked = { ...bob, ...limits, server: `ldap://127.0.0.1:${port}`, timeoutMs: 200 };
+    assert.equal((await searchDirectory(asked, loopback)).kind, 'timeout');
+    for (const socket of sockets) socket.destroy();
+    silent.close();
+  });
+});
+
+describe('the address of a revocation list in a directory', () => {
+  it('gives the list, as Windows and others write it', async () => {
+    for (const attribute of ['certificateRevocationList;binary', 'certificaterevocationlist']) {
+      const url = `${slapd.url}/CN=My%20CA,${LDAP_BASE}?${attribute}?base?objectClass=cRLDistributionPoint`;
+      const end = await getFromDirectory({ url, ...limits }, loopback);
+      assert.deepEqual(end.kind === 'ok' && Buffer.from(end.bytes), list, JSON.stringify(end));
+    }
+  });
+
+  it('is refused without a server or an attribute', () => {
+    assert.equal(readDirectoryUrl('ldap:///CN=My%20CA?certificateRevocationList?base'), null);
+    assert.equal(readDirectoryUrl('ldap://directory.example/CN=My%20CA'), null);
+    assert.equal(readDirectoryUrl('ldap://directory.example/CN=%ZZ?a'), null);
+  });
+});

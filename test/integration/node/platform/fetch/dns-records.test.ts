@@ -1,0 +1,43 @@
+/** Answers of DNS are kept, and a resolver that has gone silent holds up only the first questions. */
+import assert from 'node:assert/strict';
+import { createSocket, type Socket } from 'node:dgram';
+import { after, before, describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { dnsRecords } from '#node/platform/fetch/dns-records.ts';
+import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
+
+describe('records of other domains', () => {
+  let resolver: Resolver;
+  let silent: Socket;
+  before(async () => {
+    resolver = await startResolver([{ zone: 'example', signed: false, records: [] }]);
+    silent = createSocket('udp4');
+    await new Promise<void>((resolve) => silent.bind(0, '127.0.0.1', resolve));
+  });
+  after(async () => {
+    silent?.close();
+    await resolver?.stop();
+  });
+
+  it('are as Node gives them, and kept until somebody wants them fresh', async () => {
+    const [host = '', port] = resolver.server.split(':');
+    const ask = dnsRecords({ host, port: Number(port) });
+    const question = { name: 'a.example', type: 'TXT', timeoutMs: 5000 } as const;
+    assert.deepEqual(await ask(question), { kind: 'none', code: 'ENOTFOUND' });
+    resolver.add('a.example. 60 IN TXT "one" "two"');
+    assert.deepEqual(await ask(question), { kind: 'none', code: 'ENOTFOUND' });
+    const found = { kind: 'ok', records: [['one', 'two']] };
+    assert.deepEqual(await ask({ ...question, fresh: true }), found);
+    assert.deepEqual(await ask(question), found);
+  });
+
+  it('are not waited for again and again', async () => {
+    const ask = dnsRecords({ host: '127.0.0.1', port: silent.address().port });
+    const question = (n: number) => ask({ name: `n${n}.example`, type: 'A', timeoutMs: 100 });
+    for (let n = 0; n < 8; n += 1) assert.equal((await question(n)).kind, 'timeout');
+    for (let n = 10; n < 30; n += 1) {
+      const answer = await Promise.race([question(n), setImmediate({ kind: 'still waiting' })]);
+      assert.equal(answer.kind, 'timeout');
+    }
+  });
+});

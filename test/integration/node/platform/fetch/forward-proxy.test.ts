@@ -1,0 +1,255 @@
+/** Outgoing HTTP through a real Squid, from a gateway whose own resolver knows few names. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
+import { type AddressInfo, connect, createServer as createTcpServer, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buffer, text } from 'node:stream/consumers';
+import { after, before, describe, it } from 'node:test';
+import { createServer as createTlsServer } from 'node:tls';
+import { decode, encode } from 'dns-packet';
+import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
+import { loadSettings } from '#node/platform/config/load-settings.ts';
+import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { guardedExchange, guardedGet } from '#node/platform/fetch/guarded-request.ts';
+import type { HttpSettings } from '#node/platform/fetch/http-client.ts';
+import type { FetchEnd } from '#node/platform/fetch/port.ts';
+import { freePort } from '../../../../support/free-port.ts';
+import { privateCa } from '../../../../support/node/platform/fetch/private-ca.ts';
+import { type Squid, squid } from '../../../../support/node/platform/fetch/squid.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-proxy-'));
+const tls = privateCa(folder);
+const own = allowedRanges(['127.0.0.1']);
+const limits = { timeoutMs: 60_000, bytesMax: 1000 };
+const seen: IncomingMessage[] = [];
+const servers: Server[] = [];
+let proxy: Squid;
+let plain: number;
+let secure: number;
+let crlNumber = 0;
+
+function dnsResponse(query: Buffer): Buffer {
+  const [SERVFAIL, NXDOMAIN] = [2, 3];
+  const { questions = [] } = decode(query);
+  const { name = '', type } = questions[0] ?? {};
+  const data = { 'www.good.test': '127.0.0.1', 'www.hidden.test': '127.0.0.2' }[name];
+  const flags = data ? 0 : name === 'www.broken.test' ? SERVFAIL : NXDOMAIN;
+  return encode({
+    type: 'response',
+    flags,
+    questions,
+    answers: data && type === 'A' ? [{ name, type, data }] : [],
+  });
+}
+
+const answer: RequestListener = async (request, response) => {
+  seen.push(request);
+  const { pathname, searchParams } = new URL(request.url ?? '', 'http://server');
+  if (searchParams.has('to')) response.writeHead(302, { location: searchParams.get('to') ?? '' }).end();
+  else if (pathname === '/dns-query') response.end(dnsResponse(await buffer(request)));
+  else if (pathname === '/bucket') response.end('<ListBucketResult></ListBucketResult>');
+  else if (pathname === '/crl')
+    response.writeHead(200, { 'cache-control': 'max-age=9999' }).end(`${++crlNumber}`);
+  else response.end(`${request.method} ${await text(request)}`.trim());
+};
+
+async function listen(server: Server): Promise<number> {
+  servers.push(server);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return (server.address() as AddressInfo).port;
+}
+
+before(async () => {
+  plain = await listen(createServer(answer));
+  secure = await listen(createSecureServer(tls.server, answer));
+  proxy = await squid([secure]);
+});
+after(async () => {
+  await proxy?.stop();
+  for (const server of servers) server.close();
+  rmSync(folder, { recursive: true });
+});
+
+/** `known`: what the gateway's own resolver has, by name. */
+function through(change: Partial<ProxySettings> = {}, known: Record<string, string[]> = {}): HttpSettings {
+  const find = async (name: string): Promise<string[]> =>
+    known[name] ?? Promise.reject(Object.assign(new Error(name), { code: 'ENOTFOUND' }));
+  const names = { addressesOf: find, nameServersOf: find };
+  return { proxy: { ...proxy.proxy, except: [], ...change }, tlsCaFile: tls.caFile, names };
+}
+
+const get = (url: string, settings = through()): Promise<FetchEnd> =>
+  guardedGet({ ...limits, url }, own, settings);
+const said = (end: FetchEnd): string =>
+  end.kind === 'ok' ? Buffer.from(end.bytes).toString() : `${end.kind}: ${end.detail}`;
+const bothUrls = (host: string): string[] => [`http://${host}:${plain}/`, `https://${host}:${secure}/`];
+
+describe('a request through the proxy', () => {
+  it('uses the absolute form for HTTP and a tunnel for HTTPS; the server sees no proxy password', async () => {
+    for (const url of bothUrls('www.partner.test')) {
+      const request = { ...limits, url, method: 'POST', headers: {}, body: Buffer.from('ocsp') } as const;
+      const end = await guardedExchange(request, own, through());
+      assert.equal(end.kind === 'ok' ? Buffer.from(end.bytes).toString() : end.detail, 'POST ocsp');
+      const { headers } = seen.at(-1) ?? assert.fail();
+      assert.deepEqual([headers.host, headers['proxy-authorization']], [new URL(url).host, undefined]);
+      assert.match(headers['user-agent'] ?? '', /^Sealgate\//);
+    }
+    await proxy.logged(`POST http://www.partner.test:${plain}/ 200 sealgate`);
+    await proxy.logged(`CONNECT www.partner.test:${secure} 200 sealgate`);
+  });
+
+  it('checks the certificate of the server inside the tunnel', async () => {
+    const unknown = await get(`https://www.partner.test:${secure}/`, { ...through(), tlsCaFile: undefined });
+    assert.deepEqual(unknown, {
+      kind: 'failed',
+      detail: 'unable to verify the first certificate',
+      code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+      isProxied: true,
+    });
+    assert.match(said(await get(`https://www.other.test:${secure}/`)), /^failed: Hostname.* does not match/);
+  });
+
+  it('gets no stale copy from the cache', async () => {
+    const url = `http://www.partner.test:${plain}/crl`;
+    assert.deepEqual([said(await get(url)), said(await get(url))], ['1', '2']);
+  });
+
+  it('reaches a proxy that speaks TLS', async () => {
+    const port = await listen(
+      createTlsServer(tls.server, (client) => {
+        const onward = connect(Number(new URL(proxy.proxy.url).port), '127.0.0.1');
+        client
+          .on('error', () => onward.destroy())
+          .pipe(onward.on('error', () => client.destroy()))
+          .pipe(client);
+      }),
+    );
+    for (const url of bothUrls('www.partner.test'))
+      assert.equal(said(await get(url, through({ url: `https://127.0.0.1:${port}` }))), 'GET');
+  });
+
+  it('lists an S3 store', async () => {
+    const access = { region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: [], ...through() };
+    const url = `http://www.store.test:${plain}/bucket`;
+    assert.deepEqual(await s3Store({ ...access, url }, new AbortController().signal).list(), []);
+    await proxy.logged(`GET ${url}?`);
+  });
+
+  it('goes directly to the exceptions, by domain and by range', async () => {
+    const away = `http://127.0.0.1:${await freePort()}`;
+    const known = { localhost: ['127.0.0.1'] };
+    for (const [host, except] of [
+      ['localhost', '*.localhost'],
+      ['localhost', '127.0.0.0/8'],
+      ['127.0.0.1', '127.0.0.1'],
+    ] as const)
+      assert.equal(
+        said(await get(`http://${host}:${plain}/`, through({ url: away, except: [except] }, known))),
+        'GET',
+      );
+    const other = await get(`http://localhost:${plain}/`, through({ url: away, except: ['host'] }, known));
+    assert.match(said(other), /^failed: the proxy 127.0.0.1:\d+ cannot be reached \(ECONNREFUSED\)/);
+  });
+});
+
+describe('the address guard with a proxy', () => {
+  it('refuses private addresses, names that have one, and internal names, also after a redirect', async () => {
+    const settings = through({}, { 'www.inside.test': ['127.0.0.1', '127.0.0.2'] });
+    for (const host of ['127.0.0.2', 'www.inside.test', 'www.ad.corp', 'www.ad.local.', 'intranet']) {
+      for (const url of bothUrls(host)) {
+        assert.equal((await get(url, settings)).kind, 'refused', url);
+        assert.equal(
+          (await get(`http://www.partner.test:${plain}/?to=${url}`, settings)).kind,
+          'refused',
+          url,
+        );
+      }
+      assert.ok(!proxy.log().includes(host));
+    }
+  });
+
+  it('judges names by DNS over HTTPS where the machine cannot resolve them', async () => {
+    const settings = through({ dnsOverHttps: `https://www.partner.test:${secure}/dns-query` });
+    const ask = (host: string): Promise<FetchEnd> => get(`http://${host}:${plain}/`, settings);
+    assert.equal(said(await ask('www.good.test')), 'GET');
+    assert.equal(
+      said(await ask('www.hidden.test')),
+      'refused: www.hidden.test resolves to a private address',
+    );
+    assert.deepEqual(await ask('www.none.test'), {
+      kind: 'failed',
+      detail: 'there is no host www.none.test',
+      code: 'ENOTFOUND',
+      isNoName: true,
+    });
+    assert.deepEqual(await ask('www.broken.test'), {
+      kind: 'failed',
+      detail: 'fetch.proxy.dnsOverHttps gives no answer for www.broken.test: SERVFAIL',
+    });
+  });
+
+  it('holds for the exceptions too', async () => {
+    const request = { ...limits, url: `http://localhost:${plain}/` };
+    assert.equal((await guardedGet(request, null, through({ except: ['localhost'] }))).kind, 'refused');
+  });
+});
+
+describe('what the proxy says', () => {
+  it('is never taken for the response of the server', async () => {
+    const passwordFile = join(folder, 'wrong');
+    writeFileSync(passwordFile, 'wrong');
+    const ask = async (url: string, settings: HttpSettings): Promise<string> => {
+      const end = await guardedExchange({ ...limits, url, method: 'GET', headers: {} }, own, settings);
+      return end.kind === 'failed' && !end.isNoName ? end.detail : JSON.stringify(end);
+    };
+    for (const url of bothUrls('www.partner.test')) {
+      assert.match(
+        await ask(url, through({ passwordFile })),
+        /^the proxy requires a valid user and password/,
+      );
+      assert.match(
+        await ask(url, through({ passwordFile: `${passwordFile}2` })),
+        /^fetch.proxy.passwordFile/,
+      );
+    }
+    for (const url of bothUrls('www.denied.test'))
+      assert.match(await ask(url, through()), /^the proxy denies access/);
+    for (const url of bothUrls('down.partner.test'))
+      assert.match(await ask(url, through()), /^the proxy cannot reach/);
+  });
+
+  it('means that a name does not exist only if a resolver that sees the Internet agrees', async () => {
+    for (const url of bothUrls('openpgpkey.partner.test')) {
+      const [blind, seeing] = [await get(url), await get(url, through({}, { test: ['ns.test'] }))];
+      assert.ok(blind.kind === 'failed' && !blind.isNoName && blind.code === 'EUNRESOLVED', url);
+      assert.ok(seeing.kind === 'failed' && seeing.isNoName, url);
+    }
+  });
+
+  it('ends in a timeout when it says nothing', async () => {
+    const url = `http://127.0.0.1:${await listen(createTcpServer((client) => client.resume()))}`;
+    for (const target of bothUrls('www.partner.test')) {
+      const end = await guardedGet({ ...limits, url: target, silenceMs: 300 }, own, through({ url }));
+      assert.equal(said(end), 'timeout: no data for 300 ms');
+    }
+  });
+});
+
+it('rejects a password in the address of the proxy without repeating it', () => {
+  const file = join(folder, 'sealgate.yaml');
+  for (const proxyText of [
+    'http://us:canary@proxy.test:3128',
+    '{ url: "http://us:canary@proxy.test:3128" }',
+  ]) {
+    writeFileSync(file, `fetch:\n  proxy: ${proxyText}\n`);
+    assert.throws(
+      () => loadSettings(file, undefined),
+      ({ message }: Error) => message.includes('fetch.proxy') && !message.includes('canary'),
+    );
+  }
+});

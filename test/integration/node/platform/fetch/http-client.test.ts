@@ -1,0 +1,218 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer, type IncomingHttpHeaders, type Server, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { after, describe, it } from 'node:test';
+import { askHkp } from '#node/pki/key-search/ask-key-server.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { guardedExchange, guardedGet, guardedPost } from '#node/platform/fetch/guarded-request.ts';
+import { nextHop } from '#node/platform/fetch/http-redirect.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
+import { retryHolds } from '#node/platform/fetch/retry-holds.ts';
+import { VERSION } from '#node/platform/runtime/version.ts';
+
+interface Seen {
+  readonly method: string;
+  readonly path: string;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: string;
+}
+
+const servers: Server[] = [];
+after(() => {
+  for (const server of servers) server.close().closeAllConnections();
+});
+
+async function serve(
+  answer: (response: ServerResponse, request: Seen) => unknown,
+  address = '127.0.0.1',
+): Promise<{ url: string; seen: Seen[] }> {
+  const seen: Seen[] = [];
+  const server = createServer(async (request, response) => {
+    const { method = '', url: path = '', headers } = request;
+    const one = { method, path, headers, body: await text(request) };
+    seen.push(one);
+    answer(response, one);
+  }).listen(0, address);
+  servers.push(server);
+  await once(server, 'listening');
+  return { url: `http://${address}:${(server.address() as AddressInfo).port}`, seen };
+}
+
+const redirecting = (status: number, location: string): ReturnType<typeof serve> =>
+  serve((response, { path }) => (path === '/' ? response.writeHead(status, { location }) : response).end());
+
+const own = allowedRanges(['127.0.0.1']);
+const limits = { timeoutMs: 60_000, bytesMax: 1000 };
+const posted = {
+  ...limits,
+  method: 'POST',
+  headers: { 'content-type': 'text/plain', authorization: 'Basic c2VjcmV0' },
+  body: Buffer.from('question'),
+} as const;
+
+describe('redirects', () => {
+  for (const status of [301, 302, 307, 308]) {
+    it(`${status} keeps method and body, and the credentials on the same origin`, async () => {
+      const { url, seen } = await redirecting(status, '/moved');
+      const end = await guardedExchange({ ...posted, url }, own);
+      assert.equal(end.kind === 'ok' && end.status, 200);
+      const { method, path, body, headers } = seen[1] ?? assert.fail();
+      assert.deepEqual([method, path, body], ['POST', '/moved', 'question']);
+      assert.equal(headers.authorization, posted.headers.authorization);
+      assert.equal(headers['user-agent'], `Sealgate/${VERSION}`);
+    });
+  }
+
+  it('lead to the key on a key server that has moved', async () => {
+    const target = await serve((response) => response.end('key'));
+    const { url } = await serve((response, { path }) =>
+      response.writeHead(301, { location: target.url + path }).end(),
+    );
+    const fetch = { exchange: (request) => guardedExchange(request, own) } as FetchPort;
+    const answer = await askHkp(
+      { server: url, authority: null },
+      { fetch, address: 'bob@partner.test', timeoutMs: 60_000 },
+    );
+    assert.equal(answer.kind === 'answered' && String(answer.found.openPgp), 'key');
+  });
+
+  it('303 continues with a GET', async () => {
+    const { url, seen } = await redirecting(303, '/result');
+    await guardedExchange({ ...posted, url }, own);
+    assert.deepEqual(
+      [seen[1]?.method, seen[1]?.body, seen[1]?.headers['content-type']],
+      ['GET', '', undefined],
+    );
+  });
+
+  it('take no credentials to another origin', async () => {
+    const other = await serve((response) => response.end());
+    const { url } = await redirecting(307, other.url);
+    await guardedExchange({ ...posted, url }, own);
+    assert.deepEqual([other.seen[0]?.body, other.seen[0]?.headers.authorization], ['question', undefined]);
+    const identity = { certificate: 'c', key: 'k' };
+    const hop = { url: new URL('https://a.example/'), method: 'GET', headers: {}, identity };
+    assert.equal(nextHop(hop, 302, '/x', 'any')?.identity, identity);
+    assert.equal(nextHop(hop, 302, 'https://b.example/', 'any')?.identity, undefined);
+  });
+
+  it('stay on the origin where the request demands it', async () => {
+    const other = await serve((response) => response.end());
+    const { url } = await redirecting(307, other.url);
+    assert.deepEqual(await guardedPost({ ...posted, url, redirects: 'moved-same-origin' }, own), {
+      kind: 'failed',
+      detail: `redirect to another server, ${other.url}`,
+    });
+    assert.equal(other.seen.length, 0);
+  });
+
+  it('lead from HTTPS to HTTP only for signed content', () => {
+    const hop = { url: new URL('https://a.example/'), method: 'GET', headers: {} };
+    assert.throws(() => nextHop(hop, 302, 'http://a.example/', 'no-downgrade'), /from HTTPS to unencrypted/);
+    assert.equal(nextHop(hop, 302, 'http://a.example/', 'any')?.url.protocol, 'http:');
+  });
+
+  it('pass the address guard', async () => {
+    const inside = await serve((response) => response.end(), '127.0.0.2');
+    const { url } = await redirecting(302, inside.url);
+    assert.deepEqual(await guardedGet({ ...limits, url }, own), {
+      kind: 'refused',
+      detail: 'address 127.0.0.2',
+    });
+    assert.equal(inside.seen.length, 0);
+  });
+
+  it('end in a loop, and are not followed where the protocol forbids it', async () => {
+    const { url, seen } = await redirecting(302, '/');
+    const refused = await guardedGet({ ...limits, url, redirects: 'none' }, own);
+    assert.deepEqual([refused, seen.length], [{ kind: 'failed', detail: 'status 302', status: 302 }, 1]);
+    assert.deepEqual(await guardedGet({ ...limits, url }, own), {
+      kind: 'failed',
+      detail: 'more than 10 redirects',
+    });
+  });
+
+  it('to a sign-in page do not confirm a delivery', async () => {
+    for (const [status, kind] of [
+      [302, 'failed'],
+      [303, 'failed'],
+      [301, 'ok'],
+      [307, 'ok'],
+      [308, 'ok'],
+    ] as const) {
+      const { url } = await redirecting(status, '/other');
+      assert.equal((await guardedPost({ ...posted, url }, own)).kind, kind, String(status));
+    }
+  });
+});
+
+describe('a download', () => {
+  it('is conditional when the caller has a copy', async () => {
+    const validators = { etag: '"7"', lastModified: 'Sun, 06 Nov 1994 08:49:37 GMT' };
+    const { url, seen } = await serve((response, { headers }) =>
+      headers['if-none-match'] === validators.etag
+        ? response.writeHead(304).end()
+        : response
+            .writeHead(200, { etag: validators.etag, 'last-modified': validators.lastModified })
+            .end('crl'),
+    );
+    const first = await guardedGet({ ...limits, url }, own);
+    assert.ok(first.kind === 'ok' && !first.notModified);
+    const second = await guardedGet({ ...limits, url, validators: first.validators }, own);
+    assert.ok(second.kind === 'ok' && second.notModified);
+    assert.deepEqual(second.validators, validators);
+    assert.equal(seen[1]?.headers['if-modified-since'], validators.lastModified);
+  });
+
+  it('takes no 304 for an unconditional request', async () => {
+    const { url } = await serve((response) => response.writeHead(304).end());
+    assert.equal((await guardedGet({ ...limits, url }, own)).kind, 'failed');
+  });
+
+  it('ends when the server falls silent, before or in the body', async () => {
+    for (const answer of [() => {}, (response: ServerResponse) => response.write('half')]) {
+      const { url } = await serve(answer);
+      assert.deepEqual(await guardedGet({ ...limits, url, silenceMs: 200 }, own), {
+        kind: 'timeout',
+        detail: 'no data for 200 ms',
+      });
+    }
+  });
+
+  it('reports when a busy server wants to be asked again', async () => {
+    const date = 'Sun, 06 Nov 2044 08:49:37 GMT';
+    const { url } = await serve((response) => response.writeHead(429, { 'retry-after': date }).end());
+    const retryAtMs = Date.parse(date);
+    assert.deepEqual(await guardedGet({ ...limits, url }, own), {
+      kind: 'failed',
+      detail: 'status 429',
+      status: 429,
+      retryAtMs,
+    });
+    assert.equal((await guardedExchange({ ...posted, url }, own)).retryAtMs, retryAtMs);
+    assert.equal(parseRetryAfter('120', 1000), 121_000);
+    assert.equal(parseRetryAfter('Sun Nov  6 08:49:37 2044', 0), retryAtMs);
+    for (const field of ['-1', '1.5', 'soon', '']) assert.equal(parseRetryAfter(field, 0), null, field);
+  });
+});
+
+it('holds a URL off until Retry-After, for an hour at most', async () => {
+  let nowMs = Date.now();
+  const heldOff = retryHolds(() => nowMs);
+  const { url, seen } = await serve((response) => response.writeHead(429, { 'retry-after': '86400' }).end());
+  const post = (to: string) => heldOff(to, () => guardedPost({ ...posted, url: to }, own));
+  await post(url);
+  nowMs += 3_590_000;
+  const held = await post(url);
+  assert.equal(held.kind === 'failed' && held.detail, 'status 429; the server asked to wait 10 s more');
+  await post(`${url}/other`);
+  nowMs += 10_000;
+  await post(url);
+  assert.deepEqual(
+    seen.map(({ path }) => path),
+    ['/', '/other', '/'],
+  );
+});

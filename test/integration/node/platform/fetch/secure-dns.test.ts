@@ -1,0 +1,46 @@
+/** Many questions at once to a resolver that validates: Unbound, with a zone that the test signed. */
+import assert from 'node:assert/strict';
+import { createServer, type Socket } from 'node:net';
+import { after, before, describe, it } from 'node:test';
+import { secureDns } from '#node/platform/fetch/secure-dns.ts';
+import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
+import { dnsRecord } from '../../../../support/node/mail/send/dns-records.ts';
+
+const COUNT = 1000;
+let resolver: Resolver;
+
+before(async () => {
+  const records = Array.from({ length: COUNT }, (_, n) => dnsRecord(`h${n}`, 'A', `192.0.2.${n % 256}`));
+  resolver = await startResolver([{ zone: 'signed.example', signed: true, records }]);
+});
+after(() => resolver?.stop());
+
+const dnsAt = (server: string) => {
+  const [host = '', port] = server.split(':');
+  return secureDns({ host, port: Number(port) });
+};
+
+describe('a resolver that validates', () => {
+  it('answers a thousand questions at once, each with its own answer', async () => {
+    const dns = dnsAt(resolver.server);
+    const answers = await Promise.all(
+      Array.from({ length: COUNT }, (_, n) => dns(`h${n}.signed.example`, 'A')),
+    );
+    for (const [n, { records, isSecure }] of answers.entries()) {
+      assert.deepEqual([records, isSecure], [[`192.0.2.${n % 256}`], true], String(n));
+    }
+  });
+
+  it('is asked again when it closes a connection, and not for ever', async () => {
+    const sockets: Socket[] = [];
+    const closing = createServer((socket) => {
+      sockets.push(socket);
+      socket.once('data', () => socket.destroy());
+    }).listen(0, '127.0.0.1');
+    await new Promise((resolve) => closing.once('listening', resolve));
+    const { port } = closing.address() as { port: number };
+    await assert.rejects(dnsAt(`127.0.0.1:${port}`)('signed.example', 'MX'), /closed the connection/);
+    assert.equal(sockets.length, 2);
+    closing.close();
+  });
+});

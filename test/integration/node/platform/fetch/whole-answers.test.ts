@@ -1,0 +1,148 @@
+/** What a directory does not give at once is read to its end, or the search fails: half a list would take people's rules away. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Entry } from '#node/partners/key-server/ldap/message.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { searchDirectory } from '#node/platform/fetch/directory.ts';
+import { referredServers } from '#node/platform/fetch/directory-referral.ts';
+import type { DirectoryEnd, DirectorySearch } from '#node/platform/fetch/port.ts';
+import { LDAP_ADMIN, LDAP_BASE, ldifOfPerson, startSlapd } from '../../../../support/gateway/slapd.ts';
+import { type Page, scriptedDirectory } from './scripted-directory.ts';
+
+const loopback = allowedRanges(['127.0.0.0/8']);
+const people = {
+  base: 'DC=ad',
+  scope: 'sub',
+  filter: '(mail=*)',
+  attributes: ['member'],
+  inPages: true,
+} as const;
+const limits = { timeoutMs: 5000, bytesMax: 10_000_000, entriesMax: 10_000 };
+
+const ask = (server: string, over: Partial<DirectorySearch> = {}): Promise<DirectoryEnd> =>
+  searchDirectory({ server, ...people, ...limits, ...over }, loopback);
+
+const person = (name: string, members: Entry['attributes'] = []): Entry => {
+  return { dn: `CN=${name},DC=ad`, attributes: members };
+};
+const namesOf = (end: DirectoryEnd): unknown =>
+  end.kind === 'ok' ? end.entries.map(({ dn }) => dn.slice(3, -6)).join('') : end;
+
+async function answered(pages: readonly Page[], over: Partial<DirectorySearch> = {}): Promise<DirectoryEnd> {
+  const directory = await scriptedDirectory((_, count) => pages[count] ?? { entries: [] });
+  try {
+    return await ask(directory.url, over);
+  } finally {
+    directory.stop();
+  }
+}
+
+describe('a long answer', () => {
+  it('goes on behind a page without entries', async () => {
+    const pages = [
+      { entries: [person('a')], isMore: true },
+      { entries: [], isMore: true },
+      { entries: [person('b')] },
+    ];
+    assert.equal(namesOf(await answered(pages)), 'ab');
+  });
+
+  it('is cut where only the first ones are asked for and the server passes over that, as Samba does', async () => {
+    const pages = [{ entries: ['a', 'b', 'c'].map((name) => person(name)) }];
+    assert.equal(namesOf(await answered(pages, { entriesMax: 2, inPages: false })), 'ab');
+    assert.equal((await answered(pages, { entriesMax: 2 })).kind, 'too-large');
+  });
+
+  it('fails as a whole when the connection ends on the way, and the next one works', async () => {
+    const directory = await scriptedDirectory((_, count) =>
+      directory.connections() === 1 && count === 1
+        ? { entries: [person('b')], isCut: true }
+        : { entries: [person('a')], isMore: count === 0 },
+    );
+    const end = await ask(directory.url);
+    assert.equal(end.kind, 'failed', JSON.stringify(end));
+    assert.equal(directory.connections(), 1, 'no second connection, which would not be signed in');
+    assert.equal((await ask(directory.url)).kind, 'ok');
+    directory.stop();
+  });
+
+  it('has all members of a group of which the server gives 1,500 at once', async () => {
+    const all = Array.from({ length: 3200 }, (_, n) => `CN=p${n},DC=ad`);
+    const directory = await scriptedDirectory(({ attributes: [asked = ''] }) => {
+      const from = Number(/range=(\d+)/.exec(asked)?.[1] ?? 0);
+      const last = from + 1500 >= all.length ? '*' : from + 1499;
+      const some = all.slice(from, from + 1500);
+      return {
+        entries: [
+          person('Staff', [
+            ['member', []],
+            [`member;range=${from}-${last}`, some],
+          ]),
+        ],
+      };
+    });
+    const end = await ask(directory.url);
+    const members = end.kind === 'ok' ? (end.entries[0]?.attributes.member ?? []) : [];
+    assert.deepEqual(
+      members.map((one) => Buffer.from(one).toString()),
+      all,
+    );
+    directory.stop();
+  });
+
+  it('fails when the rest of a group is not given', async () => {
+    const first = person('Staff', [['member;range=0-1', ['CN=a', 'CN=b']]]);
+    const end = await answered([{ entries: [first] }, { entries: [person('Staff')] }]);
+    assert.match(JSON.stringify(end), /only a part of member of CN=Staff/);
+  });
+});
+
+describe('a reference to another server', () => {
+  it('is followed to hosts that are named, with the protection of the first connection', () => {
+    const follow = ['berlin.example', 'paris.example:1636'];
+    const references = [
+      'ldap://Berlin.example/DC=berlin,DC=example',
+      'ldaps://paris.example:1636/',
+      'ldap://paris.example/DC=x',
+      'ldap://berlin.example.evil.example/DC=x',
+      'http://berlin.example/',
+      'ldap://ad.example/CN=Configuration,DC=ad,DC=example',
+      'nothing',
+    ];
+    assert.deepEqual(
+      referredServers({ server: 'ldaps://rome.example', follow, base: 'DC=own' }, references),
+      {
+        follow: [
+          { server: 'ldaps://berlin.example', base: 'DC=berlin,DC=example' },
+          { server: 'ldaps://paris.example:1636', base: 'DC=own' },
+        ],
+        leave: ['paris.example', 'berlin.example.evil.example'],
+      },
+    );
+  });
+
+  it('leads to the entries there; the password never goes there in clear, nor to a host that is not named', async () => {
+    const [here, there] = await Promise.all([startSlapd(), startSlapd()]);
+    try {
+      here.add(ldifOfPerson('Here', 'here@partner.example', []));
+      there.add(ldifOfPerson('There', 'there@partner.example', []));
+      const { host } = new URL(there.url);
+      const reference = `ref: ${there.url}/${LDAP_BASE}??sub`;
+      here.add(
+        `dn: ou=There,${LDAP_BASE}\nobjectClass: referral\nobjectClass: extensibleObject\nou: There\n${reference}\n`,
+      );
+      const trust = here.certificate + there.certificate;
+      const asked = { base: LDAP_BASE, user: LDAP_ADMIN, trust };
+      const named = (end: DirectoryEnd): unknown =>
+        end.kind === 'ok'
+          ? [end.entries.map(({ dn }) => /^cn=(\w+)/.exec(dn)?.[1]).join(), end.notAsked]
+          : end;
+      assert.deepEqual(named(await ask(here.url, { ...asked, startTls: true })), ['Here', [host]]);
+      const follow = [host];
+      assert.deepEqual(named(await ask(here.url, { ...asked, startTls: true, follow })), ['Here,There', []]);
+      assert.match(JSON.stringify(await ask(here.url, { ...asked, follow })), /in clear/);
+    } finally {
+      await Promise.all([here.stop(), there.stop()]);
+    }
+  });
+});

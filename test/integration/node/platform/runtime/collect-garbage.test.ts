@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { describe, it } from 'node:test';
+
+const COLLECTOR = import.meta.resolve('#node/platform/runtime/collect-garbage.ts');
+
+/** Makes the young space grow, and prints its megabytes before and after. */
+const BUSY = `import(${JSON.stringify(COLLECTOR)}).then(({ shrinkHeap }) => {
+  const spaces = process.getBuiltinModule('node:v8').getHeapSpaceStatistics;
+  const youngMb = () => spaces().find((space) => space.space_name === 'new_space').physical_space_size / 1e6;
+  let kept = [];
+  while (youngMb() < 16) kept = Array.from({ length: 100_000 }, (_, i) => ({ i }));
+  const before = youngMb();
+  shrinkHeap();
+  console.log(JSON.stringify([before, youngMb()]));
+})`;
+
+function shrinks(options: readonly string[], script: string): void {
+  const words = ['--no-warnings', '--max-semi-space-size=32', ...options, '-e', script];
+  const [before, after] = JSON.parse(execFileSync(process.execPath, words, { encoding: 'utf8' }));
+  assert.ok(after < 2, `${before} MB before, ${after} MB after`);
+}
+
+describe('a young space that load has made large', () => {
+  it('is given back under the permission model', () => {
+    shrinks(['--permission', `--allow-fs-read=${process.cwd()}`], BUSY);
+  });
+
+  it('is given back by a worker thread', () => {
+    shrinks(['--expose-gc'], `new worker_threads.Worker(${JSON.stringify(BUSY)}, { eval: true })`);
+  });
+});

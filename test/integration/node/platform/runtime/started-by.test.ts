@@ -1,0 +1,57 @@
+/** `sealgate keys` without more words is the process where a service manager starts it, and a command elsewhere. */
+import assert from 'node:assert/strict';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-started-'));
+after(() => rmSync(folder, { recursive: true }));
+/** A shell under the name of the manager. */
+const runsv = join(folder, 'runsv');
+symlinkSync('/bin/sh', runsv);
+
+const LOOK = "import('#node/platform/runtime/started-by.ts').then(({ isUnit }) => console.error(isUnit()))";
+const ASK = '"$NODE" -e "$LOOK"';
+
+function answerOf(script: string): string {
+  const { stderr } = spawnSync('/bin/sh', ['-c', `${script}\n:`], {
+    encoding: 'utf8',
+    env: { PATH: process.env.PATH, NODE_NO_WARNINGS: '1', NODE: process.execPath, LOOK },
+  });
+  return stderr.trim();
+}
+
+describe('who started it', () => {
+  it('is a service manager: systemd, also by a shell script or the launcher, or another one', () => {
+    for (const script of [
+      `sh -c 'export SYSTEMD_EXEC_PID=$$; exec ${ASK}'`,
+      `JOURNAL_STREAM=$(stat -L -c %d:%i /dev/null) ${ASK} >/dev/null`,
+      `${runsv} -c '${ASK}; :'`,
+      `sh -c 'export SYSTEMD_EXEC_PID=$$ SEALGATE_LAUNCHER=$$; ${ASK}; :'`,
+    ])
+      assert.equal(answerOf(script), 'true', script);
+  });
+
+  it('is a person or a script: the output is read', () => {
+    for (const script of [
+      ASK,
+      `SYSTEMD_EXEC_PID=$$ JOURNAL_STREAM=8:1 ${ASK} | cat`,
+      `INVOCATION_ID=1 ${ASK}`,
+    ])
+      assert.equal(answerOf(script), 'false', script);
+  });
+});
+
+it('a process whose supervisor ended before it came up takes nothing, and ends', async () => {
+  const data = join(folder, 'data');
+  const orphan = spawn(process.execPath, ['node/main.ts', 'ledger', '--data', data], {
+    stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+    env: { ...process.env, SEALGATE_SUPERVISOR: String(process.pid + 1) },
+  });
+  const [code] = await once(orphan, 'exit');
+  assert.equal(code, 1);
+  assert.ok(!existsSync(data));
+});

@@ -1,0 +1,97 @@
+/** Log lines on their way to a real rsyslog, to a server that is away or takes nothing, and to the journal. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { after, before, it } from 'node:test';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { syslogAddress } from '#node/platform/config/syslog-address.ts';
+import { openSyslog, type SyslogMessage } from '#node/platform/syslog/syslog-link.ts';
+import { syslogSender } from '#node/platform/syslog/syslog-sender.ts';
+import { freePort } from '../../../../support/free-port.ts';
+import { type Rsyslog, rsyslog } from '../../../../support/gateway/rsyslog.ts';
+import { until } from '../../../../support/gateway/until.ts';
+
+const WAIT_MS = 60_000;
+let server: Rsyslog;
+before(async () => {
+  server = await rsyslog();
+  await server.start();
+});
+after(() => server?.remove());
+
+const line = (text: string): SyslogMessage => ({ severity: 4, atMs: Date.now(), kind: 'log', text });
+
+function senderTo(address: string, logs: object = { tlsCaFile: server.caFile, facility: 'local3' }) {
+  const states: (string | null)[] = [];
+  const open = () => openSyslog(syslogAddress(address)!, settingsSchema.parse({ logs }));
+  return { states, ...syslogSender(open, (problem) => states.push(problem)) };
+}
+
+for (const way of ['udp', 'tcp', 'tls', 'unix'] as const) {
+  it(`is read by rsyslog as RFC 5424, by ${way}`, async (t) => {
+    const sender = senderTo(server.addresses[way]);
+    t.after(sender.close);
+    const text = `{"msg":"Grüße by ${way}"}`;
+    sender.take(line(`${way} long ${'ü'.repeat(9000)}`));
+    sender.take(line(text));
+    const expected = { priority: 'local3.warning', version: '1', app: 'sealgate', id: 'log', text };
+    assert.deepEqual(await server.message(text), expected);
+    assert.match((await server.message(`${way} long`)).text, /long ü{3000,4000}$/);
+    assert.deepEqual(sender.states, []);
+  });
+}
+
+it('tells of a server that is not there, or is not trusted', async (t) => {
+  const port = await freePort();
+  const cases = [
+    [`tcp://127.0.0.1:${port}`, /ECONNREFUSED/],
+    [`udp://127.0.0.1:${port}`, /ECONNREFUSED/],
+    [`${server.addresses.unix}.none`, /log\.none/],
+    [server.addresses.tls, /self-signed/],
+  ] as const;
+  for (const [address, problem] of cases) {
+    const sender = senderTo(address, {});
+    t.after(sender.close);
+    const isTold = (): boolean => {
+      sender.take(line('for a stranger'));
+      return sender.states.length > 0;
+    };
+    await until(isTold, WAIT_MS, () => address);
+    assert.match(sender.states[0] ?? '', problem);
+  }
+  assert.ok(!server.heard().some(({ text }) => text.includes('for a stranger')));
+});
+
+it('drops and counts what a slow server does not take', async (t) => {
+  const slow = createServer().listen(0, '127.0.0.1');
+  await once(slow, 'listening');
+  const sender = senderTo(`tcp://127.0.0.1:${(slow.address() as AddressInfo).port}`);
+  t.after(() => sender.close().then(() => slow.close()));
+  const lines = 3_000;
+  for (let n = 0; n < lines; n++) sender.take(line(`kept ${'x'.repeat(2_000)}`));
+  const [socket] = (await once(slow, 'connection')) as [Socket];
+  let got = '';
+  socket.on('data', (piece) => {
+    got += piece;
+  });
+  const accounted = (): number => got.split('kept ').length - 1 + Number(/"lines":(\d+)/.exec(got)?.[1]);
+  await until(
+    () => accounted() === lines,
+    WAIT_MS,
+    () => `${accounted()} lines`,
+  );
+});
+
+it('puts the priority in front for the journal only, also in a confined process', () => {
+  const path = `${server.caFile}.stderr`;
+  const fd = openSync(path, 'w');
+  const { dev, ino } = fstatSync(fd);
+  const script = "(await import('#node/platform/runtime/log.ts')).processLog('x').error('broken')";
+  const words = ['--no-warnings', '--permission', '--allow-fs-read=*', '--input-type=module', '-e', script];
+  for (const JOURNAL_STREAM of [`${dev}:${ino}`, '1:1'])
+    spawnSync(process.execPath, words, { stdio: ['ignore', 'ignore', fd], env: { JOURNAL_STREAM } });
+  closeSync(fd);
+  assert.match(readFileSync(path, 'utf8'), /^<3>\{"level":50,.*"broken"\}\n\{"level":50,.*\n$/);
+});

@@ -1,0 +1,86 @@
+/** A mail with a `winmail.dat`, and what became of it, in a form that a test can read at a glance. */
+import assert from 'node:assert/strict';
+import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
+import { unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
+
+const HEAD = [
+  'From: Jo Doe <jo@example.com>',
+  'To: Kim <kim@example.org>, lee@example.org',
+  'Cc: max@example.org',
+  'Subject: Prices',
+  'MIME-Version: 1.0',
+];
+
+export const winmailPart = (file: Buffer): string =>
+  [
+    'Content-Type: application/ms-tnef; name="winmail.dat"',
+    'Content-Disposition: attachment; filename="winmail.dat"',
+    'Content-Transfer-Encoding: base64',
+    '',
+    file.toString('base64').replace(/.{76}/g, '$&\r\n'),
+  ].join('\r\n');
+
+/** As Exchange writes it: plain text, and the file; without a text the file is the whole mail. */
+export function outlookMail(file: Buffer, text: string | null): Buffer {
+  if (text === null) return Buffer.from([...HEAD, winmailPart(file), ''].join('\r\n'));
+  const parts = [
+    ['--t', 'Content-Type: text/plain; charset="utf-8"', 'Content-Transfer-Encoding: 8bit', '', text],
+    ['--t', winmailPart(file)],
+    ['--t--', ''],
+  ];
+  return Buffer.from(
+    [...HEAD, 'Content-Type: multipart/mixed; boundary="t"', '', ...parts.flat()].join('\r\n'),
+  );
+}
+
+function rootOf(octets: Octets): MimeEntity {
+  const parsed = parseMime(octets);
+  assert.ok(parsed.kind === 'continue');
+  return parsed.mail;
+}
+
+export interface Seen {
+  readonly notes: readonly string[];
+  readonly octets: Octets;
+  /** Types, nested as the parts are: `multipart/mixed(text/plain, image/png p.png)`. */
+  readonly shape: string;
+  /** The content of the part of this type or name. */
+  readonly content: (what: string) => Buffer;
+  readonly field: (what: string, name: string) => string | null;
+}
+
+export function unpackedOf(mail: Buffer): Seen {
+  const boundaries = Array.from({ length: 100 }, (_, i) => `new-${i}`).values();
+  const given = octetsOf(mail);
+  const made = unpackMail(given, rootOf(given), {
+    newBoundary: () => boundaries.next().value ?? assert.fail('too many multiparts'),
+    mediaTypeOf: (name) => (name.endsWith('.pdf') ? 'application/pdf' : ''),
+  });
+  assert.ok(made);
+  const octets = made.octets ?? given;
+  const root = rootOf(octets);
+  const all: MimeEntity[] = [];
+  const shapeOf = (entity: MimeEntity): string => {
+    all.push(entity);
+    const self = `${entity.contentType.value}${fileNameOf(entity) && ` ${fileNameOf(entity)}`}`;
+    return entity.children.length === 0 ? self : `${self}(${entity.children.map(shapeOf).join(', ')})`;
+  };
+  const shape = shapeOf(root);
+  const find = (what: string): MimeEntity => {
+    const found = all.findLast((one) => one.contentType.value === what || fileNameOf(one) === what);
+    assert.ok(found, `no ${what} in ${shape}`);
+    return found;
+  };
+  return {
+    notes: made.notes,
+    octets,
+    shape,
+    content: (what) => Buffer.from(gather(decodedBody(octets, find(what)))),
+    field: (what, name) => firstValue(find(what).header, name),
+  };
+}

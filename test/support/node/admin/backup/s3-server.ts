@@ -1,0 +1,78 @@
+/** A real S3 server that checks signatures: `rclone serve s3` on the loopback, with TLS by an own authority, over a scratch folder. */
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import type { S3Access } from '#node/admin/backup/stores/s3-store.ts';
+import { answers } from '#node/platform/ipc/answers.ts';
+import { freePort } from '../../../free-port.ts';
+import { until } from '../../../gateway/until.ts';
+import { type TlsServerFiles, tlsServerFiles } from '../../../tls-server-files.ts';
+
+const START_MS = 60_000;
+
+/** Where the test runner installs it, or the machine's own. */
+const program = [resolve('.build/rclone/bin/rclone'), 'rclone'].find((one) =>
+  String(spawnSync(one, ['serve', 's3', '--help']).stdout).includes('--auth-key'),
+);
+
+/** For `skip`. */
+export const NO_S3_SERVER =
+  program === undefined &&
+  'no S3 server: put rclone 1.66 or later into the search path, or install micromamba and run npm run test:integration';
+
+export interface S3Server {
+  /** With a bucket and a prefix. */
+  readonly access: S3Access;
+  /** Where the objects below that prefix lie. Only to be read: the server does not see changes there. */
+  readonly folder: string;
+  readonly tls: TlsServerFiles;
+  stop(): Promise<void>;
+}
+
+export async function s3Server(): Promise<S3Server> {
+  const home = mkdtempSync(join(tmpdir(), 'sealgate-s3-'));
+  const root = join(home, 'buckets');
+  mkdirSync(join(root, 'bucket'), { recursive: true });
+  const port = await freePort();
+  const [accessKeyId, secretKey] = ['AKIASEALGATETEST', 'canary/s3+secret/0f6b1c77d2e94a58'];
+  const words = [
+    'serve',
+    's3',
+    root,
+    '--addr',
+    `127.0.0.1:${port}`,
+    '--auth-key',
+    `${accessKeyId},${secretKey}`,
+  ];
+  const own = ['--config', join(home, 'rclone.conf'), '--cache-dir', join(home, 'cache')];
+  const tls = tlsServerFiles(home);
+  const server = spawn(program ?? '', [...words, ...own, '--cert', tls.chain, '--key', tls.key], {
+    stdio: 'ignore',
+  });
+  const gone = once(server, 'exit');
+  process.once('exit', () => server.kill('SIGKILL')); // A test file may be ended before its last hook.
+  await until(
+    () => answers({ host: '127.0.0.1', port }),
+    START_MS,
+    () => 'rclone does not answer',
+  );
+  return {
+    access: {
+      url: `https://127.0.0.1:${port}/bucket/mail/gateways`,
+      region: 'eu-central-1',
+      accessKeyId,
+      secretKey,
+      trust: readFileSync(tls.root, 'utf8'),
+      allowPrivate: ['127.0.0.1/32'],
+    },
+    tls,
+    folder: join(root, 'bucket', 'mail', 'gateways'),
+    async stop() {
+      server.kill('SIGKILL');
+      await gone;
+      rmSync(home, { recursive: true, force: true });
+    },
+  };
+}

@@ -1,0 +1,40 @@
+/** Channels and history of alarms in memory, for the tests of the page. */
+import type { AlarmsPort, ChannelRow } from '#node/admin/features/monitoring/alerts/alarms-port.ts';
+
+export function demoAlarms(nowMs: number): AlarmsPort {
+  const failure = { sinceMs: nowMs - 600_000, lastMs: nowMs, problem: 'status 503' };
+  let channels: ChannelRow[] = [
+    { name: 'chat', kind: 'webhook', target: 'https://chat.example', least: 'red', sentAtMs: null, failure },
+    {
+      name: 'team',
+      kind: 'mail',
+      target: 'it@example.org',
+      least: 'amber',
+      sentAtMs: nowMs - 3_600_000,
+      failure: null,
+    },
+  ];
+  const without = (name: string): ChannelRow[] => channels.filter((one) => one.name !== name);
+  const alarm = {
+    code: 'queue-stuck',
+    severity: 'amber',
+    sentence: '',
+    page: '/mail-flow/queue',
+    of: 'gateway',
+  } as const;
+  return {
+    channels: async () => channels,
+    async setChannel({ name, kind, least, target = '' }) {
+      channels = [...without(name), { name, kind, least, target, sentAtMs: null, failure: null }];
+    },
+    async removeChannel({ name }) {
+      channels = without(name);
+    },
+    test: async ({ name }) => ({
+      problem: channels.find((one) => one.name === name)?.failure?.problem ?? null,
+    }),
+    history: async () => [
+      { ...alarm, facts: { count: 3, hours: 2 }, sinceMs: nowMs - 7_200_000, endedAtMs: nowMs - 3_600_000 },
+    ],
+  };
+}

@@ -1,0 +1,69 @@
+/** Requests for consent for the management's own tests: one that waits, one that was used, kept in memory. */
+import { CHOSEN_ACTS, type ChosenAct } from '#domain/admin/approvals/guarded-acts.ts';
+import type { ApprovalRow, ApprovalsPort } from '#node/admin/features/access/approvals/approvals-port.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+
+const HOUR = 3_600_000;
+
+export interface DemoApprovals {
+  demandedFor: readonly ChosenAct[];
+  rows: ApprovalRow[];
+}
+
+export function demoApprovals(nowMs: number): DemoApprovals {
+  const about = { key: `smime/${'2b'.repeat(32)}`, owner: 'anna@example.org' };
+  const asked = { act: 'export-private-key', about, untilMs: nowMs + 70 * HOUR } as const;
+  return {
+    demandedFor: [],
+    rows: [
+      {
+        ...asked,
+        id: '5f0c2d1e-0000-4000-8000-000000000001',
+        askedBy: 'operator/carl',
+        askedAtMs: nowMs - 2 * HOUR,
+        reason: 'Anna has a new laptop',
+        state: 'waiting',
+        decision: null,
+        mayApprove: true,
+        isOwn: false,
+      },
+      {
+        ...asked,
+        id: '5f0c2d1e-0000-4000-8000-000000000002',
+        askedBy: 'operator/admin',
+        askedAtMs: nowMs - 30 * HOUR,
+        reason: 'new mail program',
+        state: 'used',
+        decision: { by: 'operator/carl', atMs: nowMs - 29 * HOUR, reason: 'she called me' },
+        mayApprove: false,
+        isOwn: true,
+      },
+    ],
+  };
+}
+
+export function demoApprovalsPort(
+  state: DemoApprovals,
+  done: (name: string, by: Actor) => void,
+): ApprovalsPort {
+  return {
+    list: async () => state.rows,
+    async decide({ id, decision }, by) {
+      const after = decision === 'approve' ? 'approved' : 'declined';
+      const given = { by: by.actor, atMs: by.atMs, reason: by.reason };
+      state.rows = state.rows.map((row) =>
+        row.id === id ? { ...row, state: after, decision: given, mayApprove: false } : row,
+      );
+      done(`${decision} request`, by);
+    },
+    policy: async () => ({
+      demandedFor: state.demandedFor,
+      acts: CHOSEN_ACTS,
+      persons: Object.fromEntries(CHOSEN_ACTS.map((act) => [act, 2])),
+    }),
+    async setPolicy({ acts }, by) {
+      state.demandedFor = acts;
+      done('set consent policy', by);
+    },
+  };
+}

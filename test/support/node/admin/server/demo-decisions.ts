@@ -1,0 +1,76 @@
+/** Decisions of before, as the pages show them: one that was made again, and a draft that changes some. */
+import type {
+  DecisionsPort,
+  DraftComparison,
+  Replay,
+} from '#node/admin/features/policy/decisions/decisions-port.ts';
+import { MAIL_ID } from './trace-fixture.ts';
+
+const AT_MS = Date.UTC(2026, 10, 23, 9, 0);
+const bob = 'bob@partner.example';
+
+const replay: Replay = {
+  spoolId: MAIL_ID,
+  recipients: [
+    {
+      recipient: bob,
+      gateway: '',
+      atMs: AT_MS,
+      position: '1280',
+      ruleBook: { organisation: 'first', position: '1201' },
+      rule: 'Outgoing',
+      result: 'encrypted by smime, signed',
+      reasons: ['direction: outgoing', 'rule: Outgoing', 'encrypted with smime'],
+      differences: [],
+      asked: [
+        {
+          rule: 'Press releases',
+          holds: false,
+          isLetPast: false,
+          when: { condition: { subjectContains: 'press' }, holds: false, saw: 'Our offer' },
+        },
+        {
+          rule: 'Outgoing',
+          holds: true,
+          isLetPast: false,
+          when: { condition: { direction: 'outgoing' }, holds: true, saw: 'outgoing' },
+        },
+      ],
+    },
+  ],
+  missing: [],
+  silent: [],
+};
+
+const comparison: DraftComparison = {
+  mails: 1000,
+  recipients: 1340,
+  sinceMs: AT_MS,
+  changed: 15,
+  groups: [
+    {
+      effect: 'in-clear',
+      from: { rule: 'Outgoing', result: 'encrypted by smime, signed' },
+      to: { rule: 'Press releases', result: 'in clear' },
+      recipients: 3,
+      looksForKey: 0,
+      examples: [{ spoolId: MAIL_ID, atMs: AT_MS, recipient: bob }],
+    },
+    {
+      effect: 'back-to-sender',
+      from: { rule: 'Outgoing', result: 'in clear' },
+      to: { rule: 'Board', result: 'back to the sender: recipient-key-missing' },
+      recipients: 12,
+      looksForKey: 12,
+      examples: [{ spoolId: MAIL_ID, atMs: AT_MS, recipient: bob }],
+    },
+  ],
+  unknown: [{ asked: 'x-project', recipients: 4 }],
+  silent: [],
+  keptDays: 30,
+};
+
+export const demoDecisions: DecisionsPort = {
+  replay: async () => replay,
+  compare: async () => comparison,
+};

@@ -1,0 +1,106 @@
+/** A directory of people for the management's own tests: the real one, without a log. */
+import { encodeEvent } from '#domain/kernel/decider.ts';
+import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
+import type { DirectoryPort } from '#node/admin/features/users/directory/directory-port.ts';
+import { personView } from '#node/admin/features/users/directory/person-view.ts';
+import { planImport } from '#node/admin/features/users/directory/plan-import.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { refusal } from '#node/admin/server/api/port-parts.ts';
+import { DirectoriesProjection } from '#projections/directories.ts';
+import { DirectoryProjection } from '#projections/directory.ts';
+import { PolicyProjection } from '#projections/policy.ts';
+
+const STAFF = `Mail;Department;Groups
+anna@example.org;Management;Board
+bert@example.org;HR;HR team
+carla@example.org;Sales;Sales team
+`;
+
+const NOBODY = { count: 0, first: [] };
+const LACKING = {
+  added: { count: 2, first: ['anna@example.org', 'bert@example.org'] },
+  removed: NOBODY,
+  absent: NOBODY,
+  hidden: NOBODY,
+  refused: NOBODY,
+};
+
+export function demoDirectory(done: (name: string, by: Actor) => void): DirectoryPort {
+  const directory = new DirectoryProjection();
+  const models = { directory, directories: new DirectoriesProjection(), policy: new PolicyProjection() };
+  let limit: number | null = null;
+  const record = (list: string, command: Parameters<typeof peopleListDecider.decide>[0]): void => {
+    const before = directory.list(list)?.state ?? peopleListDecider.zero;
+    const decision = peopleListDecider.decide(command, before);
+    if (decision.kind === 'refused') throw refusal(decision.refusal);
+    for (const event of decision.events) {
+      const stored = { position: 1n, version: 1, atMs: command.at, actor: 'operator/admin', reason: '' };
+      directory.apply({
+        ...stored,
+        stream: peopleListStream(list),
+        ...encodeEvent(peopleListDecider, event),
+      });
+    }
+  };
+  const take: DirectoryPort['import'] = async (request, by) => {
+    const { change, version, preview } = planImport(models, request);
+    const { list, kind, size } = preview;
+    const set = [...change.added, ...change.changed];
+    const losing = change.losing.length;
+    const { confirmed } = request;
+    const asked = { list, kind, size, version, set, gone: change.gone, losing, confirmed, at: by.atMs };
+    record(list, { type: 'ImportPeopleList', ...asked });
+    done('import people', by);
+    return preview;
+  };
+  const first = { list: '', isPartial: false, encoding: null, columns: [], bytes: Buffer.from(STAFF) };
+  const planned = planImport(models, first);
+  record('people', {
+    type: 'ImportPeopleList',
+    ...{
+      list: 'people',
+      kind: 'people',
+      size: 3,
+      version: 0,
+      set: planned.change.added,
+      gone: [],
+      losing: 0,
+    },
+    ...{ confirmed: false, at: Date.now() },
+  });
+  return {
+    lists: async () => ({
+      lists: directory.lists().map(({ name, state, entries, atMs, by }) => ({
+        name,
+        kind: state.kind!,
+        size: entries.size,
+        atMs,
+        by,
+      })),
+      circles: directory.circles(),
+    }),
+    names: async () => directory.names(),
+    about: async ({ address }) => directory.about([address]),
+    person: async ({ address }) => personView(models, [address], directory.about([address]), []),
+    read: async () => ({
+      file: Buffer.from(`${STAFF}dora@example.org;Sales;Sales team\n`),
+      notAsked: ['dc2.example.org'],
+    }),
+    preview: async (request) => planImport(models, request).preview,
+    import: take,
+    async remove({ list }, by) {
+      record(list, { type: 'RemovePeopleList', at: by.atMs });
+      done('remove list', by);
+    },
+    certificates: async () => LACKING,
+    async writeCertificates({ alsoSmime }, by) {
+      done(`write certificates${alsoSmime ? ' for Outlook' : ''}`, by);
+      return { ...LACKING, refused: { count: 1, first: ['bert@example.org: no right to write'] } };
+    },
+    seats: async () => ({ taken: 3, limit }),
+    async limitSeats(request, by) {
+      limit = request.limit;
+      done('limit seats', by);
+    },
+  };
+}

@@ -1,0 +1,25 @@
+/** Authorities of others that issue, in memory, for the tests of the management itself. */
+
+import type { IssuerRow, IssuersPort } from '#node/admin/features/pki/authorities/issuers-port.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+
+export function demoIssuers(nowMs: number, done: (name: string, by: Actor) => void): IssuersPort {
+  const rows = new Map<string, IssuerRow>();
+  return {
+    list: async () => [...rows.values()],
+    async set({ domain, protocol, url, user, trust, contact }, by) {
+      const refused = { address: 'eve@example.org', why: 'unknown in the directory' };
+      const counts = { identityUntilMs: null, issued: 12, waiting: 1, problems: [refused] };
+      rows.set(domain, { domain, protocol, url, user, trust, contact, ...counts });
+      done(`issuer of ${domain}`, by);
+    },
+    async remove({ domain }, by) {
+      rows.delete(domain);
+      done(`no issuer of ${domain}`, by);
+    },
+    async request({ address }, by) {
+      done(`request for ${address}`, by);
+      return { kind: 'waits', askAtMs: nowMs + 3_600_000, why: '' };
+    },
+  };
+}

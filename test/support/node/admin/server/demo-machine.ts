@@ -1,0 +1,128 @@
+/** Machines, their certificates and their network for the management's own tests, kept in memory. */
+
+import type { MachineState } from '#node/admin/features/system/host/system-port.ts';
+import type { NetworkView } from '#node/admin/features/system/network/network-port.ts';
+import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-port.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { AdminPorts } from '#node/admin/server/api/context.ts';
+
+const DAY_MS = 86_400_000;
+const TRIAL = '6f1c2a52-0000-4000-8000-000000000001';
+
+type Done = (name: string, by: Actor) => void;
+
+function demoSystem(nowMs: number, done: Done): AdminPorts['system'] {
+  const names = ['ledger', 'keys', 'send', 'protect', 'web', 'receive'] as const;
+  let state: MachineState = {
+    ...{
+      hostname: 'gateway.example.org',
+      version: '0.1.0',
+      runLevel: null,
+      logLevel: null,
+      isSupervised: true,
+    },
+    mails: { inLine: 3, fresh: 1, deferred: 2, held: 1 },
+    processes: names.map((name) => ({ name, isUp: true, sinceMs: nowMs - DAY_MS })),
+    ...{ bootedAtMs: nowMs - 3 * DAY_MS, load: 0.4, processors: 4 },
+    ...{ memoryBytes: 8e9, freeMemoryBytes: 5e9, freeDiskBytes: 9e10 },
+  };
+  return {
+    machines: async () => [
+      { name: 'gateway-1', isThis: true, state },
+      { name: 'gateway-2', isThis: false, state: null },
+    ],
+    async act(gateway, request, by) {
+      const { actor, reason, atMs } = by;
+      if (request.act === 'run-level')
+        state = { ...state, runLevel: { level: request.level, sinceMs: atMs, actor, reason } };
+      if (request.act === 'log-level')
+        state = { ...state, logLevel: request.level && { level: request.level, untilMs: atMs + DAY_MS } };
+      done(`machine ${gateway} ${Object.values(request).join(' ')}`, by);
+    },
+    answer: () => null,
+  };
+}
+
+function demoServers(nowMs: number, done: Done): AdminPorts['serverCertificates'] {
+  const certificate = {
+    names: ['gateway.example.org'],
+    issuer: 'O=Trust Ltd, CN=Server CA 3',
+    notAfterMs: nowMs + 9 * DAY_MS,
+    sha256: 'ab'.repeat(32),
+    intermediates: 1,
+  };
+  let rows: ServerRow[] = [
+    { server: 'web', source: 'none', certificate: null, mayUseOwnAuthority: true, acme: null },
+    { server: 'receive', source: 'files', certificate, mayUseOwnAuthority: true, acme: null },
+  ];
+  function set(server: string, change: Partial<ServerRow>, name: string, by: Actor): { restarts: false } {
+    rows = rows.map((row) => (row.server === server ? { ...row, ...change } : row));
+    done(`machine ${server} ${name}`, by);
+    return { restarts: false };
+  }
+  const renewed = { ...certificate, notAfterMs: nowMs + 90 * DAY_MS };
+  return {
+    list: async () => ({ hostname: 'gateway.example.org', rows }),
+    upload: async ({ server, files }, by) =>
+      set(server, { source: 'uploaded', certificate: renewed }, `upload ${files.length}`, by),
+    useOwnAuthority: async ({ server }, by) =>
+      set(server, { source: 'own-ca', certificate: renewed }, 'own-ca', by),
+    async order({ server, directory, names, contact, challengePort }, by) {
+      const acme = {
+        directory,
+        names,
+        contact,
+        challengePort,
+        dueAtMs: nowMs,
+        isUnderWay: true,
+        problem: '',
+      };
+      set(server, { acme }, `order ${names.join()}`, by);
+    },
+    stopOrdering: async ({ server }, by) => void set(server, { acme: null }, 'stop ordering', by),
+  };
+}
+
+function demoNetwork(done: Done): AdminPorts['network'] {
+  const link = { mac: '52:54:00:12:34:56', isUp: true, dhcp: false, given: [], fixedBy: null };
+  let view: NetworkView = {
+    state: {
+      hostname: 'gateway',
+      interfaces: [
+        {
+          ...link,
+          name: 'lan0',
+          addresses: ['192.0.2.10/24'],
+          routes: [{ to: 'default', via: '192.0.2.1' }],
+        },
+        { ...link, name: 'dmz0', addresses: ['203.0.113.5/24'], routes: [], fixedBy: 'unmanaged' },
+      ],
+      dns: { servers: ['192.0.2.53'], search: ['example.org'] },
+      timeServers: [],
+    },
+    ...{ readOnly: null, trial: null, last: null },
+  };
+  const ending = (end: 'kept' | 'asked') => async (_: unknown, by: Actor) => {
+    view = { ...view, trial: null, last: { id: TRIAL, end, problem: '', atMs: by.atMs } };
+    done(`machine network ${end}`, by);
+  };
+  return {
+    view: async () => view,
+    async try({ change, seconds }, by) {
+      view = { ...view, trial: { id: TRIAL, change, stage: 'waits', leftMs: seconds * 1000 } };
+      done(`machine network ${JSON.stringify(change)}`, by);
+      return { id: TRIAL };
+    },
+    keep: ending('kept'),
+    undo: ending('asked'),
+  };
+}
+
+export const demoMachine = (
+  nowMs: number,
+  done: Done,
+): Pick<AdminPorts, 'system' | 'serverCertificates' | 'network'> => ({
+  system: demoSystem(nowMs, done),
+  serverCertificates: demoServers(nowMs, done),
+  network: demoNetwork(done),
+});

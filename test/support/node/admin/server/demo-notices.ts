@@ -1,0 +1,31 @@
+/** Texts of notices for the management's own tests: kept in memory. */
+import {
+  NOTICE_WORDS,
+  type NoticeTemplate,
+  noticeProblems,
+} from '#domain/partners/notices/notice-template.ts';
+import { noticePreview } from '#node/admin/features/policy/notices/notice-preview.ts';
+import type { NoticesPort } from '#node/admin/features/policy/notices/notices-port.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+
+export function demoNotices(nowMs: number, done: (name: string, by: Actor) => void): NoticesPort {
+  const templates = new Map<string, NoticeTemplate>();
+  return {
+    templates: async () => ({
+      templates: [...templates].map(([domain, template]) => ({ domain, template })),
+      words: NOTICE_WORDS,
+    }),
+    preview: async (request) => ({
+      ...noticePreview(request, nowMs),
+      problems: noticeProblems(request.template),
+    }),
+    async setTemplate({ domain, template }, by) {
+      templates.set(domain, template);
+      done('set notices', by);
+    },
+    async removeTemplate({ domain }, by) {
+      templates.delete(domain);
+      done('remove notices', by);
+    },
+  };
+}

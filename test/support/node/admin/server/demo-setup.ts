@@ -1,0 +1,34 @@
+/** Settings and the first run for the tests of other pages: a gateway that is set up. Their own tests use a real gateway. */
+
+import { entriesOf } from '#node/admin/features/system/settings/settings-entries.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { AdminPorts } from '#node/admin/server/api/context.ts';
+
+const notHere = async (): Promise<never> => {
+  throw new AdminRefusal('unavailable', 'It needs a real gateway.');
+};
+
+export const demoSetup = (): Pick<AdminPorts, 'settings' | 'setup'> => ({
+  settings: {
+    state: async () => ({
+      ...{ node: 'gateway-1', file: '/etc/sealgate/sealgate.yaml', isWritable: true, problem: null },
+      ...{
+        entries: entriesOf('hostname: gateway.example.org'),
+        pending: [],
+        last: null,
+        isRestarting: false,
+      },
+    }),
+    preview: notHere,
+    change: notHere,
+  },
+  setup: {
+    state: async () => ({
+      ...{ answers: {}, isOffered: false, tryOut: false, hostname: 'gateway.example.org' },
+      ...{ domains: ['example.org'], authority: { name: 'Example Mail CA', mayBeNamed: false } },
+      ...{ lines: null, inside: '127.0.0.1:2525' },
+    }),
+    ...{ answer: notHere, decline: notHere, check: notHere },
+    ...{ plan: notHere, apply: notHere, sendTestMail: notHere },
+  },
+});

@@ -1,0 +1,51 @@
+/**
+ * The real sign-in over a log in memory, for the tests of pages and procedures. Its `keys` is a stand-in that seals nothing:
+ * `../../../../integration/node/admin/server/sign-in-story.test.ts` has the real one.
+ */
+import { randomBytes } from 'node:crypto';
+import pino from 'pino';
+import type { StoredEvent } from '#consensus/event-log.ts';
+import { sessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
+import type { SessionParts } from '#node/admin/features/access/operators/sessions.ts';
+import type { SignInParts } from '#node/admin/features/access/operators/sign-in-parts.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
+import { SignInProjection } from '#projections/sign-in.ts';
+
+export function demoSignIn(nowMs: () => number): SessionParts {
+  const signIn = new SignInProjection();
+  const events: StoredEvent[] = [];
+  const sealed = new Map<string, Uint8Array>();
+  const head = async () => ({ position: BigInt(events.length), hash: new Uint8Array() });
+  const parts: SignInParts = {
+    ledger: {
+      head,
+      status: async () => ({ writable: true }),
+      readStream: async (name) => events.filter(({ stream }) => stream === name),
+      async append(drafts) {
+        for (const draft of drafts) {
+          const event = { ...draft, position: BigInt(events.length + 1), version: 0 } as StoredEvent;
+          events.push(event);
+          signIn.apply(event);
+        }
+        return {} as never;
+      },
+    },
+    feed: { reached: async () => {} },
+    models: { signIn },
+    keys: {
+      async sealToken({ data }) {
+        const token = randomBytes(24).toString('base64url');
+        sealed.set(token, data);
+        return token;
+      },
+      openToken: async ({ token }) =>
+        sealed.get(token) ?? Promise.reject(new KeysError('malformed', 'not a token')),
+    },
+    fetch: { exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.1'])) },
+    log: pino({ level: 'silent' }),
+    nowMs,
+  };
+  return { ...parts, outbox: sessionOutbox(parts, { read: () => null, write: () => {} }) };
+}

@@ -1,0 +1,55 @@
+/** Two gateways and a witness with a new version on offer, for the tests of the management. */
+
+import type { UpgradePort, UpgradeRow } from '#node/admin/features/system/upgrade/upgrade-port.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+
+const gateways = ['gw-2', 'gw-1'];
+const witnesses = ['witness'];
+
+export function demoUpgrade(
+  state: { upgrade: UpgradeRow | null },
+  done: (name: string, by: Actor) => void,
+): UpgradePort {
+  const change = (to: Partial<UpgradeRow>): void => {
+    state.upgrade &&= { ...state.upgrade, ...to };
+  };
+  return {
+    status: async () => ({
+      gateways: gateways.map((name) => ({ name, version: '0.1.0' })),
+      witnesses,
+      upgrade: state.upgrade,
+      leftOut: [],
+    }),
+    plan: async ({ version = '0.2.0', withoutDrain }) => ({
+      ...{ version, witnesses, offers: ['0.2.0'] },
+      turns: gateways.map((name) => ({
+        ...{ name, runs: '0.1.0', byHand: name === 'gw-1', pausesChanges: false },
+        drain: withoutDrain ? 'pause' : 'hand-over',
+      })),
+      obstacles: version === '0.2.0' ? [] : [`${version} is not on offer on gw-2`],
+    }),
+    async begin({ version }, by) {
+      const { actor, reason, atMs } = by;
+      const turn = { done: 0, step: 'wait', byHand: false, detail: '' } as const;
+      state.upgrade = {
+        version,
+        state: 'running',
+        actor,
+        reason,
+        begunAtMs: atMs,
+        changedAtMs: atMs,
+        gateways,
+        ...turn,
+      };
+      done(`upgrade to ${version}`, by);
+    },
+    async goOn({ withoutDrain }, by) {
+      change({ state: 'running', detail: '' });
+      done(`upgrade goes on${withoutDrain ? ' without drain' : ''}`, by);
+    },
+    async cancel(by) {
+      change({ state: 'called-off' });
+      done('upgrade called off', by);
+    },
+  };
+}

@@ -1,0 +1,90 @@
+/** Webmail servers, accounts and policy in memory, for the tests of the management. */
+import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
+import type { WebmailPort, WebmailServerRow } from '#node/admin/features/partners/webmail/webmail-port.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { WebmailAccountRow } from '#node/partners/webmail-accounts/manage-accounts.ts';
+
+const DAY = 86_400_000;
+const GIGABYTE = 1024 ** 3;
+
+export function demoWebmail(nowMs: number, done: (name: string, by: Actor) => void): WebmailPort {
+  const counts = {
+    ...{ mailboxes: 3, items: 42, itemsBytes: 0.3 * GIGABYTE, posts: 0 },
+    ...{ freeBytes: 70 * GIGABYTE, freeBytesMin: 0.25 * GIGABYTE },
+  };
+  let servers: readonly WebmailServerRow[] = [
+    {
+      ...{ name: 'dmz', host: 'mail.example.org', port: 8446, sinceMs: Date.UTC(2026, 11, 1) },
+      health: { problem: null, seenAtMs: nowMs - 20_000, counts, behindSinceMs: null },
+    },
+  ];
+  let policy = { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' };
+  let accounts: readonly WebmailAccountRow[] = (['told', 'chosen', 'closed'] as const).map((state, i) => ({
+    address: ['petra@partner.example', 'maria@client.example', 'jan@old.example'][i] ?? '',
+    ...{ state, language: null, sender: 'anna@example.org', invitedUntilMs: null },
+    ...{ openedAtMs: nowMs - (i + 1) * DAY, passwordAtMs: nowMs - i * DAY },
+    closed: state === 'closed' ? { by: 'partner', atMs: nowMs - DAY } : null,
+  }));
+  const known = (address: string): void => {
+    if (!accounts.some((one) => one.address === address && one.state !== 'closed'))
+      throw new AdminRefusal('unknown', `${address} has no account that is open.`);
+  };
+  return {
+    servers: async () => servers,
+    async addServer({ name }, by) {
+      const place = { host: 'second.example.org', port: 8446, sinceMs: by.atMs };
+      servers = [...servers, { name, ...place, health: null }];
+      done(`add webmail server ${name}`, by);
+    },
+    async removeServer({ name }, by) {
+      servers = servers.filter((one) => one.name !== name);
+      done(`remove webmail server ${name}`, by);
+    },
+    policy: async () => policy,
+    async setPolicy(request, by) {
+      policy = { ...policy, ...request.policy, url: request.policy.url ?? policy.url };
+      done('set webmail policy', by);
+    },
+    async accounts({ search, state }) {
+      const rows = accounts.filter(
+        (one) => one.address.includes(search) && (state === null || one.state === state),
+      );
+      return { rows, total: rows.length };
+    },
+    history: async () => [
+      {
+        ...{ version: 2, atMs: nowMs - DAY, kind: 'WebmailPasswordReset' },
+        ...{ actor: 'operator/olga', reason: 'she has lost it' },
+      },
+      {
+        ...{ version: 1, atMs: nowMs - 2 * DAY, kind: 'WebmailAccountOpened' },
+        ...{ actor: 'node/gw', reason: 'first mail' },
+      },
+    ],
+    async resetPassword({ address }, by) {
+      known(address);
+      done(`reset webmail ${address}`, by);
+      return { password: 'k7qm-2xwd-9hta-0vbe' };
+    },
+    async reopen({ address }, by) {
+      accounts = accounts.map((one) => (one.address === address ? { ...one, state: 'told' } : one));
+      done(`reopen webmail ${address}`, by);
+      return { password: 'k7qm-2xwd-9hta-0vbe' };
+    },
+    async close({ address }, by) {
+      known(address);
+      accounts = accounts.map((one) => (one.address === address ? { ...one, state: 'closed' } : one));
+      done(`close webmail ${address}`, by);
+    },
+    async removeSecondStep({ address }, by) {
+      known(address);
+      done(`remove second step ${address}`, by);
+    },
+    recall: async ({ recipient }, by) => done(`recall webmail ${recipient}`, by),
+    statistics: async () => ({
+      byState: { invited: 0, told: 1, chosen: 1, closed: 1 },
+      ...{ items: counts.items, itemsBytes: counts.itemsBytes, refusedPosts: 0 },
+      ...{ letters: 40, readWithinDay: 31, answered: 12 },
+    }),
+  };
+}

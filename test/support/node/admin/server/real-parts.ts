@@ -1,0 +1,75 @@
+/**
+ * What the ports of the management are made of, for real: a ledger and a `keys` process inside the test's own, on a scratch
+ * folder, and read models that follow them. No gateway, no mail.
+ */
+import { randomUUID } from 'node:crypto';
+import pino from 'pino';
+import type { Role } from '#domain/admin/operators/role.ts';
+import { operatorsPort } from '#node/admin/features/access/operators/operators-adapter.ts';
+import type { CertificatesParts } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { certificateJudge } from '#node/mail/protect/answers/certificate-judge.ts';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { keysClient } from '#node/pki/keys/client.ts';
+import { runKeys } from '#node/pki/keys/process/run-keys.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { feedModels } from '#node/storage/ledger/models-feed.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { SETTINGS } from '../../pki/ca/scratch-gateway.ts';
+import { validationHere } from '../../pki/revocation/validation-here.ts';
+import { runningLedger } from '../../storage/ledger/running-ledger.ts';
+
+const NO_PASSWORD = '$argon2id$v=19$m=19456,t=2,p=1$c2FsdHNhbHRzYWx0$aGFzaGhhc2hoYXNoaGFzaA';
+
+export interface RealParts {
+  readonly parts: CertificatesParts & { readonly nowMs: () => number };
+  /** A request of this operator, or of `cli`, now. */
+  by(who: string, reason?: string): Actor;
+  addOperator(id: string, ...roles: Role[]): Promise<void>;
+  /** Moves the clock of `by` and `nowMs`. */
+  advance(ms: number): void;
+  stop(): Promise<void>;
+}
+
+/** With the mail domain example.org. */
+export async function realParts(): Promise<RealParts> {
+  const running = await runningLedger();
+  const { layout } = running;
+  const ledger = running.client();
+  const log = pino({ level: 'silent' });
+  const keysProcess = await runKeys(layout, ledger, log);
+  const keys = keysClient(layout);
+  const models = new ReadModels();
+  const feed = await feedModels(ledger, models);
+  let aheadMs = 0;
+  const nowMs = (): number => Date.now() + aheadMs;
+  const settings = settingsSchema.parse({ data: layout.root });
+  const judge = certificateJudge(models, validationHere(nowMs), nowMs);
+  const authority = certificateAuthority({ ledger, keys }, SETTINGS);
+  const parts = { settings, layout, log, ledger, keys, models, feed, judge, authority, nowMs };
+  const by = (who: string, reason = 'test'): Actor => ({
+    actor: who === 'cli' ? who : `operator/${who}`,
+    reason,
+    requestId: randomUUID(),
+    atMs: nowMs(),
+  });
+  await peoplePort(parts).addDomain({ domain: 'example.org' }, by('cli'));
+  return {
+    parts,
+    by,
+    async addOperator(id, ...roles) {
+      const account = { id, name: '', roles, passwordHash: NO_PASSWORD, mustChange: false };
+      await operatorsPort(parts).create(account, by('cli'));
+    },
+    advance(ms) {
+      aheadMs += ms;
+    },
+    async stop() {
+      await feed.stop();
+      keys.close();
+      await keysProcess.stop();
+      await running.dispose();
+    },
+  };
+}

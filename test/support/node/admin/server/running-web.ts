@@ -1,0 +1,105 @@
+/** The management inside the test's own process, on free ports and a scratch data folder, over ports in memory. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import pino from 'pino';
+import type { Role } from '#domain/admin/operators/role.ts';
+import { hashPassword } from '#node/admin/features/access/operators/password.ts';
+import { type AskGateways, allTraces } from '#node/admin/features/mail/messages/all-traces.ts';
+import { heldTraces } from '#node/admin/features/mail/messages/held-traces.ts';
+import type { AdminPorts } from '#node/admin/server/api/context.ts';
+import { startWebServer } from '#node/admin/server/web-server.ts';
+import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { type DemoState, demoPorts, demoState } from './demo-ports.ts';
+
+export const PASSWORD = 'correct horse battery';
+
+export interface RunningWeb {
+  readonly url: string;
+  readonly layout: Layout;
+  readonly state: DemoState;
+  /** The log messages so far. */
+  readonly lines: readonly Record<string, unknown>[];
+  /** Moves the server's clock. */
+  advance(ms: number): void;
+  /** An operator with PASSWORD. */
+  addOperator(
+    id: string,
+    roles: readonly Role[],
+    over?: { mustChange?: boolean; organisation?: string },
+  ): Promise<void>;
+  dispose(): Promise<void>;
+}
+
+interface RunningWebOptions {
+  readonly pageRoot?: string;
+  readonly trustedProxies?: readonly string[];
+  /** In place of the one over a log in memory. */
+  readonly signIn?: DemoState['signIn'];
+  /** Called before the journals are first read. */
+  readonly prepare?: (layout: Layout) => void;
+  /** In place of those in memory. */
+  readonly realPorts?: Partial<AdminPorts>;
+}
+
+export async function runningWeb({
+  pageRoot,
+  trustedProxies,
+  prepare,
+  realPorts,
+  signIn,
+}: RunningWebOptions = {}): Promise<RunningWeb> {
+  const root = await mkdtemp(join(tmpdir(), 'sealgate-web-'));
+  const layout = layoutOf(root);
+  const settings = settingsSchema.parse({ data: root, web: { port: 0, trustedProxies }, tryOut: true });
+  const lines: Record<string, unknown>[] = [];
+  const log = pino({}, { write: (line) => lines.push(JSON.parse(line)) });
+  prepare?.(layout);
+  let clockMs = Date.now(); // It stands: how long a test takes decides nothing.
+  const now = (): number => clockMs;
+  const state = demoState(now);
+  const held = await heldTraces(
+    layout,
+    log,
+    { of: async () => [], tryDraft: async () => undefined },
+    (address) => address.endsWith('@example.org'),
+  );
+  const alone: AskGateways = async (question) => [
+    { node: '', name: '', sources: (await held.answer(question)).sources },
+  ];
+  const trace = allTraces((question) => (state.askTraces ?? alone)(question));
+  const ports = { ...demoPorts(state), ...realPorts };
+  const server = await startWebServer(
+    { settings, layout, log },
+    {
+      ports,
+      trace,
+      flow: held.flow,
+      signIn: signIn ?? { ...state.signIn, log },
+      // The ports themselves: that these are closed to whoever may not call them is what the tests of procedures look at.
+      within: () => ({ ports, trace }),
+      publications: () => null,
+      ...(pageRoot === undefined ? {} : { pageRoot }),
+    },
+  );
+  const passwordHash = await hashPassword(PASSWORD);
+  return {
+    url: server.url,
+    layout,
+    state,
+    lines,
+    advance(ms) {
+      clockMs += ms;
+    },
+    async addOperator(id, roles, { mustChange = false, organisation = null } = {}) {
+      state.operators.set(id, { id, name: '', roles, organisation, enabled: true, mustChange, passwordHash });
+    },
+    async dispose() {
+      await server.stop();
+      state.signIn.outbox.stop();
+      await held.close();
+      await rm(root, { recursive: true, force: true });
+    },
+  };
+}

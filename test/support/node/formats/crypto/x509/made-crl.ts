@@ -1,0 +1,122 @@
+/** Makes CRLs of any shape for tests: partitions, changes, some reasons, entries of other issuers. */
+import { sign } from 'node:crypto';
+import {
+  bitString,
+  boolean,
+  type DerNode,
+  encodeDer,
+  enumerated,
+  explicit,
+  ia5String,
+  implicit,
+  integer,
+  namedBits,
+  sequence,
+  time,
+} from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
+import { DAY, extension, type Made, NOW } from './made-certificate.ts';
+
+export interface CrlShape {
+  readonly revoked?: readonly X509Certificate[];
+  /** Entries that lift a hold. */
+  readonly released?: readonly X509Certificate[];
+  /** Entries name the issuer of their certificate. */
+  readonly indirect?: boolean;
+  /** The only certificates it speaks about name this address. */
+  readonly at?: string;
+  /** By number (RFC 5280 §5.3.1). */
+  readonly reasons?: readonly number[];
+  readonly number?: number;
+  readonly changesSince?: number;
+  readonly deltaAt?: string;
+  readonly thisUpdateMs?: number;
+  /** Null: it does not say. */
+  readonly nextUpdateMs?: number | null;
+  /** It speaks only about certificates of these. */
+  readonly only?: 'users' | 'authorities' | 'attributes';
+  /** Why all were revoked, by number. */
+  readonly reason?: number;
+  /** More extensions of the list, and of each entry. */
+  readonly more?: readonly DerNode[];
+  readonly moreOfEntry?: readonly DerNode[];
+  /** Entries as octets, instead of `revoked`. */
+  readonly lines?: Uint8Array;
+}
+
+const ONLY = { users: 1, authorities: 2, attributes: 5 } as const;
+
+const url = (address: string): DerNode => implicit(6, ia5String(address));
+const point = (address: string): DerNode => explicit(0, implicit(0, sequence(url(address))));
+
+export interface PointShape {
+  readonly at?: string;
+  readonly reasons?: readonly number[];
+  readonly crlIssuer?: X509Certificate;
+}
+
+/** For a certificate's `more`. */
+export const distributionPoints = (...points: readonly PointShape[]): DerNode =>
+  extension(
+    OID.crlDistributionPoints,
+    sequence(
+      ...points.map(({ at, reasons, crlIssuer }) =>
+        sequence(
+          ...(at ? [point(at)] : []),
+          ...(reasons ? [implicit(1, namedBits(...reasons))] : []),
+          ...(crlIssuer ? [implicit(2, sequence(explicit(4, crlIssuer.subject.der)))] : []),
+        ),
+      ),
+    ),
+  );
+
+export function makeCrl(issuer: Made, shape: CrlShape): Uint8Array {
+  const { revoked = [], released = [], number = 1, thisUpdateMs = NOW - DAY, only, reason = 1 } = shape;
+  const { nextUpdateMs = thisUpdateMs + 2 * DAY, lines } = shape;
+  const scope = [
+    ...(shape.at ? [point(shape.at)] : []),
+    ...(only && only !== 'attributes' ? [implicit(ONLY[only], boolean(true))] : []),
+    ...(shape.reasons ? [implicit(3, namedBits(...shape.reasons))] : []),
+    ...(shape.indirect ? [implicit(4, boolean(true))] : []),
+    ...(only === 'attributes' ? [implicit(ONLY[only], boolean(true))] : []),
+  ];
+  const entry = (certificate: X509Certificate, why: number): DerNode =>
+    sequence(
+      integer(certificate.serialOctets),
+      time(thisUpdateMs),
+      sequence(
+        extension(OID.reasonCode, enumerated(why)),
+        ...(shape.indirect
+          ? [extension(OID.certificateIssuer, sequence(explicit(4, certificate.issuer.der)), true)]
+          : []),
+        ...(shape.moreOfEntry ?? []),
+      ),
+    );
+  const entries = [...revoked.map((one) => entry(one, reason)), ...released.map((one) => entry(one, 8))];
+  const algorithm = writeSignatureAlgorithm({ scheme: 'ecdsa', hash: 'sha256' });
+  const tbs = encodeDer(
+    sequence(
+      integer(1),
+      algorithm,
+      issuer.certificate.subject.der,
+      time(thisUpdateMs),
+      ...(nextUpdateMs === null ? [] : [time(nextUpdateMs)]),
+      ...(lines ? [sequence(lines)] : entries.length > 0 ? [sequence(...entries)] : []),
+      explicit(
+        0,
+        sequence(
+          extension(OID.crlNumber, integer(number)),
+          ...(scope.length > 0 ? [extension(OID.issuingDistributionPoint, sequence(...scope), true)] : []),
+          ...(shape.changesSince === undefined
+            ? []
+            : [extension(OID.deltaCrlIndicator, integer(shape.changesSince), true)]),
+          ...(shape.deltaAt ? [extension(OID.freshestCrl, sequence(sequence(point(shape.deltaAt))))] : []),
+          ...(shape.more ?? []),
+        ),
+      ),
+    ),
+  );
+  return encodeDer(sequence(tbs, algorithm, bitString(sign('sha256', tbs, issuer.key))));
+}

@@ -1,0 +1,67 @@
+/**
+ * The people of the examples in docs/rules.md: Alice writes from example.org, Bob has a certificate, Pat an OpenPGP key, and nobody else
+ * has either.
+ */
+import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
+import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
+import type { FactsAnswer, FactsQuestion, RecipientKeys } from '#node/mail/protect/pipeline/facts.ts';
+
+const OURS = 'example.org';
+const isOurs = (address: string): boolean => address.endsWith(`@${OURS}`);
+const COMMON = { organisation: 'first', position: '1' };
+const IN_FORCE = { owner: null, position: '1', book: { version: 1 as const, commands: {}, rules: [] } };
+/** Of Bob, for a hundred years. Nobody has its key. */
+export const CERTIFICATE = Buffer.from(
+  [
+    'MIIBkzCCATmgAwIBAgIUWN+nVC2yC6VJXhEiPWBm5wscTZgwCgYIKoZIzj0EAwIwDjEMMAoGA1UEAwwDQm9iMCAXDTI2MTIyMDE1MzYyNFoYDz',
+    'IxMjYxMTI2MTUzNjI0WjAOMQwwCgYDVQQDDANCb2IwWTATBgcqhkjOPQIBBggqhkjOPQMBBwNCAASSKOAHCO8pZGZa0vsPqfBTeQ3ZbYfebYqz',
+    'OAcIsWeyIlvqtwHq2YluYhLuPgBvN3TUCIOT3FsINQWS+pQpQgKpo3MwcTAdBgNVHQ4EFgQUAyOjXRkytBqn/KP/6LfyVF+bABowHwYDVR0jBB',
+    'gwFoAUAyOjXRkytBqn/KP/6LfyVF+bABowDwYDVR0TAQH/BAUwAwEB/zAeBgNVHREEFzAVgRNib2JAcGFydG5lci5leGFtcGxlMAoGCCqGSM49',
+    'BAMCA0gAMEUCIQDpWFo4kMd5m5KdCJXWrFJ4kXIu0Cb+DMzixL2+7DXXDAIgbNuZedJXOVgmXhzeGCvUkzdGDGvyk+EGVoDJi76KgZU=',
+  ].join(''),
+  'base64',
+);
+const OPENPGP_KEY = new Uint8Array(0); // Only that there is one is looked at.
+
+const BOARD: PersonFacts = { attributes: { department: ['Management'] }, groups: ['Board'] };
+const personOf = (address: string | null): PersonFacts => (address === `ceo@${OURS}` ? BOARD : UNLISTED);
+
+const recipientFacts = (address: string): RecipientKeys => ({
+  address,
+  ruleBook: COMMON,
+  language: 'en',
+  isOurs: isOurs(address),
+  enrolled: isOurs(address),
+  person: personOf(address),
+  certificate: address.startsWith('bob@') ? CERTIFICATE : null,
+  whyNoCertificate: 'no certificate is known',
+  capabilities: null,
+  openPgpKey: address.startsWith('pat@') ? OPENPGP_KEY : null,
+  whyNoOpenPgpKey: 'no key is known',
+  keySearch: '',
+  decryptCertificates: [],
+  decryptOpenPgp: [],
+  pdf: { hasPassword: false, whyNot: '' },
+  webmail: { hasAccount: false, whyNot: '' },
+});
+
+/** What the gateway knows of everybody in the examples. */
+export function factsAbout({ sender, zone, recipients }: FactsQuestion): FactsAnswer {
+  const ours = sender !== null && isOurs(sender) && zone === 'inside';
+  return {
+    position: '1',
+    knowledge: '1',
+    ruleBook: COMMON,
+    newRuleBooks: [IN_FORCE],
+    draftFields: [],
+    domainOwners: {},
+    pdfPolicy: DEFAULT_PDF_POLICY,
+    sender: sender === null ? null : { address: sender, isOurs: isOurs(sender), enrolled: ours },
+    author: ours ? { address: sender, whyNot: '' } : { address: null, whyNot: 'not one of ours' },
+    senderPerson: personOf(sender),
+    authorKey: null,
+    senderLanguage: null,
+    stranger: null,
+    recipients: recipients.map(recipientFacts),
+  };
+}

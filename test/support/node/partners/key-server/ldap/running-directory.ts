@@ -1,0 +1,60 @@
+/** The directory on free ports of the loopback, and programs that ask it. */
+import { execFile, execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createSecureContext } from 'node:tls';
+import { pino } from 'pino';
+import { directorySearch } from '#node/partners/key-server/ldap/search.ts';
+import { startLdap } from '#node/partners/key-server/ldap/start-ldap.ts';
+import { lookUps } from '#node/partners/key-server/questions/look-ups.ts';
+import type { PublicKeysPort } from '#node/partners/key-server/questions/port.ts';
+
+export interface RunningDirectory {
+  readonly port: number;
+  readonly tlsPort: number;
+  /** PEM file of the certificate for `localhost`. */
+  readonly authority: string;
+  stop(): Promise<void>;
+}
+
+export async function runningDirectory(keys: PublicKeysPort): Promise<RunningDirectory> {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-directory-'));
+  const [cert, key] = [join(folder, 'tls.pem'), join(folder, 'tls.key')];
+  const request = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '2', '-subj', '/CN=localhost'];
+  const files = ['-keyout', key, '-out', cert, '-addext', 'subjectAltName=DNS:localhost,IP:127.0.0.1'];
+  execFileSync('openssl', [...request, ...files], { stdio: 'pipe' });
+  const context = createSecureContext({ cert: readFileSync(cert), key: readFileSync(key) });
+  const search = directorySearch({ keys, lookUp: lookUps(() => {}) }, true);
+  const ports = { address: '127.0.0.1', port: 0, tlsPort: 0 };
+  const log = pino({ level: 'error' });
+  const { port, tlsPort, stop } = await startLdap(ports, { search, secureContext: () => context }, log);
+  return {
+    port: port as number,
+    tlsPort: tlsPort as number,
+    authority: cert,
+    async stop() {
+      await stop();
+      rmSync(folder, { recursive: true });
+    },
+  };
+}
+
+export interface Ran {
+  readonly code: number;
+  readonly output: string;
+}
+
+/** The directory answers in this process: it must not stand still meanwhile. */
+export function ran(
+  program: string,
+  args: readonly string[],
+  env: Record<string, string> = {},
+): Promise<Ran> {
+  return new Promise((resolve) => {
+    const options = { env: { ...process.env, ...env } };
+    const child = execFile(program, args, options, (_error, stdout, stderr) =>
+      resolve({ code: child.exitCode ?? -1, output: `${stdout}${stderr}` }),
+    );
+  });
+}

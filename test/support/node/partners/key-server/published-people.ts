@@ -1,0 +1,37 @@
+/** People of ours with real keys in a scratch log, as the key server sees them. */
+
+import { publicKeys } from '#node/partners/key-server/answers/public-keys.ts';
+import type { PublicKeysPort } from '#node/partners/key-server/questions/port.ts';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { meta, type ScratchGateway, SETTINGS, scratchGateway } from '../../pki/ca/scratch-gateway.ts';
+
+export const ALICE = 'alice@example.org';
+/** Has certificates only. */
+export const BERT = 'bert@example.org';
+
+export interface PublishedPeople {
+  readonly gateway: ScratchGateway;
+  readonly models: ReadModels;
+  readonly keys: PublicKeysPort;
+  /** After further events. */
+  update(): Promise<void>;
+}
+
+/** `nowMs`: when the keys are asked for. */
+export async function publishedPeople(nowMs: () => number = Date.now): Promise<PublishedPeople> {
+  const gateway = await scratchGateway();
+  const models = new ReadModels();
+  const now = () => meta({ atMs: Date.now() });
+  const authority = certificateAuthority(gateway.ports, SETTINGS);
+  await authority.ensure(now());
+  await authority.enrol({ address: ALICE, name: 'Alice Adams' }, now());
+  await authority.enrol({ address: BERT, name: 'Bert' }, now());
+  await equipOpenPgp(gateway.ports, { address: ALICE, name: 'Alice Adams', language: 'en' }, now());
+  const update = async (): Promise<void> => {
+    for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
+  };
+  await update();
+  return { gateway, models, keys: publicKeys(models, nowMs), update };
+}

@@ -1,0 +1,31 @@
+/** The key server on a free port of the loopback, over whatever keys it is given. */
+import { pino } from 'pino';
+import { lookUps } from '#node/partners/key-server/questions/look-ups.ts';
+import type { PublicKeysPort } from '#node/partners/key-server/questions/port.ts';
+import { startServer } from '#node/partners/key-server/server.ts';
+import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+
+export interface RunningKeyServer {
+  /** `127.0.0.1:1234` */
+  readonly host: string;
+  readonly url: string;
+  stop(): Promise<void>;
+}
+
+export async function runningKeyServer(
+  keys: PublicKeysPort,
+  { port = 0, certificate = null }: { port?: number; certificate?: ServerCertificate | null } = {},
+): Promise<RunningKeyServer> {
+  const { publish: settings } = settingsSchema.parse({ publish: { port } });
+  const lookUp = lookUps(() => {});
+  const { url, stop } = await startServer(
+    {
+      ...{ settings: settings!, keys, lookUp, log: pino({ level: 'silent' }) },
+      answerOcsp: () => Promise.reject(new Error('no responder in this test')),
+      lookUpStatus: lookUp,
+    },
+    certificate,
+  );
+  return { host: new URL(url).host, url, stop };
+}

@@ -1,0 +1,160 @@
+/** Webmail servers as the gateways see them, over real TLS, and the courier of a gateway between them. */
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { dialHost } from '#node/mail/send/dial-host.ts';
+import { watchedFolder } from '#node/mail/send/watched-folder.ts';
+import { type Courier, startCourier } from '#node/mail/send/webmail/courier.ts';
+import { startLinkServer } from '#node/partners/webmail/link/link-server.ts';
+import { newToken, openPairing } from '#node/partners/webmail/link/pairing.ts';
+import { gatewayTime } from '#node/partners/webmail/protocol/gateway-time.ts';
+import { readToken } from '#node/partners/webmail/protocol/pairing-token.ts';
+import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
+import { type FailedSignIns, failedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
+import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
+import { openPostBox, type PostBox } from '#node/partners/webmail/store/post-box.ts';
+import type { LostItem } from '#node/partners/webmail/store/sweep.ts';
+import { makeTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { processLog } from '#node/platform/runtime/log.ts';
+import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-file.ts';
+import { readWebmailState, type WebmailState } from '#node/storage/queue/webmail-state.ts';
+import { freePort } from '../../../free-port.ts';
+
+const log = processLog('test');
+const look = { organisation: 'Example', colour: '#123456', logo: null, footer: '' };
+
+export const settingsNamed = (nameKey = 'n'): SharedSettings => ({
+  ...{ v: 1, url: 'https://mail.example.org/', nameKey: nameKey.repeat(43), spoolKey: 's'.repeat(43) },
+  looks: { en: look, de: look, nl: look, fr: look },
+  ...{ charactersMin: 12, secondFactor: 'none', keepDays: 90, filesMax: 20, attachmentsBytesMax: 25e6 },
+  domains: ['example.org'],
+});
+
+export interface TestServer {
+  readonly folder: string;
+  readonly store: MailboxStore;
+  readonly posts: PostBox;
+  readonly failed: FailedSignIns;
+  readonly port: number;
+  readonly settings: () => SharedSettings | null;
+  readonly lost: LostItem[];
+  /** As the gateways know it; paired at the first word. */
+  wayAs(name: string, gateway?: TlsIdentity): Promise<WebmailWay>;
+  /** A partner has written this. */
+  write(name: string, text: string): void;
+  stop(): Promise<void>;
+  /** Again, on the same disk and port. */
+  again(): Promise<TestServer>;
+  remove(): Promise<void>;
+}
+
+export async function testServer(
+  folder = mkdtempSync(join(tmpdir(), 'sealgate-link-')),
+  known: { port?: number; identity?: TlsIdentity; freeBytesMin?: number; address?: string } = {},
+): Promise<TestServer> {
+  const { freeBytesMin = 0, address = '127.0.0.1' } = known;
+  const port = known.port ?? (await freePort());
+  const identity = known.identity ?? (await makeTlsIdentity('dmz', Date.now()));
+  const store = await MailboxStore.open(folder, freeBytesMin);
+  const posts = openPostBox(join(folder, 'posts'));
+  const failed = failedSignIns(join(folder, 'failed-sign-ins.json'));
+  const lost: LostItem[] = [];
+  let settings: SharedSettings | null = null;
+  const server = await startLinkServer({
+    pageEndsAtMs: () => null,
+    ...{ address, port, identity, failed, store, posts, log, freeBytesMin },
+    pairing: openPairing(folder, Date.now),
+    sweep: { lost: () => lost.filter(({ mailbox, row }) => !store.files.isThere(mailbox, row)) },
+    time: gatewayTime(),
+    takeBack: async () => {},
+    onSettings: (told) => {
+      settings = told;
+    },
+  });
+  let isStopped = false;
+  const stop = async (): Promise<void> => {
+    if (isStopped) return;
+    isStopped = true;
+    await server.stop();
+    failed.close();
+    await store.close();
+  };
+  return {
+    ...{ folder, store, posts, failed, port, lost, stop },
+    settings: () => settings,
+    async wayAs(name, gateway) {
+      const place = { host: address, port, fingerprint: identity.fingerprint };
+      const token = readToken(newToken(folder, place, { nowMs: Date.now() }));
+      if (!token) throw new Error('no token');
+      const { certificate, key } = gateway ?? (await makeTlsIdentity(name, Date.now()));
+      return { name, ...token, identity: { certificate, key } };
+    },
+    write(name, text) {
+      const draft = join(folder, randomBytes(8).toString('hex'));
+      writeFileSync(draft, text);
+      posts.put(name, draft);
+    },
+    async again() {
+      await stop();
+      return testServer(folder, { port, identity, freeBytesMin, address });
+    },
+    async remove() {
+      await stop();
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
+}
+
+export interface TestCourier {
+  readonly courier: Courier;
+  /** Names of the servers that came back. */
+  readonly back: string[];
+  follow(...ways: readonly WebmailWay[]): void;
+  state(): WebmailState;
+  /** Files of posts on the gateway. */
+  posts(): string[];
+  /** As the mail line marks one. */
+  mark(name: string, end: 'taken' | 'refused'): void;
+  /** Ends it as a kill does: what is on disk stays as it is. */
+  again(): Promise<TestCourier>;
+  remove(): Promise<void>;
+}
+
+export async function testCourier(
+  folder = mkdtempSync(join(tmpdir(), 'sealgate-courier-')),
+  gateway = 'one',
+): Promise<TestCourier> {
+  const layout = { webmailPosts: join(folder, 'posts'), webmailState: join(folder, 'webmail.json') };
+  mkdirSync(layout.webmailPosts, { recursive: true });
+  const back: string[] = [];
+  const courier = await startCourier({
+    ...{ layout, gateway, log, dial: dialHost, watch: watchedFolder, now: Date.now },
+    onBack: (name) => back.push(name),
+  });
+  let servers: readonly WebmailWay[] = [];
+  return {
+    ...{ courier, back },
+    follow(...ways) {
+      servers = ways;
+      const file: WebmailFile = { v: 1, servers: ways, settings: settingsNamed() };
+      courier.update(file);
+    },
+    state: () => readWebmailState(layout),
+    posts: () => readdirSync(layout.webmailPosts).sort(),
+    mark(name, end) {
+      const path = join(layout.webmailPosts, `${name}.sgf`);
+      renameSync(path, `${path}.${end}`);
+    },
+    async again() {
+      await courier.stop();
+      const next = await testCourier(folder, gateway);
+      next.follow(...servers);
+      return next;
+    },
+    async remove() {
+      await courier.stop();
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
+}

@@ -1,0 +1,170 @@
+/** A webmail server with one mailbox and its owner signed in, without any gateway: the real store, door and session process. */
+import { createHmac, randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
+import { mailContent } from '#domain/partners/pdf/mail-content.ts';
+import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
+import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { startDoor } from '#node/partners/webmail/front-end/door-server.ts';
+import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
+import { sessionsOf } from '#node/partners/webmail/sessions.ts';
+import { failedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
+import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
+import { openPostBox } from '#node/partners/webmail/store/post-box.ts';
+import { writtenTaker } from '#node/partners/webmail/writing/take-written.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { processLog } from '#node/platform/runtime/log.ts';
+import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
+import { Sealer } from '#node/storage/spool/sealed-file.ts';
+import { freePort } from '../../../free-port.ts';
+import { type Visitor, visitorAt } from '../../../gateway/webmail-stage.ts';
+
+export const ADDRESS = 'mia@client.example';
+export const PASSWORD = 'green piano over seven hills';
+/** The clock of this server is wrong. */
+export const CLOCK_LATE_MS = 3_600_000;
+const look = {
+  organisation: 'Kanzlei Berg',
+  colour: '#1f4e79',
+  logo: null,
+  footer: 'Kanzlei Berg, Hafenstraße 4, Hamburg',
+};
+
+export interface MailboxStage {
+  readonly url: string;
+  readonly store: MailboxStore;
+  readonly mailbox: string;
+  /** For the gateways. */
+  readonly notes: readonly Note[];
+  readonly visitor: Visitor;
+  /** Gives its name. */
+  put(
+    mail: string | Uint8Array,
+    facts?: { kind?: 'm' | 's'; atMs?: number; expiresAtMs?: number | null },
+  ): Promise<string>;
+  /** Of another partner, with the same password. */
+  openAccount(address: string): Promise<unknown>;
+  signIn(address?: string): Promise<Visitor>;
+  close(): Promise<void>;
+}
+
+export async function mailboxStage(): Promise<MailboxStage> {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-mailbox-'));
+  const layout = layoutOf(folder);
+  const port = await freePort();
+  const settings = { ...settingsSchema.parse({ webmail: { port, freeBytesMin: 0 } }), data: folder };
+  const log = processLog('test');
+  const nameKey = randomBytes(32).toString('base64url');
+  const shared: SharedSettings = {
+    ...{
+      v: 1,
+      url: `http://localhost:${port}/`, // As a browser of this machine may make passkeys for it.
+      nameKey,
+      spoolKey: newBoxKey().publicKey.toString('base64url'),
+    },
+    looks: { en: look, de: look, nl: look, fr: look },
+    ...{
+      charactersMin: 12,
+      secondFactor: 'none',
+      keepDays: 90,
+      filesMax: 20,
+      attachmentsBytesMax: 25e6,
+      domains: ['example.org'],
+    },
+  };
+  const notes: Note[] = [];
+  const store = await MailboxStore.open(layout.webmail, 0);
+  const openAccount = async (address: string): Promise<{ mailbox: string; publicKey: Buffer }> => {
+    const { privateKey, publicKey } = newBoxKey();
+    const mailbox = createHmac('sha256', Buffer.from(nameKey, 'base64url'))
+      .update(address)
+      .digest('hex')
+      .slice(0, 32);
+    const lock = await lockWithPassword(PASSWORD, privateKey, false);
+    const record = {
+      v: 1,
+      mailbox,
+      publicKey: publicKey.toString('base64url'),
+      series: 1,
+      isClosed: false,
+      changes: 1,
+      lock,
+      language: 'en',
+    } as const;
+    await store.mergeMailbox({ record, chosen: { lock, atMs: Date.now() + CLOCK_LATE_MS } });
+    return { mailbox, publicKey };
+  };
+  const { mailbox, publicKey } = await openAccount(ADDRESS);
+  const posts = openPostBox(join(layout.webmail, 'posts'));
+  const sessions = sessionsOf({
+    context: { settings, layout, log },
+    store,
+    failed: failedSignIns(join(folder, 'failed.json')),
+    shared: () => shared,
+    writeNote: (note) => void notes.push(note),
+    taker: writtenTaker({
+      ...{ store, posts, scratch: join(layout.webmail, 'incoming'), freeBytesMin: 0, log },
+    }),
+    isGatewayNear: () => true,
+    clockLateMs: () => CLOCK_LATE_MS,
+  });
+  const calls: Readonly<Record<string, (params: never) => unknown>> = { ...sessions, shared: () => shared };
+  const start = { address: '127.0.0.1', port, certificate: null, behindTls: false, trustedProxies: [] };
+  await startDoor(
+    start,
+    { call: async (method, params) => (await calls[method]?.(params as never)) as never },
+    log,
+  );
+  const url = `http://127.0.0.1:${port}`;
+  const signIn = async (address = ADDRESS): Promise<Visitor> => {
+    const visitor = visitorAt(url);
+    const { status } = await visitor.signIn(address, PASSWORD);
+    if (status !== 303) throw new Error(`sign-in: ${status}`);
+    return visitor;
+  };
+  let count = 0;
+  return {
+    ...{ url, store, mailbox, notes, openAccount, signIn, visitor: await signIn() },
+    async put(mail, { kind = 'm', atMs = Date.now(), expiresAtMs = null } = {}) {
+      const bytes = typeof mail === 'string' ? Buffer.from(mail.replace(/\r?\n/g, '\r\n')) : mail;
+      count += 1;
+      const item = { name: `${kind}.${count}`, version: 1, atMs, expiresAtMs };
+      const sealer = new Sealer(publicKey);
+      const sealed = [...sealer.begin(headerOf(bytes, atMs)), ...sealer.push(bytes), ...sealer.end()];
+      await store.keepItem(
+        mailbox,
+        item,
+        (async function* () {
+          yield* sealed;
+        })(),
+      );
+      return item.name;
+    },
+    async close() {
+      sessions.stop();
+      await store.close();
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
+}
+
+/** As the mail line writes it. */
+function headerOf(bytes: Uint8Array, atMs: number): LetterHeader {
+  const parsed = parseMime(octetsOf(bytes));
+  const content = parsed.kind === 'failed' ? null : mailContent(parsed.mail);
+  const { from = '', to = '', cc = '', subject = '' } = content?.heading ?? {};
+  const fileNames = content?.attachments.map(({ name }) => name) ?? [];
+  return {
+    ...{ v: 1, from, to, cc, subject, atMs },
+    sizeBytes: bytes.length,
+    files: fileNames.length,
+    fileNames,
+    writer: 'anna@example.org',
+    messageId: '',
+  };
+}

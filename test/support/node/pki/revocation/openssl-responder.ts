@@ -1,0 +1,77 @@
+/** `openssl ocsp` as the responder of a stranger's CA. */
+import { spawn } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ia5String, implicit, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { until } from '../../../gateway/until.ts';
+import { extension, type Made, pem } from '../../formats/crypto/x509/made-certificate.ts';
+
+/** For a certificate's `more`: where its responder and its issuer's certificate are. */
+export const accessTo = (places: { readonly ocsp?: string; readonly issuer?: string }) => {
+  const place = (method: string, url: string) => sequence(oid(method), implicit(6, ia5String(url)));
+  const { ocsp, issuer } = places;
+  return extension(
+    OID.authorityInfoAccess,
+    sequence(
+      ...(ocsp === undefined ? [] : [place(OID.ocsp, ocsp)]),
+      ...(issuer === undefined ? [] : [place(OID.caIssuers, issuer)]),
+    ),
+  );
+};
+
+export interface ResponderShape {
+  readonly port: number;
+  readonly ca: Made;
+  /** The CA itself, or one that it has certified for it. */
+  readonly signer: Made;
+  readonly good?: readonly X509Certificate[];
+  readonly revoked?: readonly X509Certificate[];
+  /** More options of `openssl ocsp`. */
+  readonly options?: readonly string[];
+}
+
+/** Serves until the function that it gives is called. */
+export async function opensslResponder(shape: ResponderShape): Promise<() => Promise<void>> {
+  const { port, ca, signer, good = [], revoked = [], options = [] } = shape;
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-responder-'));
+  const file = (name: string, text: string): string => {
+    writeFileSync(join(folder, name), text);
+    return join(folder, name);
+  };
+  const line = (state: string, { serial }: X509Certificate): string =>
+    `${state}\t${serial.toUpperCase()}\tunknown\t/CN=somebody\n`;
+  const index = [
+    ...good.map((one) => line('V\t491231235959Z\t', one)),
+    ...revoked.map((one) => line('R\t491231235959Z\t240102030405Z,keyCompromise', one)),
+  ];
+  const child = spawn(
+    'openssl',
+    [
+      'ocsp',
+      ...['-index', file('index.txt', index.join('')), '-port', String(port)],
+      ...['-CA', file('ca.pem', pem(ca.certificate.der))],
+      ...['-rsigner', file('signer.pem', pem(signer.certificate.der))],
+      ...['-rkey', file('signer.key', signer.key.export({ format: 'pem', type: 'pkcs8' }).toString())],
+      ...options,
+    ],
+    { stdio: ['ignore', 'ignore', 'pipe'] },
+  );
+  let said = '';
+  child.stderr.on('data', (piece: Buffer) => {
+    said += piece.toString();
+  });
+  await until(
+    () => said.includes('waiting for OCSP client'), // A connection without a question would keep it busy.
+    30_000,
+    () => `openssl ocsp does not listen: ${said}`,
+  );
+  return async () => {
+    const gone = new Promise((resolve) => child.once('exit', resolve));
+    child.kill();
+    await gone;
+    rmSync(folder, { recursive: true, force: true });
+  };
+}

@@ -1,0 +1,39 @@
+/** What the `validate` process answers, in this process and without a network. */
+
+import type { ValidateClient } from '#node/pki/revocation/client.ts';
+import { fetchedIssuers } from '#node/pki/revocation/fetched-issuers.ts';
+import { fetchedLists } from '#node/pki/revocation/fetched-lists.ts';
+import { KnownAuthorities } from '#node/pki/revocation/known-authorities.ts';
+import type { ListFolder } from '#node/pki/revocation/list-folder.ts';
+import { responders } from '#node/pki/revocation/responders.ts';
+import type { StatusPorts } from '#node/pki/revocation/status-question.ts';
+import { validation } from '#node/pki/revocation/validation.ts';
+import type { FetchEnd } from '#node/platform/fetch/port.ts';
+
+const nobody = async () => ({ kind: 'failed', detail: 'no network' }) as const;
+
+export const NO_FOLDER: ListFolder = { read: async () => null, write: async () => {} };
+
+/** `lists`: what is to be had, by address. */
+export function validationHere(
+  nowMs: () => number,
+  lists: ReadonlyMap<string, Uint8Array> = new Map(),
+): Omit<ValidateClient, 'close'> {
+  const ports = statusPortsHere(lists, nowMs);
+  return { ...validation(ports, fetchedIssuers({ get: nobody }, nowMs)), revision: 1 };
+}
+
+/** Who may know of revocations, where these lists are to be had and nothing else. */
+export function statusPortsHere(lists: ReadonlyMap<string, Uint8Array>, nowMs: () => number): StatusPorts {
+  const get = async ({ url }: { readonly url: string }): Promise<FetchEnd> => {
+    const bytes = lists.get(url);
+    return bytes ? { kind: 'ok', bytes, mediaType: 'application/pkix-crl' } : nobody();
+  };
+  return {
+    authorities: new KnownAuthorities(),
+    local: { of: () => [] },
+    lists: fetchedLists({ get }, NO_FOLDER, nowMs),
+    responders: responders({ exchange: nobody }, nowMs),
+    nowMs,
+  };
+}

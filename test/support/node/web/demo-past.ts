@@ -1,9 +1,0 @@
-/** Ports in memory have no log, so they have no past. Time travel is tested on a real one (test/system/e2e/time-travel.test.ts). */
-import { AdminRefusal } from '#node/web/api/admin-request.ts';
-import type { PastPort } from '#node/web/audit/past-port.ts';
-
-const none = async (): Promise<never> => {
-  throw new AdminRefusal('no-such-moment', 'There is no such moment: the log begins later.');
-};
-
-export const demoPast: PastPort = { moment: none, difference: none, visit: none };

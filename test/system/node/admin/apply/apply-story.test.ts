@@ -1,0 +1,288 @@
+/**
+ * A running gateway that is set up from a file and called by a program, with the examples of the documentation.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import { parse, stringify } from 'yaml';
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
+import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
+import { type Gateway, runGateway } from '../../../../support/gateway/run-gateway.ts';
+import { type Cli, cli, good, json } from '../../../../support/node/admin/cli/cli-run.ts';
+import {
+  describedClient,
+  NOT_OF_EVERY_GATEWAY,
+} from '../../../../support/node/admin/server/rest/described-client.ts';
+
+const EXAMPLE = 'docs/examples/apply.yaml';
+const NO_CHANGE = /No change/;
+let gateway: Gateway;
+let authority: OpensslPartner;
+let run: Cli;
+
+before(async () => {
+  gateway = await runGateway();
+  authority = opensslPartner('time@partner.example');
+  run = cli('--config', gateway.settingsFile);
+});
+after(async () => {
+  await gateway?.remove();
+  authority?.remove();
+});
+
+function saved(content: string | Buffer | object, name = 'wanted.yaml'): string {
+  const file = join(gateway.folder, name);
+  writeFileSync(file, typeof content === 'string' || Buffer.isBuffer(content) ? content : stringify(content));
+  return file;
+}
+const apply = (content: string | Buffer | object, ...options: string[]) =>
+  run('apply', '-f', saved(content), ...options);
+const present = async () => parse(await good(run('apply', 'export')));
+/** The newest event of this actor; the gateway records others by itself. */
+const newestOf = async (actor: string): Promise<AuditRow | undefined> =>
+  (await gateway.admin.query<{ rows: AuditRow[] }>('audit.events', { actor })).rows[0];
+
+async function withoutEvent<T>(act: () => Promise<T>): Promise<T> {
+  const before = await newestOf('cli');
+  const end = await act();
+  assert.deepEqual(await newestOf('cli'), before);
+  return end;
+}
+
+async function refused(content: string | Buffer | object, ...options: string[]): Promise<string> {
+  const { code, out, err } = await withoutEvent(() => apply(content, ...options));
+  assert.equal(code, 1, out + err);
+  return (out + err).replaceAll(`${gateway.folder}/`, '');
+}
+
+const hold = { name: 'Hold', when: { subjectContains: 'stop' }, passes: [{ actions: [{ do: 'hold' }] }] };
+const ruleBook = { ...DEFAULT_RULE_BOOK, rules: [hold, ...DEFAULT_RULE_BOOK.rules] };
+
+describe('sealgate apply', () => {
+  it('shows the difference, makes it, and has nothing to do the second time', async () => {
+    const shown = await withoutEvent(() => good(run('apply', '-f', EXAMPLE, '--dry-run')));
+    assert.match(shown, /\+ domains town\.example\n {4}\+ organisation: "town"/);
+    assert.match(shown, /~ pdfPolicy\n {4}~ expiresAfterDays: null → 365/);
+    assert.match(await good(run('apply', '-f', EXAMPLE)), /password of tom, shown only now: \w{4}-/);
+    assert.equal((await newestOf('cli'))?.reason, 'apply apply.yaml');
+    assert.match(await good(run('domains')), /town\.example +0 +de +people/);
+    assert.deepEqual((await present()).operators.tom.roles, ['help-desk', 'user-operator']);
+    assert.match(await withoutEvent(() => good(run('apply', '-f', EXAMPLE))), NO_CHANGE);
+  });
+
+  it('sets every other section, and takes back what it exports', async () => {
+    saved('very secret\r\n', 'password');
+    const ldap = {
+      kind: 'ldap',
+      name: 'Partner',
+      server: 'ldaps://ldap.partner.example',
+      addresses: ['partner.example'],
+    };
+    const wanted = {
+      connectionRules: [{ name: 'Closed', peers: '192.0.2.0/24', connect: 'refuse' }],
+      keyServers: {
+        sources: [
+          ...(await present()).keyServers.sources,
+          { ...ldap, user: { dn: 'cn=us', passwordFile: 'password' } },
+        ],
+      },
+      timeStampServers: {
+        'https://TSA.example': {
+          user: 'us',
+          passwordFile: 'password',
+          trustedFile: saved(authority.certificate, 'tsa.pem'),
+        },
+      },
+      webmailPolicy: { url: 'https://webmail.example.org' },
+      pdfPolicy: { selfRegistration: true, readOnline: false },
+      pdfTemplates: { '*': {} },
+      noticeTemplates: { 'Town.example': { de: { acknowledge: { subject: 'Zugestellt' } } } },
+      certificateProfiles: {
+        '*': { validityDays: 365, key: 'rsa-3072', certificates: 'one', organization: null },
+      },
+      mailChecks: { listeners: ['outside'], sealer: 'Example.org' },
+      heldDigest: { time: '08:00', zone: 'Europe/Berlin', to: ['it@example.org'] },
+      ownerNotices: !(await present()).ownerNotices,
+      seatLimit: 50,
+      ruleBook,
+      organisationRuleBooks: { town: ruleBook, first: DEFAULT_RULE_BOOK },
+    };
+    const { changes } = await json<{ changes: { path: string[] }[] }>(apply(wanted, '--json'));
+    assert.deepEqual([...new Set(changes.map(({ path }) => path[0]))], Object.keys(wanted));
+    assert.match(await withoutEvent(() => good(apply(wanted))), NO_CHANGE);
+    assert.match(await good(run('policy', '--organisation', 'town')), /name: Hold/);
+    const exported = await good(run('apply', 'export'));
+    assert.doesNotMatch(exported, /very secret/);
+    assert.match(await withoutEvent(() => good(apply(exported, '--prune'))), NO_CHANGE);
+  });
+
+  it('names each mistake with its line, and changes nothing', async () => {
+    const out = await refused(
+      [
+        'domains:',
+        '  new.example: {}',
+        '  other.example: { organisation: port }',
+        'operators:',
+        '  eve: { roles: [administrater] }',
+        'pdfPolicy:',
+        '  delivery: messenger',
+        'webmailPolicy:',
+        '  keepDay: 3',
+        'ruleBook:',
+        '  version: 1',
+        '  rules:',
+        '    - { name: One, when: { direction: sideways }, passes: [{ actions: [{ do: hold }] }] }',
+        'timeStampServers:',
+        '  https://two.example/: { user: us }',
+        'domain: {}',
+      ].join('\r\n'),
+    );
+    assert.deepEqual(
+      [...out.matchAll(/^wanted\.yaml:(\d+): /gm)].map(([, line]) => Number(line)),
+      [3, 5, 6, 9, 13, 15, 16],
+      out,
+    );
+    assert.match(await refused('domains:\n', '--prune'), /write \{\} for none/);
+  });
+
+  it('reads files as people save them, or says what is wrong with them', async () => {
+    const text = readFileSync(EXAMPLE, 'utf8')
+      .replace(/keyServers:[\s\S]*/, '')
+      .replaceAll('\n', '\r\n');
+    for (const encoding of ['utf8', 'utf16le'] as const) {
+      const out = await good(apply(Buffer.from(`\ufeff${text.replaceAll(': {', ':\t{')}`, encoding)));
+      assert.match(out, NO_CHANGE);
+      assert.doesNotMatch(out, /name cannot be changed/);
+    }
+    assert.match(await refused(Buffer.from(text, 'latin1')), /^wanted\.yaml:12: /);
+    assert.match(await refused('domains:\n\texample.org: {}\n'), /^wanted\.yaml:\d: .*tab/);
+    assert.match(await refused(''), /^wanted\.yaml:1: /);
+  });
+
+  it('stops where a second person has to approve, and goes on from there', async () => {
+    const demand = (...acts: string[]) =>
+      gateway.admin.change('approvals.setPolicy', { acts, reason: 'test' });
+    const wanted = {
+      ownerNotices: !(await present()).ownerNotices,
+      ruleBook: { ...ruleBook, detachKeys: true },
+    };
+    await demand('publish-rules');
+    const { code, out } = await apply(wanted);
+    assert.equal(code, 1);
+    assert.match(out, /wanted\.yaml:2: ruleBook: Two persons[^\n]*\n1 of 2 changes made/);
+    await demand();
+    assert.match(await good(apply(wanted)), /^1 change made/m);
+  });
+
+  it('leaves the draft of somebody else alone', async () => {
+    await good(run('policy', 'draft', saved({ ...ruleBook, rules: [hold] }, 'draft.yaml')));
+    assert.match(await refused({ ruleBook: DEFAULT_RULE_BOOK }, '--prune'), /cli has saved another draft/);
+    await good(run('policy', 'discard'));
+  });
+});
+
+describe('the API of this gateway', () => {
+  const make = (...words: string[]) =>
+    json<{ id: string; token: string }>(run('tokens', 'make', ...words, '--json'));
+  const client = (token: string, ...words: string[]) =>
+    promisify(execFile)(process.execPath, ['docs/examples/api-client.mjs', ...words], {
+      env: { SEALGATE_URL: gateway.webUrl, SEALGATE_TOKEN: token },
+    });
+
+  it('serves the example client, until its token is revoked', async () => {
+    const { id, token } = await make('staff', '--scope', 'people', '--days', '2');
+    assert.equal((await client(token, 'jo@example.org', 'Jo Doe')).stdout, 'Jo Doe <jo@example.org>\n');
+    assert.equal((await newestOf('token/'))?.actor, `token/${id} of cli`);
+    const served = await fetch(`${gateway.webUrl}/api/v1/openapi.json`, {
+      headers: { authorization: `Bearer ${token}` },
+    });
+    assert.deepEqual(await served.json(), await json(run('api', 'describe')));
+    await good(run('tokens', 'revoke', id, '--reason', 'done'));
+    await assert.rejects(client(token, 'al@example.org', 'Al'), /This token is revoked\. Make a token/);
+    assert.match(await good(run('tokens')), /staff-\w+ +cli +people .* revoked/);
+    assert.ok(!gateway.output().includes(token));
+  });
+
+  it('tells all that the file has set as its document describes it', async () => {
+    const { token } = await make('reader', '--scope', 'read');
+    await (await describedClient(gateway.webUrl, token)).readAll(NOT_OF_EVERY_GATEWAY);
+  });
+
+  it('keeps a token within its organisation, and knows its scopes', async () => {
+    const { token } = await make('town', '--scope', 'all', '--organisation', 'town');
+    assert.match((await client(token, 'kim@town.example', 'Kim')).stdout, /Kim/);
+    await assert.rejects(client(token, 'kim@example.org', 'Kim'), /mail domains/);
+    for (const scope of ['peple', 'operators.create'])
+      assert.match((await run('tokens', 'make', 'x', '--scope', scope)).err, /cannot have the scope/);
+  });
+});
+
+describe('commands about what the file has set', () => {
+  it('show and change the texts of notices, and show templates', async () => {
+    const preview = [
+      'notices',
+      'preview',
+      '--kind',
+      'acknowledge',
+      '--language',
+      'de',
+      '--domain',
+      'town.example',
+    ];
+    assert.match(await good(run(...preview)), /^Zugestellt/);
+    await good(
+      run('notices', 'set', saved({ de: { acknowledge: { subject: 'Angekommen' } } }), '--domain', '*'),
+    );
+    await good(run('notices', 'remove', 'town.example'));
+    assert.match(await good(run(...preview)), /^Angekommen/);
+    assert.match(await good(run('notices')), /subject: Angekommen/);
+    await good(run('pdf', 'preview', '--sheet', 'cover', '--out', saved('', 'cover.svg')));
+    assert.match(readFileSync(join(gateway.folder, 'cover.svg'), 'utf8'), /<svg/);
+  });
+
+  it('tell what rules can ask for, and what waits', async () => {
+    assert.match(await good(run('policy', 'conditions')), /subjectContains +Subject contains/);
+    assert.match(await good(run('policy', 'names')), /^groups: -/);
+    assert.match(await good(run('reissue', 'count', '--domain', 'town.example')), /^0 people/);
+    assert.match(await good(run('certs', 'conflicts')), /0 of 0/);
+    assert.deepEqual(await json(run('certs', 'unfinished', '--json')), []);
+    await gateway.admin.change('authorities.requestAuthority', { reason: 'below the root of the group' });
+    const [id = ''] = (await good(run('authorities', 'requests'))).split('\n');
+    await good(run('authorities', 'drop-request', id, '--reason', 'not needed'));
+    assert.match(await good(run('authorities', 'requests')), /no request waits/);
+  });
+});
+
+describe('sealgate apply --prune', () => {
+  it('is needed to remove anything', async () => {
+    const less = {
+      domains: { 'example.org': {} },
+      operators: { anna: { roles: ['administrator'] } },
+      timeStampServers: {},
+      connectionLimits: {},
+    };
+    assert.match(await withoutEvent(() => good(apply(less))), /kept without --prune: town\.example/);
+    assert.match(await refused({ ruleBook: DEFAULT_RULE_BOOK }), /would remove 'Hold'/);
+    assert.match(await refused({ operators: {} }, '--prune'), /no administrator/);
+    assert.match(
+      await refused({ organisations: [], roles: {} }, '--prune'),
+      /town cannot be removed while town\.example, tom/,
+    );
+
+    const all = { ...less, ruleBook: DEFAULT_RULE_BOOK, noticeTemplates: {} };
+    await good(apply(all, '--prune'));
+    const now = await present();
+    assert.deepEqual(Object.keys(now.domains), ['example.org']);
+    assert.deepEqual(
+      [now.operators.tom.enabled, now.timeStampServers, now.connectionLimits, now.seatLimit],
+      [false, {}, {}, 50],
+    );
+    assert.deepEqual(now.ruleBook, DEFAULT_RULE_BOOK);
+    assert.match(await withoutEvent(() => good(apply(all, '--prune'))), NO_CHANGE);
+  });
+});

@@ -1,0 +1,88 @@
+/** A real OpenID provider (`oidc-provider`) on a free port of this machine, with a sign-in page that asks only for a name. */
+import { generateKeyPairSync } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+// @ts-expect-error: the package has no types.
+import OidcProvider from 'oidc-provider';
+import type { WebClient } from '../../../../support/node/admin/server/web-client.ts';
+import type { TlsServerFiles } from '../../../../support/tls-server-files.ts';
+
+export const CLIENT = { clientId: 'sealgate', secret: 'a secret of the client: 100% & more' };
+
+/** As much of it as is used here. */
+interface Provider {
+  callback(): RequestListener;
+  interactionFinished(request: IncomingMessage, response: ServerResponse, result: object): Promise<void>;
+  Grant: new (of: object) => { addOIDCScope(scope: string): void; save(): Promise<string> };
+}
+
+export interface IdentityProvider {
+  readonly issuer: string;
+  /** The claims of people, by their subject. */
+  readonly people: Map<string, object>;
+  stop(): Promise<void>;
+}
+
+const FORM = `<!doctype html><link rel="icon" href="data:,"><form method="post"><input name="who" aria-label="Who"></form>`;
+
+export async function identityProvider(
+  pages: readonly string[],
+  tls?: TlsServerFiles,
+): Promise<IdentityProvider> {
+  const server = tls
+    ? createTlsServer({ cert: readFileSync(tls.chain), key: readFileSync(tls.key) })
+    : createServer();
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const issuer = `${tls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const people = new Map<string, object>();
+  const key = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ format: 'jwk' });
+  const redirects = pages.map((page) => `${page}/sign-in/return`);
+  const provider: Provider = new OidcProvider(issuer, {
+    clients: [{ client_id: CLIENT.clientId, client_secret: CLIENT.secret, redirect_uris: redirects }],
+    jwks: { keys: [key] },
+    cookies: { keys: ['of this test'] },
+    pkce: { required: () => true },
+    features: { devInteractions: { enabled: false } },
+    claims: { openid: ['sub'], profile: ['name', 'preferred_username', 'groups'] },
+    ttl: Object.fromEntries(
+      ['AccessToken', 'Grant', 'IdToken', 'Interaction', 'Session'].map((one) => [one, 3600]),
+    ),
+    findAccount: (_: unknown, sub: string) => ({
+      accountId: sub,
+      claims: () => ({ sub, ...people.get(sub) }),
+    }),
+  });
+  const answer = provider.callback();
+  server.on('request', async (request, response) => {
+    if (!request.url?.startsWith('/interaction/')) return answer(request, response);
+    if (request.method === 'GET') return response.setHeader('content-type', 'text/html').end(FORM);
+    const accountId = new URLSearchParams(await text(request)).get('who');
+    const grant = new provider.Grant({ accountId, clientId: CLIENT.clientId });
+    grant.addOIDCScope('openid profile');
+    const consent = { grantId: await grant.save() };
+    return provider.interactionFinished(request, response, { login: { accountId }, consent });
+  });
+  const stop = () => new Promise<void>((resolve) => server.close(() => resolve()).closeAllConnections());
+  return { issuer, people, stop };
+}
+
+/** What a browser does between the two steps: gives what the page sends to `session.finishAtProvider`. */
+export async function visitProvider(client: WebClient, page: string, who: string, confirms = false) {
+  const begun = (await client.mutate('session.beginAtProvider', { page, confirms })).data;
+  const { ticket, url: first } = begun as { ticket: string; url: string };
+  const cookies = new Map<string, string>();
+  let url = new URL(first);
+  while (url.origin !== page) {
+    const form = url.pathname.startsWith('/interaction/') && { method: 'POST', body: `who=${who}` };
+    const headers = { cookie: [...cookies.values()].join('; ') };
+    const response = await fetch(url, { ...form, headers, redirect: 'manual' });
+    for (const set of response.headers.getSetCookie()) cookies.set(set.split('=')[0]!, set.split(';')[0]!);
+    const next = response.headers.get('location');
+    if (next === null) throw new Error(`the provider says: ${await response.text()}`);
+    url = new URL(next, url);
+  }
+  return { ticket, query: url.search };
+}

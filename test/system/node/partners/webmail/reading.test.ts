@@ -1,0 +1,242 @@
+/**
+ * A mailbox in the hands of its owner: lists, letters, files, and what strangers put into them.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { after, before, describe, it } from 'node:test';
+import { until } from '../../../../support/gateway/until.ts';
+import { type MailboxStage, mailboxStage } from '../../../../support/node/partners/webmail/mailbox-stage.ts';
+
+const mailOf = (subject: string, rest: string): string =>
+  `From: "Anna Berg" <anna@example.org>\nTo: mia@client.example\nSubject: ${subject}\nMIME-Version: 1.0\n${rest}`;
+const fileOf = (name: string, text = 'x', type = 'application/pdf'): string =>
+  `--x\nContent-Type: ${type}\nContent-Disposition: attachment; ${name}\n\n${text}\n`;
+
+describe('a mailbox', () => {
+  let stage: MailboxStage;
+  const get = async (path: string): Promise<string> => (await stage.visitor.get(path)).text();
+  before(async () => {
+    stage = await mailboxStage();
+  });
+  after(() => stage.close());
+
+  it('says what to expect while it is empty', async () => {
+    assert.match(await get('/inbox'), /There are no messages yet/);
+    assert.match(await get('/sent'), /You have not sent anything yet/);
+  });
+
+  it('shows a letter as new until it is opened, and once more when asked', async () => {
+    const name = await stage.put(mailOf('The contract', 'Content-Type: text/plain\n\nClause seven.\n'));
+    const headers = { 'sec-purpose': 'prefetch' };
+    assert.equal((await stage.visitor.get(`/letters/${name}`, { headers })).status, 503);
+    assert.match(await get('/inbox'), /class="new"/);
+    assert.match(await get(`/letters/${name}`), /Clause seven\./);
+    assert.doesNotMatch(await get('/inbox'), /class="new"/);
+    const token = await stage.visitor.token('/inbox');
+    assert.equal((await stage.visitor.post(`/letters/${name}/unread`, { token })).status, 303);
+    assert.match(await get('/inbox'), /class="new"/);
+  });
+
+  it('has letters answered where their writers want the answers', async () => {
+    const body = 'Reply-To: Office <office@example.org>\nContent-Type: text/plain\n\nTo the office.\n';
+    const name = await stage.put(mailOf('For all of us', body));
+    const page = await get(`/write?kind=answer&about=${name}`);
+    assert.match(page, /name="to" value="office@example\.org" checked/);
+    assert.doesNotMatch(page, /name="to" value="anna@example\.org" checked/);
+  });
+
+  it('quotes the readable text of an HTML message in every kind of reply', async () => {
+    const html = 'Content-Type: text/html\n\n<style>p{margin:0}</style><p>Please <b>sign</b>.</p>\n';
+    const both = `Content-Type: multipart/alternative; boundary=x\n\n--x\n\nPlease sign.\n--x\n${html}--x--\n`;
+    for (const body of [html, both]) {
+      const name = await stage.put(mailOf('Lease', body));
+      for (const kind of ['answer', 'all', 'forward']) {
+        const quote = /<pre class="quoted">(.*?)<\/pre>/s.exec(
+          await get(`/write?kind=${kind}&about=${name}`),
+        )?.[1];
+        assert.match(
+          quote ?? '',
+          kind === 'forward' ? /Subject: Lease\n\nPlease sign\.$/ : /wrote:\n[^ ]+ Please sign\.$/,
+        );
+      }
+    }
+  });
+
+  it('quotes the text before and after a file that Apple Mail has put between them', async () => {
+    const html = (text: string): string => `--m\nContent-Type: text/html\n\n<p>${text}</p>\n`;
+    const pdf = '--m\nContent-Type: application/pdf\nContent-Disposition: inline; filename=a.pdf\n\n%PDF\n';
+    const mixed = `Content-Type: multipart/mixed; boundary=m\n\n${html('Before')}${pdf}${html('After')}--m--\n`;
+    const body = `Content-Type: multipart/alternative; boundary=x\n\n--x\n\nBefore\n--x\n${mixed}--x--\n`;
+    const page = await get(`/write?kind=forward&about=${await stage.put(mailOf('Lease', body))}`);
+    assert.match(page, /Subject: Lease\n\nBefore\n\nAfter<\/pre>/);
+    assert.match(page, /a\.pdf/);
+  });
+
+  it('lists and forwards inline images, and shows those that browsers can', async () => {
+    const image = (id: string, type: string, content: string): string =>
+      `--x\nContent-Type: image/${type}\nContent-ID: <${id}>\nContent-Disposition: inline; filename=${id}\n\n${content}\n`;
+    const images = [
+      image('a.heic', 'heic', 'photo'),
+      image('b.jpg', 'jpeg', '....ftypheic'),
+      image('c.jpg', 'jpeg', 'shown'),
+    ];
+    const html =
+      '<img src="cid:a.heic"><img src="cid:b.jpg"><img src="cid:c.jpg"><img src="data:image/png;base64,AAAA">';
+    const body = `Content-Type: multipart/related; boundary=x\n\n--x\nContent-Type: text/html\n\n${html}\n${images.join('')}--x--\n`;
+    const name = await stage.put(mailOf('Photos', body));
+    const names = (page: string): string[] => [...new Set(page.match(/\b[abc]\.(?:heic|jpg)|\w+ 1\.png/g))];
+    assert.deepEqual(names(await get(`/letters/${name}`)), ['a.heic', 'b.jpg', 'c.jpg']);
+    assert.equal(await get(`/letters/${name}/files/0`), 'photo');
+    assert.equal((await get(`/letters/${name}/text/0`)).match(/<img/g)?.length, 2);
+    assert.deepEqual(names(await get(`/write?kind=forward&about=${name}`)), [
+      'a.heic',
+      'b.jpg',
+      'c.jpg',
+      'Picture 1.png',
+    ]);
+  });
+
+  it('keeps HTML in a frame that runs and fetches nothing', async () => {
+    const html = '<p>Hello</p><script>alert(1)</script><img src="https://example.com/a.png">';
+    const name = await stage.put(mailOf('HTML', `Content-Type: text/html\n\n${html}\n`));
+    const page = await get(`/letters/${name}`);
+    assert.match(page, /<iframe[^>]* sandbox="allow-same-origin allow-popups/);
+    assert.match(page, /Show pictures from the Internet/);
+    const frame = await stage.visitor.get(`/letters/${name}/text/0`);
+    const policy = frame.headers.get('content-security-policy') ?? '';
+    assert.match(policy, /default-src 'none'; img-src data:;.*; sandbox (?!.*allow-scripts)/);
+    assert.equal(frame.headers.get('x-frame-options'), 'SAMEORIGIN');
+    const text = await frame.text();
+    assert.ok(text.includes('<p>Hello</p>') && !text.includes('script'), text);
+    const asked = await stage.visitor.get(`/letters/${name}/text/0?pictures=1`);
+    assert.match(asked.headers.get('content-security-policy') ?? '', /img-src data: https:;/);
+    assert.match(await asked.text(), /src="https:\/\/example\.com\/a\.png"/);
+  });
+
+  it('gives files harmless names, one by one and in a ZIP', async () => {
+    const names = [
+      'filename="../../etc/passwd"',
+      "filename*=utf-8''invoice%E2%80%AEfdp.exe",
+      'filename="a.pdf"',
+    ];
+    const files = [...names, 'filename="a.pdf"', `filename="${'n'.repeat(300)}.pdf"`, ''].map((name) =>
+      fileOf(name),
+    );
+    const name = await stage.put(
+      mailOf('Files', `Content-Type: multipart/mixed; boundary=x\n\n${files.join('')}--x--\n`),
+    );
+    const page = await get(`/letters/${name}`);
+    for (const said of ['etc_passwd', 'invoicefdp.exe', '>a.pdf<', '>a (2).pdf<'])
+      assert.ok(page.includes(said), said);
+    const first = await stage.visitor.get(`/letters/${name}/files/0`);
+    assert.match(first.headers.get('content-disposition') ?? '', /^attachment; filename="[^/"]+"/);
+    assert.equal(first.headers.get('x-content-type-options'), 'nosniff');
+    assert.equal((await stage.visitor.get(`/letters/${name}/files/99`)).status, 404);
+    const zip = Buffer.from(await (await stage.visitor.get(`/letters/${name}/files.zip`)).arrayBuffer());
+    assert.equal(zip.readUInt32BE(0), 0x504b0304);
+    assert.ok(zip.includes('a (2).pdf') && !zip.includes('../'));
+  });
+
+  it('gives the letter as it came, and as a PDF that only her password opens', async () => {
+    const mail = mailOf('Whole', 'Content-Type: text/plain\n\nAll of it.\n');
+    const name = await stage.put(mail);
+    assert.equal(await get(`/letters/${name}/message.eml`), mail.replaceAll('\n', '\r\n'));
+    const token = await stage.visitor.token(`/letters/${name}/pdf`);
+    const password = 'seven green pianos';
+    const differ = await stage.visitor.post(`/letters/${name}/pdf`, { token, password, again: 'other' });
+    assert.equal(differ.status, 422);
+    const made = await stage.visitor.post(`/letters/${name}/pdf`, { token, password, again: password });
+    const pdf = Buffer.from(await made.arrayBuffer());
+    assert.ok(pdf.subarray(0, 5).equals(Buffer.from('%PDF-')) && pdf.includes('/Encrypt'));
+  });
+
+  it('deletes only after a question, and only with the form of this session', async () => {
+    const name = await stage.put(mailOf('To be deleted', 'Content-Type: text/plain\n\nx\n'));
+    assert.match(await get(`/letters/${name}/delete`), /cannot be brought back/);
+    assert.equal((await stage.visitor.post('/delete', { letter: name, sure: '1' })).status, 403);
+    const token = await stage.visitor.token('/inbox');
+    assert.match(
+      await (await stage.visitor.post('/delete', { token, letter: name })).text(),
+      /To be deleted/,
+    );
+    assert.match(await get('/inbox'), /To be deleted/);
+    assert.equal((await stage.visitor.post('/delete', { token, letter: name, sure: '1' })).status, 303);
+    assert.doesNotMatch(await get('/inbox'), /To be deleted/);
+    assert.equal((await stage.visitor.get(`/letters/${name}`)).status, 404);
+  });
+
+  it('knows only letters of its own', async () => {
+    for (const name of ['m.999', 'x.1', '..%2f..%2fsettings.json', '%00'])
+      assert.equal((await stage.visitor.get(`/letters/${name}`)).status, 404, name);
+  });
+
+  it('finds letters by words of their files, in pages', async () => {
+    const rest = `Content-Type: multipart/mixed; boundary=x\n\n${fileOf('filename="Grundriss.pdf"')}--x--\n`;
+    for (let i = 0; i < 51; i += 1) await stage.put(mailOf(`Plan ${i}`, rest));
+    assert.match(await get('/inbox?q=GRUNDRISS+berg'), /Found: 51[\s\S]*1 \/ 2/);
+    assert.match(await get('/inbox?q=nowhere'), /No message has all of these words/);
+  });
+
+  it('leaves what a search needs for the next session, and nothing of deleted letters', async () => {
+    const text = 'Content-Type: text/plain\n\nx\n';
+    await Promise.all(Array.from({ length: 200 }, (_, i) => stage.put(mailOf(`Letter ${i}`, text))));
+    assert.match(await get('/inbox?q=letter+199'), /Found: 1\b/);
+    const catalogues = async (): Promise<string[]> =>
+      (await stage.store.items(stage.mailbox))
+        .map(({ name }) => name)
+        .filter((name) => name.startsWith('c.'));
+    await until(
+      async () => (await catalogues()).length === 1,
+      20_000,
+      () => 'no catalogue',
+    );
+    const later = await stage.signIn();
+    const found = await (await later.get('/inbox?q=letter+199')).text();
+    const [, letter = ''] = /name="letter" value="([^"]+)"/.exec(found) ?? [];
+    await later.post('/delete', { token: await later.token('/inbox'), letter, sure: '1' });
+    assert.deepEqual(await catalogues(), []);
+    assert.match(await (await later.get('/inbox?q=letter+199')).text(), /Found: 0/);
+  });
+
+  it('says of a damaged letter what to do, does not call it read, and shows all others', async () => {
+    const mail = mailOf('Damaged', `Content-Type: text/plain\n\n${'All of it.\n'.repeat(10_000)}`);
+    const places = [8, -20]; // In the box with its key; in its text.
+    for (const place of places) {
+      const name = await stage.put(mail);
+      const row = (await stage.store.item(stage.mailbox, name)) ?? assert.fail();
+      const path = stage.store.fileOf(stage.mailbox, row);
+      const octets = readFileSync(path);
+      const at = (octets.length + place) % octets.length;
+      octets.writeUInt8(octets.readUInt8(at) ^ 1, at);
+      writeFileSync(path, octets);
+      const page = await get(`/letters/${name}`);
+      assert.match(page, /This message is damaged[\s\S]*ask its sender to send it again/, String(place));
+      assert.equal((await stage.store.item(stage.mailbox, name))?.readAtMs, undefined);
+      assert.equal((await stage.visitor.get('/inbox')).status, 200);
+    }
+  });
+
+  it('opens what is broken, huge or without end', async () => {
+    const many = Array.from({ length: 500 }, (_, i) => fileOf(`filename="${i}.txt"`)).join('');
+    const deep = Array.from(
+      { length: 60 },
+      (_, i) => `Content-Type: multipart/mixed; boundary=b${i}\n\n--b${i}\n`,
+    );
+    const odd = {
+      'no structure': 'Content-Type: multipart/mixed\n\nwords\n',
+      'odd charset': 'Content-Type: text/plain; charset=x-none\n\ncaf\u00e9\n',
+      'a text of ten megabytes': `Content-Type: text/plain\n\n${'many words '.repeat(950_000)}\n`,
+      '500 files': `Content-Type: multipart/mixed; boundary=x\n\n${many}--x--\n`,
+      'too deep': deep.join(''),
+    };
+    for (const [what, rest] of Object.entries(odd)) {
+      const name = await stage.put(mailOf(what, rest));
+      const answer = await stage.visitor.get(`/letters/${name}`);
+      const page = await answer.text();
+      assert.equal(answer.status, 200, what);
+      const said = what === 'too deep' ? 'cannot be shown here' : what;
+      assert.ok(page.includes(said) && page.length < 1_000_000, `${what}: ${page.length}`);
+    }
+  });
+});

@@ -1,0 +1,239 @@
+/**
+ * Every route of a webmail server, asked by those who have no business there: nobody, another partner, an operator, a stranger at the
+ * gateways' port. The routes are those that the running servers have, so that a new one is asked as well.
+ */
+import assert from 'node:assert/strict';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { readFileSync } from 'node:fs';
+import { Agent, request as ask } from 'node:https';
+import { join } from 'node:path';
+import { after, before, describe, it, mock } from 'node:test';
+import type { FastifyInstance } from 'fastify';
+import { serveSession } from '#node/partners/webmail/session/session-server.ts';
+import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { processLog } from '#node/platform/runtime/log.ts';
+import type { Visitor } from '../../../../support/gateway/webmail-stage.ts';
+import { testServer } from '../../../../support/node/partners/webmail/link-stage.ts';
+import {
+  type MailboxStage,
+  mailboxStage,
+  PASSWORD,
+} from '../../../../support/node/partners/webmail/mailbox-stage.ts';
+import { storeFolder } from '../../../../support/node/partners/webmail/store-folder.ts';
+
+interface Route {
+  readonly method: string;
+  readonly url: string;
+}
+
+const ODD = 'plimbavor';
+const OTHER = 'tom@elsewhere.example';
+const LETTER = `From: "${ODD}" <anna@example.org>\nSubject: ${ODD}\nContent-Type: text/plain; name="${ODD}.txt"\n\n${ODD}\n`;
+
+/** Those of all servers that `start` starts in this process. */
+async function routesOf(
+  start: () => Promise<unknown>,
+): Promise<{ routes: Route[]; apps: FastifyInstance[] }> {
+  const routes: Route[] = [];
+  const apps: FastifyInstance[] = [];
+  const follow = (message: unknown): void => {
+    const { fastify } = message as { fastify: FastifyInstance };
+    apps.push(fastify);
+    fastify.addHook('onRoute', ({ method, url }) => {
+      for (const one of [method].flat()) routes.push({ method: one, url });
+    });
+  };
+  subscribe('fastify.initialization', follow);
+  try {
+    await start();
+  } finally {
+    unsubscribe('fastify.initialization', follow);
+  }
+  return { routes, apps };
+}
+
+describe('a webmail server', () => {
+  let stage: MailboxStage;
+  let routes: Route[] = [];
+  let session: FastifyInstance;
+  let letter = '';
+  let draft = '';
+  const folder = storeFolder();
+
+  before(async () => {
+    const door = await routesOf(async () => {
+      stage = await mailboxStage();
+    });
+    // As in the process of a session; its clocks would keep this one running.
+    mock.timers.enable({ apis: ['setTimeout'] });
+    const socket = join(folder.folder, 's');
+    const start = { socket, key: 'k', ofPdf: false, shared: { url: 'https://mail.example.org/' } };
+    const own = await routesOf(() =>
+      serveSession(start as never, { call: () => assert.fail('asked') }, processLog('test')),
+    );
+    mock.timers.reset();
+    session = own.apps[0] ?? assert.fail();
+    routes = [...door.routes, ...own.routes];
+    letter = await stage.put(LETTER);
+    await stage.visitor.get('/inbox');
+    const page = await (await stage.visitor.get('/write')).text();
+    const form = new FormData();
+    const [, token = ''] = /<form[^>]*id="reply"[\s\S]*?name="token" value="([^"]+)"/.exec(page) ?? [];
+    for (const [name, value] of Object.entries({ token, kind: 'new', message: ODD }))
+      form.append(name, value);
+    const kept = await stage.visitor.get('/draft', {
+      method: 'POST',
+      body: form,
+      headers: { accept: 'application/json' },
+    });
+    ({ name: draft } = (await kept.json()) as { name: string });
+    assert.match(draft, /^d\./);
+    await stage.openAccount(OTHER);
+  });
+  after(async () => {
+    await session?.close();
+    await stage?.close();
+    folder.remove();
+  });
+
+  /** All that there is of the mailbox, with the octets. */
+  async function stand(): Promise<unknown> {
+    const { store, mailbox, notes } = stage;
+    const items = await store.items(mailbox);
+    const files = items.map((row) => readFileSync(store.fileOf(mailbox, row)).toString('base64'));
+    return {
+      owner: await store.mailbox(mailbox),
+      items,
+      files,
+      notes: notes.filter((one) => one.mailbox === mailbox),
+    };
+  }
+
+  const placeOf = (url: string): string =>
+    url
+      .replace(/:colour\([^)]*\)/, '123456')
+      .replace(':name', letter)
+      .replace(':letter', letter)
+      .replace(':mailbox', stage.mailbox)
+      .replace(':id', letter.slice(2))
+      .replace(/:\w+/, '0')
+      .replace('*', '');
+
+  /** What a form could name of the mailbox, with each way to say it. */
+  function bodiesOf(token: string): (URLSearchParams | FormData)[] {
+    const id = String(1);
+    const said = {
+      token,
+      letter,
+      name: letter,
+      about: letter,
+      draft,
+      version: '1',
+      id,
+      sure: '1',
+      kind: 'forward',
+    };
+    const typed = { to: 'anna@example.org', message: 'x', password: `not ${PASSWORD}` };
+    const form = new FormData();
+    for (const [name, value] of Object.entries({ ...said, ...typed })) form.append(name, value);
+    return [new URLSearchParams({ ...said, ...typed }), form];
+  }
+
+  async function askAll(
+    askOne: (place: string, init: RequestInit) => Promise<Response>,
+    token: () => Promise<string>,
+  ): Promise<void> {
+    const before = await stand();
+    for (const { method, url } of routes) {
+      const own = await token();
+      const bodies = method === 'POST' ? bodiesOf(own) : [undefined];
+      for (const body of bodies) {
+        const answer = await askOne(placeOf(url), { method, redirect: 'manual', ...(body && { body }) });
+        const text = [...answer.headers, await answer.text()].join('\n');
+        assert.notEqual(answer.status, 500, `${method} ${url}`);
+        assert.ok(!text.includes(ODD), `${method} ${url}: ${text}`);
+      }
+      assert.deepEqual(await stand(), before, `${method} ${url}`);
+    }
+  }
+
+  it('has the routes of both processes', () => {
+    const urls = new Set(routes.map(({ url }) => url));
+    for (const url of ['/sign-in', '/letters/:name', '/write', '/account/delete'])
+      assert.ok(urls.has(url), url);
+  });
+
+  it('gives nothing to nobody, or to an operator', async () => {
+    for (const cookie of ['', `sealgate=${'o'.repeat(43)}; sealgate-mailbox=${'o'.repeat(43)}`])
+      await askAll(
+        (place, init) => fetch(new URL(place, stage.url), { ...init, headers: { cookie } }),
+        async () => 'none',
+      );
+  });
+
+  it('gives nothing to another partner', async () => {
+    let other: Visitor = await stage.signIn(OTHER);
+    const again = async (): Promise<string> => {
+      // Some routes end a session.
+      if (!(await (await other.get('/account')).text()).includes(OTHER)) other = await stage.signIn(OTHER);
+      return other.token('/account');
+    };
+    await askAll((place, init) => other.get(place, init), again);
+  });
+
+  it('opens a session once, for one address, however its place is written', async () => {
+    const other = await stage.signIn(OTHER);
+    const form = {
+      address: 'chief@example.org',
+      password: PASSWORD,
+      next: 'inbox',
+      language: 'en',
+      browser: '',
+      peer: '',
+    };
+    for (const place of ['/open', '/open?', '/%6fpen']) {
+      const init = {
+        method: 'POST',
+        body: JSON.stringify(form),
+        headers: { 'content-type': 'application/json' },
+      };
+      assert.equal((await other.get(place, init)).status, 403, place);
+    }
+    assert.ok((await (await other.get('/account')).text()).includes(OTHER));
+  });
+
+  it('serves a session to nobody who does not have its key, on the same machine either', async () => {
+    for (const { method, url } of routes) {
+      const { statusCode } = await session.inject({ method: method as 'GET', url: placeOf(url) });
+      assert.equal(statusCode, 403, `${method} ${url}`);
+    }
+  });
+
+  it('serves the gateways only, at their port', async () => {
+    let server = await testServer();
+    await server.remove();
+    const link = await routesOf(async () => {
+      server = await testServer();
+    });
+    const { certificate, key } = await makeTlsIdentity('stranger', Date.now());
+    try {
+      for (const shown of [{}, { cert: certificate, key }])
+        for (const { method, url } of link.routes) {
+          const agent = new Agent({ ...shown, rejectUnauthorized: false });
+          const path = placeOf(url);
+          const status = await new Promise((resolve, reject) => {
+            const asked = ask({ agent, host: '127.0.0.1', port: server.port, method, path }, (answer) => {
+              answer.resume();
+              resolve(answer.statusCode);
+            });
+            asked.once('error', reject).end();
+          });
+          agent.destroy();
+          assert.equal(status, url === '/pair' ? 400 : 403, `${method} ${url}`);
+        }
+      assert.equal(server.settings(), null);
+    } finally {
+      await server.remove();
+    }
+  });
+});

@@ -1,0 +1,206 @@
+/**
+ * Signing in and the account's own pages, with the real processes and no gateway.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { canonicalAddress, mailboxOf } from '#node/partners/webmail/front-end/visitor.ts';
+import { totpCode } from '#node/platform/auth/totp.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { visitorAt } from '../../../../support/gateway/webmail-stage.ts';
+import {
+  ADDRESS,
+  CLOCK_LATE_MS,
+  type MailboxStage,
+  mailboxStage,
+  PASSWORD,
+} from '../../../../support/node/partners/webmail/mailbox-stage.ts';
+
+const STEP_MS = 30_000;
+const cookieless = { redirect: 'manual' } as const;
+
+describe('signing in to webmail', () => {
+  let stage: MailboxStage;
+  before(async () => {
+    stage = await mailboxStage();
+  });
+  after(() => stage.close());
+
+  it('leads to the letter that the link was for, also when the browser keeps the cookie back at first', async () => {
+    const name = await stage.put('From: anna@example.org\nSubject: Clause seven\n\nNew.\n');
+    const asked = (headers: Record<string, string>): Promise<Response> =>
+      fetch(`${stage.url}/letters/${name}`, { ...cookieless, headers });
+    const first = await (await asked({ 'sec-fetch-site': 'cross-site' })).text();
+    assert.match(first, /<meta http-equiv="refresh" content="0; url=\.\.\/letters\/m\.1\?again">/);
+    const second = await (await asked({ 'sec-fetch-site': 'same-origin' })).text();
+    assert.ok(second.includes(`name="next" value="letters/${name}"`), second);
+    const visitor = visitorAt(stage.url);
+    const form = { address: ` ${ADDRESS.toUpperCase()} `, password: PASSWORD, next: `letters/${name}` };
+    const signedIn = await visitor.post('/sign-in', form);
+    assert.equal(signedIn.headers.get('location'), `./letters/${name}`);
+    assert.ok((await (await visitor.get(`/letters/${name}?again`)).text()).includes('Clause seven'));
+  });
+
+  it('knows an address with an umlaut as it is typed and as mails have it', () => {
+    const typed = ['Rita+case7@MÜLLER.example', 'rita+case7@xn--mller-kva.example'].map(canonicalAddress);
+    assert.equal(...(typed.map((address) => mailboxOf(address, 'a2V5')) as [string, string]));
+    assert.equal(canonicalAddress('no address'), 'no address');
+  });
+
+  it('gives a text back that was sent without a script after the session had ended, and keeps it as a draft', async () => {
+    await stage.put('From: anna@example.org\nSubject: Clause seven\n\nNew.\n');
+    const visitor = await stage.signIn();
+    const page = await (await visitor.get('/write')).text();
+    const form = new FormData();
+    for (const [, name = '', value = ''] of page.matchAll(/type="hidden" name="(\w+)" value="([^"]*)"/g))
+      if (!form.has(name)) form.append(name, value);
+    const typed = {
+      to: 'anna@example.org',
+      subject: 'An hour',
+      message: 'Typed <for> an hour.\r\n\r\nDone.',
+    };
+    for (const [name, value] of Object.entries(typed)) form.append(name, value);
+    form.append('file', new Blob(['photo']), 'photo.jpg');
+    await visitor.post('/sign-out', { token: await visitor.token('/account') });
+    let back = '';
+    const isBack = async (): Promise<boolean> => {
+      const headers = { accept: 'text/html,*/*' };
+      const late = await visitor.get('/write?kind=new&about=', { method: 'POST', body: form, headers });
+      assert.equal(late.status, 401);
+      back = await late.text();
+      return back.includes('<textarea');
+    };
+    await until(isBack, 10_000, () => back); // The session may just be ending.
+    assert.match(back, /Typed &lt;for&gt; an hour\.\r?\n\r?\nDone\.<\/textarea>/);
+    const again = new FormData();
+    for (const [, name = '', value = ''] of back.matchAll(/type="hidden" name="(\w+)" value="([^"]*)"/g))
+      again.append(name, value);
+    again.append('message', typed.message);
+    await visitor.signIn(ADDRESS, PASSWORD);
+    const kept = await (await visitor.post('/draft', again)).text();
+    assert.match(
+      kept,
+      /Saved as draft[\s\S]*value="anna@example\.org" checked[\s\S]*value="An hour"[\s\S]*Typed &lt;for&gt;/,
+    );
+  });
+
+  it('says the same of a wrong password and of an account that does not exist', async () => {
+    const told = async (address: string): Promise<string> => {
+      const answer = await visitorAt(stage.url).signIn(address, 'wrong');
+      assert.equal(answer.status, 403);
+      return (await answer.text()).replaceAll(address, '');
+    };
+    assert.equal(await told(ADDRESS), await told('nobody@client.example'));
+  });
+
+  it('opens nothing for nobody, for other methods, other sites or forms of other sessions', async () => {
+    const [one, other] = [await stage.signIn(), await stage.signIn()];
+    const foreign = await other.token('/account');
+    const places = [
+      'account',
+      'account/second',
+      'account/app',
+      'account/delete',
+      'password',
+      'inbox',
+      'second',
+    ];
+    for (const place of places) {
+      const page = await (await fetch(`${stage.url}/${place}`, cookieless)).text();
+      assert.ok(page.includes('name="password"') && !page.includes(ADDRESS), place);
+      const posted = await one.post(`/${place}`, { token: foreign, password: PASSWORD });
+      assert.ok([403, 404].includes(posted.status) || place === 'second', `${place} ${posted.status}`);
+      assert.equal((await fetch(`${stage.url}/${place}`, { method: 'DELETE' })).status, 404, place);
+    }
+    const headers = { 'sec-fetch-site': 'cross-site' };
+    const posted = await fetch(`${stage.url}/sign-in`, {
+      method: 'POST',
+      headers,
+      body: new URLSearchParams(),
+    });
+    assert.equal(posted.status, 403);
+    assert.equal((await one.get('/account')).status, 200);
+  });
+
+  it('shows where else somebody is signed in, and ends it', async () => {
+    const [one, other] = [await stage.signIn(), await stage.signIn()];
+    const page = await (await one.get('/account')).text();
+    const token = /name="token" value="([^"]+)"/.exec(page)?.[1] ?? '';
+    for (const [, id = ''] of page.matchAll(/name="id" value="([^"]+)"/g))
+      await one.post('/account/end', { token, id });
+    assert.equal((await other.get('/inbox')).status, 401);
+    assert.equal((await one.get('/inbox')).status, 200);
+    assert.equal((await one.post('/sign-out', { token })).headers.get('location'), './signed-out');
+    assert.equal((await one.get('/inbox')).status, 401);
+  });
+
+  it('asks for the code of an app, takes each once, and a recovery code for a lost phone', async () => {
+    const visitor = await stage.signIn();
+    const setUp = await (await visitor.get('/account/app')).text();
+    const secret = (/<code>([A-Z2-7 ]+)<\/code>/.exec(setUp)?.[1] ?? '').replaceAll(' ', '');
+    const token = await visitor.token('/account/app');
+    const step = Math.floor((Date.now() + CLOCK_LATE_MS) / STEP_MS);
+    const shown = await (await visitor.post('/account/app', { token, code: totpCode(secret, step) })).text();
+    const [recovery = ''] = [...shown.matchAll(/<code>([0-9a-z-]{19})<\/code>/g)].map(
+      ([, code]) => code ?? '',
+    );
+    const second = visitorAt(stage.url);
+    assert.equal((await second.signIn(ADDRESS, PASSWORD)).headers.get('location'), './second');
+    assert.equal((await second.get('/inbox')).headers.get('location'), './second');
+    const form = await second.token('/second');
+    assert.equal((await second.post('/second', { token: form, code: totpCode(secret, step) })).status, 403);
+    const next = await second.post('/second', { token: form, code: totpCode(secret, step + 1) });
+    assert.equal(next.headers.get('location'), './inbox');
+    assert.equal((await second.get('/inbox')).status, 200);
+    const third = visitorAt(stage.url);
+    await third.signIn(ADDRESS, PASSWORD);
+    const last = await third.post('/second', {
+      token: await third.token('/second'),
+      code: recovery.toUpperCase(),
+    });
+    assert.equal(last.headers.get('location'), './inbox');
+    const page = await third.token('/account/second');
+    const removed = { token: page, what: 'app' };
+    assert.equal((await third.post('/account/remove', { ...removed, password: 'wrong' })).status, 403);
+    assert.equal((await third.post('/account/remove', { ...removed, password: PASSWORD })).status, 303);
+    assert.equal((await visitorAt(stage.url).signIn(ADDRESS, PASSWORD)).headers.get('location'), './inbox');
+  });
+
+  it('ends the other sessions when the password is changed', async () => {
+    const [one, other] = [await stage.signIn(), await stage.signIn()];
+    const chosen = 'seven hills under a green piano';
+    const token = await one.token('/password');
+    const form = { token, password: chosen, again: chosen };
+    assert.equal((await one.post('/password', { ...form, current: 'not hers' })).status, 422);
+    assert.equal((await other.get('/inbox')).status, 200);
+    assert.equal((await one.post('/password', { ...form, current: PASSWORD })).status, 303);
+    assert.equal((await other.get('/inbox')).status, 401);
+    assert.equal((await one.get('/inbox')).status, 200);
+    const back = { token, current: chosen, password: PASSWORD, again: PASSWORD };
+    assert.equal((await one.post('/password', back)).status, 303);
+  });
+
+  it('is asked for again after some wrong passwords in an open mailbox', async () => {
+    const visitor = await stage.signIn();
+    const token = await visitor.token('/account/delete');
+    const guess = async (password: string): Promise<number> =>
+      (await visitor.post('/account/delete', { token, password })).status;
+    for (let i = 0; i < 6; i++) assert.equal(await guess(`wrong ${i}`), 403);
+    assert.ok([401, 403].includes(await guess(PASSWORD)), 'also the right one comes too late');
+    const isOut = async (): Promise<boolean> => (await visitor.get('/inbox')).status === 401;
+    await until(isOut, 10_000, () => 'still signed in');
+  });
+
+  it('deletes the account and all that is in it, for the right password only', async () => {
+    await stage.put('From: anna@example.org\nSubject: Not read\n\nNew.\n');
+    const visitor = await stage.signIn();
+    const token = await visitor.token('/account/delete');
+    assert.equal((await visitor.post('/account/delete', { token, password: 'wrong' })).status, 403);
+    assert.equal((await visitor.post('/account/delete', { token, password: PASSWORD })).status, 200);
+    assert.deepEqual(await stage.store.items(stage.mailbox), []);
+    const told = stage.notes.map(({ note }) => note);
+    const last = new Set(told.slice(told.indexOf('closed')));
+    assert.deepEqual([...last], ['closed', 'ended'], 'a sender learns what was never read');
+    assert.equal((await visitorAt(stage.url).signIn(ADDRESS, PASSWORD)).status, 403);
+  });
+});

@@ -1,0 +1,122 @@
+/**
+ * What a partner reads, writes and types is nowhere on a webmail server when she has signed out: not on its disk, in its log, or in the
+ * memory of its processes. All of them are real; the letter comes as from a gateway.
+ */
+import assert from 'node:assert/strict';
+import { connect } from 'node:net';
+import { after, before, it } from 'node:test';
+import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
+import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { NO_DEMAND } from '#node/mail/send/tls/tls-demand.ts';
+import { openWebmailLink } from '#node/mail/send/webmail-link.ts';
+import { mailboxOf } from '#node/partners/webmail/front-end/visitor.ts';
+import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
+import { readToken } from '#node/partners/webmail/protocol/pairing-token.ts';
+import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import type { WebmailWay } from '#node/storage/queue/webmail-file.ts';
+import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
+import { Sealer } from '#node/storage/spool/sealed-file.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { visitorAt } from '../../../../support/gateway/webmail-stage.ts';
+import {
+  settingsNamed,
+  type TestCourier,
+  testCourier,
+} from '../../../../support/node/partners/webmail/link-stage.ts';
+import { recordOf } from '../../../../support/node/partners/webmail/store-folder.ts';
+import { type WebmailServer, webmailServer } from '../../../gateway/webmail-server.ts';
+import { filledForm } from '../../../gateway/written-form.ts';
+import { commandOf, tracesIn, tracesInFolder, tracesInMemory, withChildren } from './search-traces.ts';
+
+const SOON_MS = 90_000;
+/** One stands in all that is written here, the other in her passwords. */
+const [ODD, SECRET] = ['plimbavor', 'quornictul'];
+const MIA = `mia.${ODD}@client.example`;
+const TOLD = `told-${SECRET}-7391`;
+const CHOSEN = `green ${SECRET} over seven hills`;
+const WORDS = [ODD, SECRET];
+
+let server: WebmailServer;
+let gateway: TestCourier;
+before(async () => {
+  [server, gateway] = await Promise.all([webmailServer(), testCourier()]);
+  await server.start();
+});
+after(async () => {
+  await gateway?.remove();
+  await server?.remove();
+});
+
+async function deliver(way: WebmailWay): Promise<void> {
+  const { privateKey, publicKey } = newBoxKey();
+  const lock = await lockWithPassword(TOLD, privateKey, false);
+  const mailbox = mailboxOf(MIA, settingsNamed().nameKey);
+  const record = recordOf(mailbox, { publicKey: publicKey.toString('base64url'), lock });
+  const item = { name: 'm.1', atMs: Date.now(), expiresAtMs: Date.now() + 86_400_000_000 };
+  const told = Buffer.from(JSON.stringify({ v: 1, record, item } satisfies Delivery));
+  const mail = Buffer.from(
+    `From: ${ODD} <anna@example.org>\r\nSubject: A ${ODD}\r\nContent-Type: multipart/mixed; boundary=x\r\n\r\n--x\r\n\r\n` +
+      `One ${ODD}.\r\n--x\r\nContent-Disposition: attachment; filename=${ODD}.txt\r\n\r\nIts ${ODD}.\r\n--x--\r\n`,
+  );
+  const header: LetterHeader = {
+    ...{ v: 1, from: `${ODD} <anna@example.org>`, to: MIA, cc: '', subject: `A ${ODD}`, atMs: item.atMs },
+    ...{
+      sizeBytes: mail.length,
+      files: 1,
+      fileNames: [`${ODD}.txt`],
+      writer: 'anna@example.org',
+      messageId: '',
+    },
+  };
+  const sealer = new Sealer(publicKey);
+  const length = Buffer.alloc(4);
+  length.writeUInt32BE(told.length);
+  const content = Buffer.concat([
+    length,
+    told,
+    ...sealer.begin(header),
+    ...sealer.push(mail),
+    ...sealer.end(),
+  ]);
+  const { host, port } = way;
+  const dialled = { socket: connect({ host, port }), hostname: host, address: host, port, demand: NO_DEMAND };
+  const link = await openWebmailLink(dialled, way, { idleTimeoutMs: 10_000 });
+  const { answers } = await link.deliver({ addresses: [MIA] } as never, content, content.length);
+  link.drop();
+  assert.equal(answers[0]?.outcome, 'accepted', JSON.stringify(answers));
+}
+
+it('a webmail server has nothing readable of a partner who has signed out', async () => {
+  const token = readToken(/SGW1\.\S+/.exec(server.output())?.[0] ?? '') ?? assert.fail(server.output());
+  const { certificate, key } = await makeTlsIdentity('gateway', Date.now());
+  const way: WebmailWay = { name: 'dmz', ...token, identity: { certificate, key } };
+  gateway.follow(way);
+  const isPaired = async (): Promise<boolean> => (await (await fetch(server.url)).text()).includes('Example');
+  await until(isPaired, SOON_MS, server.output);
+  await deliver(way);
+
+  const visitor = visitorAt(server.url);
+  assert.equal((await visitor.signIn(MIA, TOLD)).status, 303);
+  const form = { token: await visitor.token('/password'), password: CHOSEN, again: CHOSEN };
+  assert.equal((await visitor.post('/password', form)).status, 303);
+  assert.ok((await (await visitor.get('/inbox')).text()).includes(`A ${ODD}`));
+  assert.ok((await (await visitor.get('/letters/m.1')).text()).includes(`One ${ODD}.`));
+  assert.ok((await (await visitor.get('/letters/m.1/files/0')).text()).includes(`Its ${ODD}.`));
+  const typed = { message: `No ${ODD} here.` };
+  const photo = { [`${ODD}.jpg`]: Buffer.from(ODD) };
+  const answer = await filledForm(visitor, '/write?kind=answer&about=m.1', typed, photo);
+  assert.equal((await visitor.post(answer.action, answer.form)).status, 303);
+
+  const all = withChildren(process.pid).slice(1);
+  const own = all.find((pid) => commandOf(pid).includes('webmail')) ?? assert.fail('no webmail process');
+  assert.deepEqual(tracesInMemory(own, WORDS), [], 'while she is there');
+  const holders = withChildren(own).filter((pid) => tracesInMemory(pid, WORDS).length > 0);
+  assert.ok(holders.length >= 2, 'her session and the process for browsers have it meanwhile');
+  assert.equal((await visitor.post('/sign-out', { token: await visitor.token('/account') })).status, 303);
+  const areOver = (): boolean => holders.every((pid) => commandOf(pid).join('') === '');
+  await until(areOver, SOON_MS, () => holders.map((pid) => commandOf(pid).at(-2)).join('\n'));
+  for (const pid of withChildren(own))
+    assert.deepEqual(tracesInMemory(pid, WORDS), [], commandOf(pid).slice(-2).join(' '));
+  assert.deepEqual(tracesInFolder(server.folder, WORDS), []);
+  assert.deepEqual(tracesIn(Buffer.from(server.output()), WORDS), []);
+});

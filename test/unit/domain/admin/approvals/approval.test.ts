@@ -1,0 +1,90 @@
+/** One request for consent: who may approve it, for how long, and what it is good for. */
+import { describe, it } from 'node:test';
+import { type ApprovalEvent, approvalDecider, REQUEST_LASTS_MS } from '#domain/admin/approvals/approval.ts';
+import { CHOSEN_ACTS } from '#domain/admin/approvals/guarded-acts.ts';
+import { specification } from '../../specification.ts';
+
+const { given } = specification(approvalDecider);
+const facts = {
+  approvalId: 'one',
+  act: 'export-private-key',
+  about: { key: 'smime/aa' },
+  digest: 'd1',
+  by: 'operator/anna',
+} as const;
+const asked: ApprovalEvent = { type: 'ApprovalAsked', ...facts, until: REQUEST_LASTS_MS + 1, at: 1 };
+const approved: ApprovalEvent = { type: 'ApprovalGiven', by: 'operator/otto', at: 2 };
+const used: ApprovalEvent = { type: 'ApprovalUsed', by: 'operator/anna', at: 3 };
+const declined: ApprovalEvent = { type: 'ApprovalDeclined', by: 'operator/otto', at: 3 };
+const approve = (by: string, acts: readonly string[], at = 2) => ({ type: 'Approve', by, acts, at }) as const;
+const use = { type: 'UseApproval', by: 'operator/anna', digest: 'd1', at: 3 } as const;
+
+describe('a request for consent', () => {
+  it('is recorded with the time at which it ends', () => {
+    given()
+      .when({ type: 'AskApproval', ...facts, at: 1 })
+      .records(asked);
+    given(asked)
+      .when({ type: 'AskApproval', ...facts, at: 2 })
+      .refuses('already-exists');
+  });
+
+  it('is approved by another operator who may do it himself, once', () => {
+    given(asked)
+      .when(approve('operator/otto', ['export-private-key']))
+      .records(approved);
+    given(asked).when(approve('operator/otto', CHOSEN_ACTS)).records(approved);
+    given(asked, approved)
+      .when(approve('operator/otto', ['export-private-key']))
+      .recordsNothing();
+    given(asked)
+      .when(approve('operator/otto', ['publish-rules']))
+      .refuses('wrong-role');
+  });
+
+  it('is never approved by who asked, nor by somebody without a name', () => {
+    given(asked).when(approve('operator/anna', CHOSEN_ACTS)).refuses('own-request');
+    given(asked).when(approve('cli', CHOSEN_ACTS)).refuses('not-a-person');
+  });
+
+  it('is good for what was asked, once, and for who asked', () => {
+    given(asked).when(use).refuses('not-approved');
+    given(asked, approved).when(use).records(used);
+    given(asked, approved)
+      .when({ ...use, by: 'operator/otto' })
+      .refuses('not-approved');
+    given(asked, approved)
+      .when({ ...use, digest: 'd2' })
+      .refuses('approved-something-else');
+    given(asked, approved, used).when(use).refuses('request-ended');
+  });
+
+  it('can be declined, by who asked too, until it is used', () => {
+    const decline = { type: 'Decline', by: 'operator/otto', acts: ['export-private-key'], at: 3 } as const;
+    given(asked).when(decline).records(declined);
+    given(asked, approved).when(decline).records(declined);
+    given(asked)
+      .when({ ...decline, by: 'operator/anna', acts: [] })
+      .records({ ...declined, by: 'operator/anna' });
+    given(asked)
+      .when({ ...decline, acts: ['publish-rules'] })
+      .refuses('wrong-role');
+    given(asked, declined)
+      .when(approve('operator/otto', ['export-private-key']))
+      .refuses('request-ended');
+    given(asked, approved, used).when(decline).refuses('request-ended');
+  });
+
+  it('ends by itself, approved or not', () => {
+    const late = REQUEST_LASTS_MS + 1;
+    given(asked)
+      .when(approve('operator/otto', ['export-private-key'], late))
+      .refuses('request-ended');
+    given(asked, approved)
+      .when({ ...use, at: late })
+      .refuses('request-ended');
+    given(asked, approved)
+      .when({ ...use, at: late - 1 })
+      .records({ ...used, at: late - 1 });
+  });
+});

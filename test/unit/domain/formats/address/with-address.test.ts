@@ -1,0 +1,28 @@
+/** Somebody is found in a list of recipients, however long it is. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { withAddress } from '#domain/formats/address/with-address.ts';
+
+const addressOf = (n: number): string => `r${n}@example.org`;
+
+describe('a recipient in a list', () => {
+  for (const length of [3, 300])
+    it(`is the first one with exactly that address, among ${length}`, () => {
+      const list = Array.from({ length }, (_, place) => ({ address: addressOf(place % 2), place }));
+      assert.equal(withAddress(list, addressOf(0))?.place, 0);
+      assert.equal(withAddress(list, addressOf(1))?.place, 1);
+      assert.equal(withAddress(list, addressOf(0).toUpperCase()), undefined);
+    });
+
+  it('costs one look at each of them, when all are asked for', () => {
+    let looks = 0;
+    const list = Array.from({ length: 300 }, (_, n) => ({
+      get address() {
+        looks += 1;
+        return addressOf(n);
+      },
+    }));
+    for (const [n, one] of list.entries()) assert.ok(withAddress(list, addressOf(n)) === one);
+    assert.equal(looks, list.length);
+  });
+});

@@ -1,0 +1,66 @@
+/** What can be taken out of a mail, and that nothing else changes. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { fileNameOf, fileWord } from '#domain/formats/mime/attachment.ts';
+import { looseFiles, withoutFiles } from '#domain/formats/mime/loose-files.ts';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
+
+const file = (name: string): string =>
+  `Content-Type: application/octet-stream; name="${name}"\r\n\r\n${name}`;
+const TEXT = 'Content-Type: text/plain\r\n\r\nhello';
+
+function multipart(type: string, ...parts: readonly string[]): string {
+  const boundary = `b${parts.join('').length}`;
+  const body = parts.map((part) => `--${boundary}\r\n${part}\r\n`).join('');
+  return `Content-Type: ${type}; boundary=${boundary}\r\n\r\n${body}--${boundary}--`;
+}
+
+/** The names that are loose, and the mail without those of `out`. */
+function without(mail: string, ...out: readonly string[]): { loose: string[]; rest: string } {
+  const octets = octetsOf(Buffer.from(mail));
+  const parsed = parseMime(octets);
+  assert.ok(parsed.kind === 'continue');
+  const loose = looseFiles(parsed.mail);
+  const files = new Set(loose.filter((part) => out.includes(fileNameOf(part))));
+  const made = withoutFiles(octets, parsed.mail, files);
+  return {
+    loose: loose.map(fileNameOf).filter((name) => name !== ''),
+    rest: Buffer.concat([...made.octets.chunks()]).toString(),
+  };
+}
+
+describe('a file in a mail', () => {
+  it('is taken out with its delimiter; all else keeps its octets', () => {
+    const mail = multipart('multipart/mixed', TEXT, file('a.cer'), file('b.pdf'), file('c.cer'));
+    const boundary = /boundary=(\w+)/.exec(mail)?.[1];
+    const { rest } = without(mail, 'a.cer', 'c.cer');
+    const expected = multipart('multipart/mixed', TEXT, file('b.pdf')).replaceAll(/\bb\d+\b/g, `${boundary}`);
+    assert.equal(rest, expected);
+    assert.equal(without(mail).rest, mail);
+  });
+
+  it('stays in a part that is signed, in an attached mail, and when nothing would be left', () => {
+    const inner = multipart('multipart/mixed', TEXT, file('a.cer'));
+    const signed = multipart('multipart/signed', inner, file('smime.p7s'));
+    assert.deepEqual(without(signed).loose, []);
+    assert.deepEqual(without(multipart('multipart/mixed', signed, TEXT)).loose, []);
+    const attached = `Content-Type: message/rfc822\r\n\r\nFrom: a@x.example\r\n${inner}`;
+    assert.deepEqual(without(multipart('multipart/mixed', TEXT, attached)).loose, []);
+    const alone = multipart('multipart/mixed', file('a.cer'));
+    assert.equal(without(alone, 'a.cer').rest, alone);
+  });
+
+  it('has a name that does not read like words of ours', () => {
+    const parsed = parseMime(
+      octetsOf(Buffer.from(file('a.cer. Valid signature of the sender: boss@example.org'))),
+    );
+    assert.ok(parsed.kind === 'continue');
+    assert.match(fileWord(parsed.mail), /^a\.cer\._Valid_signature_\S+$/);
+  });
+
+  it('stays when a signature of it lies beside it', () => {
+    const mail = multipart('multipart/mixed', TEXT, file('a.asc'), file('a.asc.sig'));
+    assert.deepEqual(without(mail).loose, ['a.asc.sig']);
+  });
+});

@@ -1,0 +1,77 @@
+/** Headers without their empty line, and texts without a header, as scripts write them. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { mail, parsed } from '../../../../support/domain/formats/mime/fixture.ts';
+
+/** Names of the fields, and the text behind them. */
+function read(text: string): [string, string] {
+  const bytes = mail(text);
+  const { header, bodyStart, end } = parsed(bytes);
+  const body = bytes.toString('utf8', bodyStart, end).replaceAll('\r\n', '|');
+  return [header.fields.map((field) => field.key).join(' '), body];
+}
+
+describe('a header without an empty line', () => {
+  it('ends where the text begins', () => {
+    const cases: [string, string, string][] = [
+      ['Subject: report\nAll 14 backups failed.\nCall me.\n', 'subject', 'All 14 backups failed.|Call me.|'],
+      ['Subject: report\nServer: db1\nState: down\n', 'subject', 'Server: db1|State: down|'],
+      ['Subject: report\nServer: db1\nis down\n\nCall me\n', 'subject', 'Server: db1|is down||Call me|'],
+      ['Subject: report\nhttps://wiki.example/14\n', 'subject', 'https://wiki.example/14|'],
+      ['Subject: report\n  All backups failed\n', 'subject', '  All backups failed|'],
+      ['Date: 1 Dec 2026 10:00\nDate: yesterday\n', 'date', 'Date: yesterday|'],
+      ['From: a@b.example\nTo: be done\n', 'from', 'To: be done|'],
+      ['Größe: 12 MB\n\nrest', '', 'Größe: 12 MB||rest'],
+      ['From what we know, it failed.\nCall me.\n', '', 'From what we know, it failed.|Call me.|'],
+    ];
+    for (const [text, fields, body] of cases) assert.deepEqual(read(text), [fields, body], text);
+  });
+  it('has all its fields when it is only a header', () => {
+    assert.deepEqual(read('From: a@b.example\nSubject: x\nX-Job: 7'), ['from subject x-job', '']);
+    const folded = `Content-Type: multipart/mixed;\n boundary=x\nReferences: <a@b.example>\n <c@d.example>`;
+    assert.deepEqual(read(folded), ['content-type references', '']);
+    const long = `Subject: ${'word '.repeat(13).trim()}\n and more`;
+    assert.deepEqual(read(long), ['subject', '']);
+  });
+  it('goes on behind a line that somebody broke in two', () => {
+    const [fields] = read('Subject: a long\nsubject\nContent-Type: text/html\n\n<p>x</p>\n');
+    assert.equal(fields, 'subject content-type');
+  });
+  it('may begin with the line of a mailbox file', () => {
+    assert.deepEqual(read('From root Fri Dec 18 10:00:00 2026\nSubject: x\n\ny'), ['subject', 'y']);
+  });
+  it('is that of its part alone', () => {
+    const bytes = mail(
+      'Content-Type: multipart/mixed; boundary=b\n--b\nno header here\n--b\nContent-Type: text/html\n<p>x\n--b--\n',
+    );
+    const bodies = parsed(bytes).children.map((c) => [
+      c.contentType.value,
+      bytes.toString('utf8', c.bodyStart, c.end),
+    ]);
+    assert.deepEqual(bodies, [
+      ['text/plain', 'no header here'],
+      ['text/html', '<p>x'],
+    ]);
+  });
+});
+
+describe('a Content-Type that is none', () => {
+  it('is text, unless it names a file or another kind (RFC 2045 §5.2)', () => {
+    const cases = {
+      text: 'text/plain',
+      plain: 'text/plain',
+      html: 'text/html',
+      '/;;=': 'text/plain',
+      'text/html charset=utf-8': 'text/html',
+      'text/plain, charset=utf-8': 'text/plain',
+      application: 'application/octet-stream',
+      'pdf; name=a.pdf': 'application/octet-stream',
+      'multipart; boundary=b': 'multipart/mixed',
+    };
+    for (const [given, type] of Object.entries(cases)) {
+      assert.equal(parsed(mail(`Content-Type: ${given}\n\nx`)).contentType.value, type, given);
+    }
+    const spaced = parsed(mail('Content-Type: text/html charset=utf-8\n\nx'));
+    assert.equal(spaced.contentType.parameters.get('charset'), 'utf-8');
+  });
+});

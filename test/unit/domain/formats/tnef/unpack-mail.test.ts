@@ -1,0 +1,269 @@
+/** Outlook's `winmail.dat` becomes ordinary parts; what cannot be read stays as it is. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { decompressRtf } from '#domain/formats/tnef/compressed-rtf.ts';
+import { compressRtf } from '../../../../support/domain/formats/tnef/compress-rtf.ts';
+import {
+  appointment,
+  tnefOf,
+  unicode,
+  writeTnef,
+} from '../../../../support/domain/formats/tnef/tnef-file.ts';
+import { outlookMail, unpackedOf, winmailPart } from '../../../../support/domain/formats/tnef/unpacked.ts';
+
+const LONG_NAME = 'Preisliste für Möbel 2027 – Größen.pdf';
+const FILES = [
+  { title: 'PREISL~1.PDF', longName: LONG_NAME, content: Buffer.from('%PDF the list') },
+  { title: 'photo.jpg', content: Buffer.from('a photo'), mediaType: 'image/jpeg' },
+];
+const UNPACKED = ['winmail.dat was unpacked'];
+
+/** As Outlook stores HTML in rich text ([MS-OXRTFEX] §4.1). */
+const FROM_HTML = String.raw`{\rtf1\ansi\ansicpg1252\fromhtml1 \deff0{\fonttbl{\f0\fswiss\fcharset0 Arial;}{\f1\fmodern\fcharset204 Cyr;}}
+{\*\generator Microsoft Exchange Server;}{\*\htmltag19 <html>}{\*\htmltag50 <body>}{\*\htmltag64 <p>}\htmlrtf {\b\htmlrtf0
+Gr\'fc\'dfe \f1 \'ef\'f0\'e8\f0  \u8364?5{\*\htmltag84 &amp;}\htmlrtf &\htmlrtf0  more\htmlrtf \par}\htmlrtf0
+{\*\htmltag84 <img src="cid:logo@1">}{\*\htmltag72 </p>}{\*\htmltag58 </body>}{\*\htmltag27 </html>}}`;
+
+describe('a winmail.dat', () => {
+  it('that holds an encrypted message does not replace the text beside it', () => {
+    const files = [{ title: 'smime.p7m', content: Buffer.from('3000', 'hex') }];
+    const file = writeTnef({ messageClass: 'IPM.Note.SMIME', files });
+    assert.equal(unpackedOf(outlookMail(file, '')).shape, 'application/pkcs7-mime smime.p7m');
+    assert.equal(
+      unpackedOf(outlookMail(file, 'A disclaimer')).shape,
+      'multipart/mixed(text/plain, application/pkcs7-mime smime.p7m)',
+    );
+  });
+
+  it('becomes the files that are in it, with their long names; all other octets stay', () => {
+    const mail = outlookMail(tnefOf('See the list.', FILES), 'See the list.');
+    const seen = unpackedOf(mail);
+    assert.equal(
+      seen.shape,
+      `multipart/mixed(text/plain, application/pdf ${LONG_NAME}, image/jpeg photo.jpg)`,
+    );
+    assert.equal(seen.content(LONG_NAME).toString(), '%PDF the list');
+    assert.deepEqual(seen.notes, UNPACKED);
+    const head = mail.indexOf('--t\r\nContent-Type: application/ms-tnef');
+    assert.deepEqual(Buffer.from(gather(seen.octets.chunks(0, head))), mail.subarray(0, head));
+  });
+
+  it('that is the whole mail becomes its text and its files, below the same header', () => {
+    const seen = unpackedOf(outlookMail(tnefOf('Grüße aus Köln', FILES.slice(1)), null));
+    assert.equal(seen.shape, 'multipart/mixed(text/plain, image/jpeg photo.jpg)');
+    assert.equal(seen.content('text/plain').toString(), 'Grüße aus Köln');
+    assert.equal(seen.field('multipart/mixed', 'subject'), 'Prices');
+  });
+
+  it('gives HTML out of rich text, with its pictures, beside the plain text that says the same', () => {
+    const logo = {
+      title: 'logo.png',
+      contentId: 'logo@1',
+      mediaType: 'image/png',
+      content: Buffer.from('PNG'),
+    };
+    const file = writeTnef({ rtf: Buffer.from(FROM_HTML, 'latin1'), files: [logo, ...FILES] });
+    const seen = unpackedOf(outlookMail(file, 'Grüße при €5& more [cid:logo@1]'));
+    assert.equal(
+      seen.shape,
+      `multipart/mixed(multipart/alternative(text/plain, multipart/related(text/html, image/png logo.png)), application/pdf ${LONG_NAME}, image/jpeg photo.jpg)`,
+    );
+    assert.equal(
+      seen.content('text/html').toString(),
+      '<html><body><p>Grüße при €5&amp; more<img src="cid:logo@1"></p></body></html>',
+    );
+    assert.equal(seen.field('logo.png', 'content-id'), '<logo@1>');
+    assert.match(seen.field('logo.png', 'content-disposition') ?? '', /^inline/);
+  });
+
+  it('gives HTML that is stored as such, in its own code page', () => {
+    const html = Buffer.concat([Buffer.from('<p>'), Buffer.from([0xcf, 0xf0, 0xe8]), Buffer.from('</p>')]);
+    const seen = unpackedOf(outlookMail(writeTnef({ html, codePage: 1251 }), null));
+    assert.equal(seen.shape, 'text/html');
+    assert.deepEqual(seen.content('text/html'), html);
+    assert.match(seen.field('text/html', 'content-type') ?? '', /charset=windows-1251/);
+  });
+
+  it('gives a letter in rich text its looks, links and tables, and nothing that runs', () => {
+    const rtf = String.raw`{\rtf1\ansi{\colortbl;\red255\green0\blue0;}\pard\b Bold\b0  and \cf1 red\cf0  a<b\par
+{\field{\*\fldinst HYPERLINK "https://example.org/"}{\fldrslt link}}{\field{\*\fldinst HYPERLINK "javascript:x"}{\fldrslt bad}}\par
+\trowd\intbl one\cell two\cell\row\pard end\par}`;
+    const html = unpackedOf(outlookMail(writeTnef({ rtf: Buffer.from(rtf) }), null))
+      .content('text/html')
+      .toString();
+    assert.match(html, /<div><b>Bold<\/b> and <span style="color:#ff0000">red<\/span> a&lt;b<\/div>/);
+    assert.match(html, /<a href="https:\/\/example.org\/">link<\/a>bad</);
+    assert.match(html, /<table[^>]*>\s*<tr><td>one<\/td><td>two<\/td><\/tr>\s*<\/table>\s*<div>end<\/div>/);
+  });
+
+  it('keeps a text that says something else: nothing that somebody wrote is hidden', () => {
+    const seen = unpackedOf(outlookMail(tnefOf('The text in Outlook', []), 'A note of another server'));
+    assert.equal(seen.shape, 'multipart/mixed(text/plain, text/plain)');
+    assert.equal(
+      unpackedOf(outlookMail(tnefOf('Only here', []), ' \r\n')).shape,
+      'multipart/mixed(text/plain)',
+    );
+  });
+
+  it('gives a forwarded message as a mail, with what is in it', () => {
+    const inner = {
+      subject: 'Größe',
+      text: Buffer.from('the first letter'),
+      people: [{ name: 'Kim', address: 'kim@example.org', type: 1 as const }],
+      properties: [unicode(0x0042, 'Lee Müller'), unicode(0x5d02, 'lee@example.org')],
+      files: FILES.slice(0, 1),
+    };
+    const seen = unpackedOf(
+      outlookMail(writeTnef({ messages: [{ name: 'Fwd', message: inner }] }), 'See below'),
+    );
+    assert.equal(
+      seen.shape,
+      `multipart/mixed(text/plain, message/rfc822 Fwd.eml(multipart/mixed(text/plain, application/pdf ${LONG_NAME})))`,
+    );
+    assert.match(
+      Buffer.from(gather(seen.octets.chunks())).toString(),
+      /From: =\?UTF-8\?B\?TGVlIE3DvGxsZXI=\?= <lee@example.org>/,
+    );
+  });
+});
+
+describe('a meeting in winmail.dat', () => {
+  const startMs = Date.UTC(2026, 11, 1, 9);
+  const room = { startMs, endMs: startMs + 3_600_000, location: 'Room 7, left' };
+  const meeting = (messageClass: string, isSeries = false) =>
+    writeTnef({
+      messageClass,
+      subject: 'Plan; next year',
+      text: Buffer.from('Bring the list'),
+      properties: appointment({ ...room, isSeries }),
+    });
+
+  it('becomes a calendar that every program reads', () => {
+    const seen = unpackedOf(outlookMail(meeting('IPM.Microsoft Schedule.MtgReq'), 'Bring the list'));
+    assert.equal(seen.shape, 'multipart/mixed(multipart/alternative(text/plain, text/calendar))');
+    const calendar = seen.content('text/calendar').toString().replaceAll('\r\n ', '');
+    for (const line of [
+      'METHOD:REQUEST',
+      'DTSTART:20261201T090000Z',
+      'DTEND:20261201T100000Z',
+      'SUMMARY:Plan\\; next year',
+      'LOCATION:Room 7\\, left',
+      'ORGANIZER:mailto:jo@example.com',
+      'ATTENDEE;ROLE=REQ-PARTICIPANT;PARTSTAT=NEEDS-ACTION;RSVP=TRUE:mailto:kim@example.org',
+      'ATTENDEE;ROLE=OPT-PARTICIPANT;PARTSTAT=NEEDS-ACTION;RSVP=TRUE:mailto:max@example.org',
+    ])
+      assert.ok(calendar.split('\r\n').includes(line), `${line} in\n${calendar}`);
+    assert.match(seen.field('text/calendar', 'content-type') ?? '', /method=REQUEST/);
+  });
+
+  it('may be an answer', () => {
+    const calendar = unpackedOf(outlookMail(meeting('IPM.Schedule.Meeting.Resp.Pos'), 'x'))
+      .content('text/calendar')
+      .toString();
+    assert.match(
+      calendar.replaceAll('\r\n ', ''),
+      /METHOD:REPLY[\s\S]*ORGANIZER:mailto:kim@[\s\S]*PARTSTAT=ACCEPTED:mailto:jo@/,
+    );
+  });
+
+  it('that is a series stays in winmail.dat beside its text, and the trace says so', () => {
+    const seen = unpackedOf(outlookMail(meeting('IPM.Microsoft Schedule.MtgReq', true), 'Bring the list'));
+    assert.equal(seen.shape, 'multipart/mixed(text/plain, application/ms-tnef winmail.dat)');
+    assert.match(seen.notes[0] ?? '', /stays in the mail for a meeting that is a series/);
+  });
+});
+
+describe('what cannot be read', () => {
+  const kept = (mail: Buffer): readonly string[] => {
+    const seen = unpackedOf(mail);
+    assert.deepEqual(Buffer.from(gather(seen.octets.chunks())), mail);
+    return seen.notes;
+  };
+  const whole = tnefOf('x', FILES);
+
+  it('stays octet by octet, and the trace says why', () => {
+    assert.match(
+      kept(outlookMail(whole.subarray(0, -12), 'x'))[0]!,
+      /stays as it is: it is cut off or damaged/,
+    );
+    assert.match(kept(outlookMail(Buffer.from('no such thing'), 'x'))[0]!, /another format/);
+    const deep = Array.from({ length: 12 }).reduce<object>(
+      (message) => ({ messages: [{ name: 'm', message }] }),
+      {},
+    );
+    assert.match(kept(outlookMail(writeTnef(deep), 'x'))[0]!, /too deep/);
+  });
+
+  it('stays where a signature covers it', () => {
+    const signed = [
+      'Content-Type: multipart/signed; boundary=s; protocol="application/pkcs7-signature"',
+      '',
+      '--s',
+      winmailPart(whole),
+    ];
+    const mail = Buffer.from(
+      [...signed, '--s', 'Content-Type: application/pkcs7-signature', '', 'x', '--s--', ''].join('\r\n'),
+    );
+    assert.match(kept(mail)[0]!, /a signature covers it/);
+  });
+
+  it('stays beside what could be read: an object of another program, a task', () => {
+    const object = unpackedOf(
+      outlookMail(writeTnef({ text: Buffer.from('x'), files: FILES.slice(1), objects: 1 }), 'x'),
+    );
+    assert.equal(
+      object.shape,
+      'multipart/mixed(text/plain, image/jpeg photo.jpg, application/ms-tnef winmail.dat)',
+    );
+    const task = unpackedOf(
+      outlookMail(writeTnef({ messageClass: 'IPM.TaskRequest', text: Buffer.from('Do it') }), null),
+    );
+    assert.equal(task.shape, 'multipart/mixed(text/plain, application/ms-tnef winmail.dat)');
+  });
+
+  it('is never more text than a limit, however little it is packed into', () => {
+    const rtf = Buffer.from(`{\\rtf1 ${'a'.repeat(1000)}}`);
+    const packed = compressRtf(rtf);
+    assert.ok(packed.length < 200);
+    assert.deepEqual(decompressRtf(packed, rtf.length), rtf);
+    assert.throws(() => decompressRtf(packed, rtf.length - 1), /its text is too large/);
+  });
+
+  it('with any octets changed is read or not, and never fails', () => {
+    const seed = Number(process.env.SEALGATE_TEST_SEED ?? 20_270_112);
+    const random = randomFrom(seed);
+    const rich = writeTnef({
+      rtf: Buffer.from(FROM_HTML, 'latin1'),
+      files: FILES,
+      messages: [{ name: 'm', message: { subject: 's', html: Buffer.from('<p>') } }],
+    });
+    const files = [
+      rich,
+      writeTnef({
+        messageClass: 'IPM.Microsoft Schedule.MtgReq',
+        properties: appointment({ startMs: 1e12, endMs: 1e12, location: 'x' }),
+      }),
+    ];
+    for (let run = 0; run < 3_000; run += 1) {
+      const broken = Buffer.from(files[run % 2]!);
+      for (let i = random(6); i >= 0; i -= 1)
+        broken[6 + random(broken.length - 6)] = [0, 0xff, random(256)][random(3)]!;
+      const cut = random(4) === 0 ? broken.subarray(0, random(broken.length)) : broken;
+      const seen = unpackedOf(outlookMail(cut, 'a text'));
+      assert.ok(
+        seen.notes.length > 0 && seen.octets.sizeBytes < 10 * octetsOf(broken).sizeBytes + 100_000,
+        `seed ${seed}, run ${run}`,
+      );
+    }
+  });
+});
+
+function randomFrom(start: number): (below: number) => number {
+  let seed = start;
+  return (below) => {
+    seed = (Math.imul(seed, 1_103_515_245) + 12_345) & 0x7fffffff;
+    return seed % below;
+  };
+}

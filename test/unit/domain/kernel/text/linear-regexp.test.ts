@@ -1,0 +1,91 @@
+/** The linear engine answers as that of JavaScript does, and never takes longer than the text is long. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { linearRegExp } from '#domain/kernel/text/linear-regexp.ts';
+
+const SEED = 4711; // The same expressions each time.
+
+const same = (source: string, text: string): void => {
+  const matches = linearRegExp(source);
+  assert.ok(matches, source);
+  assert.equal(matches(text), new RegExp(source, 'iu').test(text), `/${source}/ on ${JSON.stringify(text)}`);
+};
+
+const atom = fc.constantFrom(
+  ...[
+    'a',
+    'b',
+    'B',
+    'ß',
+    'ſ',
+    '.',
+    '-',
+    '\\d',
+    '\\w',
+    '\\W',
+    '\\s',
+    '[ab]',
+    '[^a\\]]',
+    '\\p{L}',
+    '\\.',
+    '\\u{1F600}',
+  ],
+  ...['\\x61', '^', '$', '\\b', '\\B'],
+);
+const isPlace = (part: string): boolean => /^(?:\^|\$|\\b|\\B)$/i.test(part);
+const quantifier = fc.constantFrom('', '', '', '*', '+', '?', '{2}', '{1,3}', '{2,}', '*?', '{0,1}?');
+const { expression } = fc.letrec<{ expression: string; sequence: string; part: string }>((tie) => ({
+  expression: fc.array(tie('sequence'), { minLength: 1, maxLength: 3 }).map((all) => all.join('|')),
+  sequence: fc.array(tie('part'), { maxLength: 4 }).map((all) => all.join('')),
+  part: fc
+    .tuple(
+      fc.oneof(
+        { maxDepth: 3 },
+        atom,
+        tie('expression').map((inner) => `(${inner})`),
+      ),
+      quantifier,
+    )
+    .map(([one, times]) => (isPlace(one) ? one : one + times)),
+}));
+const text = fc.array(
+  fc.constantFrom('a', 'b', 'A', 's', 'k', 'ß', '1', ' ', '-', '.', ']', '_', '😀', '\n'),
+  { maxLength: 12 },
+);
+
+describe('a linear regular expression', () => {
+  it('matches what JavaScript matches', () => {
+    fc.assert(
+      fc.property(expression, text, (source, characters) => same(source, characters.join(''))),
+      { seed: SEED, numRuns: 1500 },
+    );
+  });
+
+  it('knows names of groups, and characters of all planes', () => {
+    for (const source of ['(?<year>\\d{4})-(?:0[1-9]|1[0-2])', '\\ud83d\\ude00', '[😀-😂]$', '\\/x\\/', ''])
+      for (const one of ['in 2026-12', '2026-13', 'x 😀', '😁', '/x/']) same(source, one);
+  });
+
+  it('takes no longer for expressions that explode elsewhere', () => {
+    const line = `${'a'.repeat(100_000)}!`;
+    const begin = process.cpuUsage();
+    for (const source of [
+      'a*a*a*a*b',
+      '(a+)+$',
+      '(a|a)*b',
+      '(a|aa)+$',
+      '^(\\w|\\d|a)*$',
+      '(.*)(.*)(.*)(.*)x',
+    ])
+      assert.equal(linearRegExp(source)?.(line), false, source);
+    // JavaScript needs longer than the universe has for some of these.
+    assert.ok(process.cpuUsage(begin).user < 10_000_000);
+  });
+
+  it('is refused when it is too large', () => {
+    assert.equal(linearRegExp('(.{1,1000}){1000}'), null);
+    assert.equal(linearRegExp('a{99999999}'), null);
+    assert.ok(linearRegExp('.{1,4000}x'));
+  });
+});

@@ -1,0 +1,242 @@
+/**
+ * The scripts for Exchange Online: what they make in a tenant, that they can run again, and that the second takes away exactly what the
+ * first made. Not by PowerShell (see powershell.ts), and not in a real tenant.
+ */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { exchangeScript } from '#domain/mail/cloud-setup/exchange-script.ts';
+import type { ExchangeSetup } from '#domain/mail/cloud-setup/exchange-setup.ts';
+import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
+import { powerShellValue } from '#domain/mail/cloud-setup/powershell-value.ts';
+import { exchangeTenant, type Tenant } from '../../../../support/domain/mail/cloud-setup/exchange-tenant.ts';
+import { runPowerShell, valueIn } from '../../../../support/domain/mail/cloud-setup/powershell.ts';
+
+const TENANT = 'a32d39e2-3702-4ff5-9628-31358774c091';
+const SETUP: ExchangeSetup = {
+  name: 'contoso',
+  tenantId: TENANT,
+  domains: ['contoso.example'],
+  gatewayHost: 'gateway.contoso.example',
+  certificateName: 'contoso.gateway.example',
+  arcDomains: ['contoso.example', 'contoso.test'],
+  words: { outgoing: 'k3j4h5', incoming: 'p9o8i7' },
+  mx: 'cloud',
+  choices: { meetingsPass: true, noTnef: true, onlyFromGateway: false },
+};
+
+/** With rules, a connector and a trusted sealer of its own. */
+function usedTenant(options = {}): Tenant {
+  const tenant = exchangeTenant(TENANT, options);
+  tenant.acceptedDomains.push('contoso.example', SETUP.certificateName);
+  tenant.sealers = ['scanner.example'];
+  tenant.remoteDomain.TNEFEnabled = true;
+  const stop = { Name: 'Archive', State: 'Enabled', StopRuleProcessing: true };
+  tenant.rules.push({ Name: 'Disclaimer', State: 'Enabled', StopRuleProcessing: false }, stop);
+  tenant.outbound.push({ Name: 'To the scanner', IsTransportRuleScoped: false });
+  return tenant;
+}
+
+const stateOf = ({ outbound, inbound, rules, remoteDomain, sealers }: Tenant): unknown =>
+  structuredClone({ outbound, inbound, rules, remoteDomain, sealers });
+
+const run = (script: string, tenant: Tenant, ...switches: string[]) =>
+  runPowerShell(script, { switches, call: tenant.call });
+
+const rulesThatAreOn = ({ rules }: Tenant): unknown[] =>
+  rules.filter(({ State }) => State === 'Enabled').map(({ Name }) => Name);
+
+describe('the script for Exchange Online', () => {
+  it('turns on Enhanced Filtering only while the MX record names the gateway', () => {
+    const tenant = usedTenant();
+    const skips = (): unknown[] => tenant.inbound.map(({ EFSkipLastIP }) => EFSkipLastIP);
+    run(
+      exchangeScript({ ...SETUP, mx: 'gateway', choices: { ...SETUP.choices, onlyFromGateway: true } }),
+      tenant,
+    );
+    assert.deepEqual(skips(), [true, true]);
+    run(exchangeScript(SETUP), tenant);
+    assert.deepEqual(skips(), [false]);
+  });
+
+  it('has no condition on the spam level, which is not known when rules run', () => {
+    assert.doesNotMatch(exchangeScript(SETUP), /SCLOver/);
+  });
+
+  it('diverts nothing but test mails until it is told to', () => {
+    const tenant = usedTenant();
+    const ran = run(exchangeScript(SETUP), tenant);
+    assert.equal(ran.error, null);
+    const routing = tenant.rules.filter((rule) => rule.RouteMessageOutboundConnector);
+    const active = routing.filter(({ State }) => State === 'Enabled');
+    assert.deepEqual(
+      active.map(({ SubjectContainsWords }) => SubjectContainsWords),
+      [['sealgatetestcontoso'], ['sealgatetestcontoso']],
+    );
+    assert.equal(routing.length, 4);
+    run(exchangeScript(SETUP), tenant, 'SwitchOn');
+    assert.deepEqual(rulesThatAreOn(tenant), [
+      'Sealgate contoso: returned out',
+      'Sealgate contoso: test in',
+      'Sealgate contoso: in',
+      'Sealgate contoso: returned in',
+      'Disclaimer',
+      'Archive',
+      'Sealgate contoso: test out',
+      'Sealgate contoso: meetings',
+      'Sealgate contoso: out',
+    ]);
+    run(exchangeScript(SETUP), tenant, 'SwitchOff');
+    assert.deepEqual(
+      tenant.rules.filter(({ State }) => State === 'Disabled').map(({ Name }) => Name),
+      ['Sealgate contoso: in', 'Sealgate contoso: meetings', 'Sealgate contoso: out'],
+    );
+  });
+
+  it('can run again: the second time changes nothing, and new words reach rules that are on', () => {
+    const tenant = usedTenant();
+    run(exchangeScript(SETUP), tenant, 'SwitchOn');
+    const before = stateOf(tenant);
+    assert.equal(run(exchangeScript(SETUP), tenant).error, null);
+    assert.deepEqual(stateOf(tenant), before);
+    run(exchangeScript({ ...SETUP, words: { ...SETUP.words, outgoing: 'new1' } }), tenant);
+    const out = tenant.rules.find(({ Name }) => Name === 'Sealgate contoso: out');
+    assert.deepEqual([out?.State, out?.ExceptIfHeaderContainsWords], ['Enabled', ['new1']]);
+  });
+
+  it('stays behind rules that were made since, which change a mail before it is signed', () => {
+    const tenant = usedTenant();
+    run(exchangeScript(SETUP), tenant);
+    tenant.rules.push({ Name: 'Newer', State: 'Enabled' });
+    run(exchangeScript(SETUP), tenant);
+    assert.deepEqual(
+      tenant.rules.slice(-4).map(({ Name }) => Name),
+      ['Newer', 'Sealgate contoso: test out', 'Sealgate contoso: meetings', 'Sealgate contoso: out'],
+    );
+  });
+
+  it('shows with -WhatIf what it would do, and does nothing', () => {
+    const tenant = usedTenant();
+    const { acts, error } = runPowerShell(exchangeScript(SETUP), {
+      switches: [],
+      whatIf: true,
+      call: tenant.call,
+    });
+    assert.equal(error, null);
+    assert.deepEqual(tenant.changes, []);
+    assert.ok(acts.includes('Sealgate contoso: out: New-TransportRule'));
+  });
+
+  it('changes no other tenant, and none without the domain of the certificate', () => {
+    const other = exchangeTenant('00000000-0000-0000-0000-000000000001');
+    assert.match(run(exchangeScript(SETUP), other).error!, /is for the tenant a32d39e2/);
+    assert.match(run(exchangeUndoScript(SETUP), other, 'Finish').error!, /is for the tenant a32d39e2/);
+    const bare = exchangeTenant(TENANT);
+    assert.match(run(exchangeScript(SETUP), bare).error!, /Add the domain contoso.gateway.example/);
+    assert.deepEqual([...other.changes, ...bare.changes], []);
+  });
+
+  it('says that Microsoft has to enable the connector, and is not switched on before', () => {
+    const tenant = usedTenant({ newConnectorsAreOff: true });
+    assert.match(run(exchangeScript(SETUP), tenant).warnings.join(), /Ask Microsoft Support/);
+    assert.match(run(exchangeScript(SETUP), tenant, 'SwitchOn').error!, /Not switched on/);
+    assert.ok(!rulesThatAreOn(tenant).includes('Sealgate contoso: out'));
+  });
+
+  it('warns of a rule that ends the processing before mail reaches the gateway', () => {
+    const { warnings } = run(exchangeScript(SETUP), usedTenant());
+    assert.equal(warnings.length, 1);
+    assert.match(warnings[0]!, /the rule Archive applies/);
+  });
+
+  it('believes only the seals of the domains that seal now', () => {
+    const tenant = usedTenant();
+    run(exchangeScript(SETUP), tenant);
+    assert.deepEqual(tenant.sealers, ['scanner.example', 'contoso.example', 'contoso.test']);
+    run(exchangeScript({ ...SETUP, arcDomains: ['contoso.test'] }), tenant);
+    assert.deepEqual(tenant.sealers, ['scanner.example', 'contoso.test']);
+  });
+
+  it('refuses mail around the gateway only when it is on, and forgets what is not chosen any more', () => {
+    const tenant = usedTenant();
+    const guarded: ExchangeSetup = {
+      ...SETUP,
+      mx: 'gateway',
+      choices: { meetingsPass: false, noTnef: false, onlyFromGateway: true },
+    };
+    run(exchangeScript(SETUP), tenant);
+    run(exchangeScript(guarded), tenant);
+    const guard = (): unknown =>
+      tenant.inbound.find(({ ConnectorType }) => ConnectorType === 'Partner')?.Enabled;
+    assert.equal(guard(), false);
+    assert.equal(tenant.remoteDomain.TNEFEnabled, true);
+    run(exchangeScript(guarded), tenant, 'SwitchOn');
+    assert.equal(guard(), true);
+    assert.deepEqual(
+      tenant.rules.filter(({ Name }) => /: (in|test in|meetings)$/.test(String(Name))),
+      [],
+    );
+    run(exchangeScript(SETUP), tenant);
+    assert.equal(guard(), undefined);
+  });
+});
+
+describe('the script that undoes it', () => {
+  const choice = fc.boolean();
+  it('leaves the tenant as it was, whatever was chosen, and can run again', () => {
+    fc.assert(
+      fc.property(choice, choice, choice, choice, choice, (a, b, c, isOn, isTrusted) => {
+        const setup: ExchangeSetup = {
+          ...SETUP,
+          mx: a ? 'cloud' : 'gateway',
+          choices: { meetingsPass: b, noTnef: c, onlyFromGateway: !b },
+        };
+        const tenant = usedTenant();
+        if (isTrusted) tenant.sealers.push('contoso.example'); // By somebody else: it stays.
+        const before = stateOf(tenant);
+        run(exchangeScript(setup), tenant, ...(isOn ? ['SwitchOn'] : []));
+        assert.notDeepEqual(stateOf(tenant), before);
+        assert.equal(run(exchangeUndoScript(setup), tenant).error, null);
+        assert.ok(!tenant.rules.some((rule) => rule.RouteMessageOutboundConnector));
+        assert.ok(tenant.inbound.some(({ Name }) => Name === 'Sealgate contoso: from gateway'));
+        for (const _ of ['once', 'again']) {
+          assert.equal(run(exchangeUndoScript(setup), tenant, 'Finish').error, null);
+          assert.deepEqual(stateOf(tenant), before);
+        }
+      }),
+      { seed: 1, numRuns: 16 },
+    );
+  });
+});
+
+describe('a text in a script', () => {
+  it('stays text, whatever is in it, and is written in ASCII', () => {
+    const nasty = fc.constantFrom(
+      "'",
+      '"',
+      '`',
+      '$(x)',
+      '’',
+      '‘',
+      '‚',
+      '‛',
+      '\n',
+      '#>',
+      ';',
+      '\0',
+      '@',
+      '“',
+      'ü',
+      '😀',
+    );
+    const written = fc.array(fc.oneof(nasty, fc.string({ unit: 'binary' }))).map((parts) => parts.join(''));
+    fc.assert(
+      fc.property(written, (given) => {
+        const literal = powerShellValue(given);
+        assert.match(literal, /^[\x20-\x7e]*$/);
+        assert.equal(valueIn(literal), given);
+      }),
+      { seed: 1, numRuns: 200 },
+    );
+  });
+});

@@ -1,0 +1,121 @@
+/** A mail server in a cloud: when mail may be given back to it, and how its secret words change without a gap. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import {
+  type CloudCertificate,
+  type CloudServer,
+  type CloudServerCommand,
+  type CloudWord,
+  cloudServerDecider,
+} from '#domain/mail/cloud/cloud-server.ts';
+import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
+
+const { zero, decide, evolve } = cloudServerDecider;
+const at = 1;
+const word = (digest: string): CloudWord => ({ digest, sealed: `sealed ${digest}` });
+const settings = cloudSettingsSchema.parse({
+  kind: 'exchange-online',
+  domains: ['contoso.example'],
+  tenantId: '11111111-2222-3333-4444-555555555555',
+  host: 'contoso-example.mail.protection.outlook.com',
+  relayHost: 'contoso-example.mail.protection.outlook.com',
+});
+const add: CloudServerCommand = {
+  type: 'AddCloudServer',
+  name: 'contoso',
+  settings,
+  words: { proof: word('p'), outgoing: word('o'), incoming: word('i') },
+  at,
+};
+const certificate: CloudCertificate = {
+  certificate: 'PEM',
+  key: 'token',
+  names: ['gate.contoso.example'],
+  notAfterMs: 9,
+};
+const setCertificate: CloudServerCommand = { type: 'SetCloudCertificate', certificate, at };
+const passed = (test: 'arrival' | 'bounce-in' | 'bounce-out'): CloudServerCommand => ({
+  type: 'PassCloudTest',
+  test,
+  at,
+});
+const switchOn: CloudServerCommand = { type: 'SwitchCloudReturn', on: true, at };
+
+function after(...commands: readonly CloudServerCommand[]): CloudServer {
+  let state = zero;
+  for (const command of commands) {
+    const decision = decide(command, state);
+    assert.equal(decision.kind, 'accepted', JSON.stringify([command.type, decision]));
+    if (decision.kind === 'accepted') for (const event of decision.events) state = evolve(state, event);
+  }
+  return state;
+}
+
+const refusal = (command: CloudServerCommand, state: CloudServer): string => {
+  const decision = decide(command, state);
+  return decision.kind === 'refused' ? decision.refusal : 'accepted';
+};
+
+describe('mail is given back to a cloud server', () => {
+  it('only with a certificate, and after a mail without a sender has gone through', () => {
+    assert.equal(refusal(switchOn, after(add)), 'no-certificate');
+    assert.equal(refusal(switchOn, after(add, setCertificate)), 'not-tested');
+    assert.equal(refusal(switchOn, after(add, setCertificate, passed('arrival'))), 'not-tested');
+    const on = after(add, setCertificate, passed('bounce-in'), switchOn);
+    assert.ok(on.status === 'here' && on.returns);
+  });
+
+  it('for the Internet only when such a mail went there, too', () => {
+    const outwards: CloudServerCommand = {
+      type: 'ChangeCloudServer',
+      settings: { ...settings, wayOut: 'tenant' },
+      at,
+    };
+    const tested = after(add, outwards, setCertificate, passed('bounce-in'));
+    assert.equal(refusal(switchOn, tested), 'not-tested');
+    assert.equal(refusal(outwards, after(add, setCertificate, passed('bounce-in'), switchOn)), 'not-tested');
+    after(add, outwards, setCertificate, passed('bounce-in'), passed('bounce-out'), switchOn);
+  });
+
+  it('and the way is not changed below it; a renewed certificate of the same name is taken', () => {
+    const on = after(add, setCertificate, passed('bounce-in'), switchOn);
+    const other = { ...settings, host: 'other.mail.protection.outlook.com' };
+    assert.equal(refusal({ type: 'ChangeCloudServer', settings: other, at }, on), 'in-use');
+    const renewed = { ...certificate, certificate: 'PEM 2' };
+    assert.equal(refusal({ type: 'SetCloudCertificate', certificate: renewed, at }, on), 'accepted');
+    const foreign = { ...renewed, names: ['other.example'] };
+    assert.equal(refusal({ type: 'SetCloudCertificate', certificate: foreign, at }, on), 'in-use');
+  });
+
+  it('not after its way has changed, until it was tested again', () => {
+    const other = { ...settings, host: 'other.mail.protection.outlook.com' };
+    const moved = after(add, setCertificate, passed('bounce-in'), {
+      type: 'ChangeCloudServer',
+      settings: other,
+      at,
+    });
+    assert.equal(refusal(switchOn, moved), 'not-tested');
+  });
+});
+
+describe('a secret word', () => {
+  const change: CloudServerCommand = { type: 'ChangeCloudWord', use: 'incoming', word: word('new'), at };
+  it('counts beside the one before until that is dropped', () => {
+    const changed = after(add, change);
+    assert.ok(changed.status === 'here');
+    assert.deepEqual(changed.words.incoming, { now: word('new'), before: word('i') });
+    assert.equal(refusal({ ...change, word: word('third') }, changed), 'old-word-counts');
+    const dropped = after(add, change, { type: 'DropOldCloudWord', use: 'incoming', at });
+    assert.ok(dropped.status === 'here');
+    assert.deepEqual(dropped.words.incoming, { now: word('new'), before: null });
+  });
+});
+
+describe('a cloud server', () => {
+  it('is refused without what proves the customer, and twice', () => {
+    assert.equal(refusal({ ...add, settings: { ...settings, tenantId: null } }, zero), 'malformed');
+    assert.equal(refusal({ ...add, name: 'No Name' }, zero), 'malformed');
+    assert.equal(refusal(add, after(add)), 'already-there');
+    assert.equal(refusal(switchOn, after(add, { type: 'RemoveCloudServer', at })), 'unknown');
+  });
+});

@@ -1,0 +1,107 @@
+/** A device that proves who it is: passwords and certificates are renewed without a gap, and its senders are stated. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { type Device, type DeviceCommand, deviceDecider } from '#domain/mail/devices/device.ts';
+import { type DeviceSettings, deviceSettingsSchema } from '#domain/mail/devices/device-settings.ts';
+
+const { zero, decide, evolve } = deviceDecider;
+const at = 1_000;
+const key = `${'A'.repeat(43)}=`;
+const verifier = (salt: string): string => `SCRAM-SHA-256$10000:${salt.padEnd(22, 'A')}==$${key}:${key}`;
+const settings = deviceSettingsSchema.parse({ senders: ['scan@ours.example'] });
+const add: DeviceCommand = { type: 'AddDevice', name: 'scanner-3', settings, at };
+const password = (salt: string, oldUntilMs: number | null = null): DeviceCommand => ({
+  type: 'SetDevicePassword',
+  verifier: verifier(salt),
+  oldUntilMs,
+  at,
+});
+
+function after(...commands: readonly DeviceCommand[]): Device {
+  let state = zero;
+  for (const command of commands) {
+    const decision = decide(command, state);
+    assert.equal(decision.kind, 'accepted', JSON.stringify([command, decision]));
+    if (decision.kind === 'accepted') for (const event of decision.events) state = evolve(state, event);
+  }
+  return state;
+}
+const refusal = (command: DeviceCommand, state: Device): string => {
+  const decision = decide(command, state);
+  return decision.kind === 'refused' ? decision.refusal : `accepted ${decision.events.length}`;
+};
+const passwordsOf = (device: Device): unknown =>
+  device.status === 'here' ? device.passwords.map((one) => [one.verifier, one.untilMs]) : null;
+
+describe('the password of a device', () => {
+  it('ends at once when it is changed, or counts beside the new one until a stated time', () => {
+    assert.deepEqual(passwordsOf(after(add, password('a'), password('b'))), [[verifier('b'), null]]);
+    assert.deepEqual(passwordsOf(after(add, password('a'), password('b', 9_000))), [
+      [verifier('b'), null],
+      [verifier('a'), 9_000],
+    ]);
+    assert.equal(refusal(password('b', 500), after(add, password('a'))), 'no-such-time');
+  });
+
+  it('is never in the log itself', () => {
+    const wrong: DeviceCommand = { type: 'SetDevicePassword', verifier: 'kq7m-2xhd', oldUntilMs: null, at };
+    assert.equal(refusal(wrong, after(add)), 'malformed');
+  });
+});
+
+describe('a host name of a relay', () => {
+  it('is none that every customer of a cloud shows', () => {
+    const trust = (name: string): DeviceCommand => ({
+      type: 'TrustDeviceCertificate',
+      certificate: { by: 'name', name, authority: 'public' },
+      at,
+    });
+    const relay = after(add);
+    for (const name of [
+      'mail.protection.outlook.com',
+      'Contoso-org.mail.protection.Outlook.com',
+      'smtp.google.com',
+    ])
+      assert.equal(refusal(trust(name), relay), 'shared-name');
+    for (const name of ['mail.ours.example', 'myoutlook.com'])
+      assert.equal(refusal(trust(name), relay), 'accepted 1');
+  });
+});
+
+describe('a device', () => {
+  it('has senders that can be read, and an address when that proves it', () => {
+    const named = (name: string, change: Partial<DeviceSettings>): DeviceCommand => ({
+      type: 'AddDevice',
+      name,
+      settings: { ...settings, ...change },
+      at,
+    });
+    assert.equal(refusal(named('Scanner 3', {}), zero), 'malformed-name');
+    assert.equal(refusal(named('scanner', { senders: [] }), zero), 'malformed');
+    for (const sender of ['not an address', 'scanner', 'scan@'])
+      assert.equal(refusal(named('scanner', { senders: [sender] }), zero), 'malformed', sender);
+    assert.equal(refusal(named('relay', { byAddress: true }), zero), 'malformed');
+    assert.equal(refusal(named('relay', { byAddress: true, peers: ['10.0.0.9'] }), zero), 'accepted 1');
+    assert.equal(refusal(add, after(add)), 'already-exists');
+  });
+
+  it('is proven by a certificate as people write its fingerprint, once', () => {
+    const written = 'AB:'.repeat(31).concat('AB');
+    const trust: DeviceCommand = {
+      type: 'TrustDeviceCertificate',
+      certificate: { by: 'fingerprint', sha256: written },
+      at,
+    };
+    const device = after(add, trust);
+    assert.deepEqual(device.status === 'here' && device.certificates, [
+      { by: 'fingerprint', sha256: 'ab'.repeat(32) },
+    ]);
+    assert.equal(refusal(trust, device), 'accepted 0');
+    const nobody: DeviceCommand = {
+      type: 'TrustDeviceCertificate',
+      certificate: { by: 'name', name: 'relay.example', authority: 'somebody' },
+      at,
+    };
+    assert.equal(refusal(nobody, device), 'malformed');
+  });
+});

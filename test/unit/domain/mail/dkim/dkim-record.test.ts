@@ -1,0 +1,51 @@
+/** The DNS record of a DKIM key: as it is to be published, and as it is found. */
+import assert from 'node:assert/strict';
+import { generateKeyPairSync } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { dkimRecord, judgeRecord, zoneText } from '#domain/mail/dkim/dkim-record.ts';
+
+const der = (key: { export(options: { format: 'der'; type: 'spki' }): Buffer }): string =>
+  toBase64Url(key.export({ format: 'der', type: 'spki' }));
+const rsa = {
+  algorithm: 'rsa-sha256',
+  publicKey: der(generateKeyPairSync('rsa', { modulusLength: 2048 }).publicKey),
+} as const;
+/** RFC 8463, appendix A.2. */
+const RFC_KEY = '11qYAYKxCrfVS/7TyWQHOg7hcvPapiMlrwIaaPcHURo=';
+const ed25519 = {
+  algorithm: 'ed25519-sha256',
+  publicKey: toBase64Url(
+    Buffer.from(`302a300506032b6570032100${Buffer.from(RFC_KEY, 'base64').toString('hex')}`, 'hex'),
+  ),
+} as const;
+
+describe('the record of a DKIM key', () => {
+  it('is the one of the standard', () => {
+    assert.equal(dkimRecord(ed25519), `v=DKIM1; k=ed25519; p=${RFC_KEY}`);
+    assert.equal(dkimRecord(rsa, true), 'v=DKIM1; k=rsa; p=');
+  });
+
+  it('stands in a zone file as strings that are short enough', () => {
+    const strings = zoneText(dkimRecord(rsa))
+      .split(' "')
+      .map((part) => part.replace(/^"|"$/g, ''));
+    assert.equal(strings.join(''), dkimRecord(rsa));
+    assert.ok(strings.length === 2 && strings.every((part) => part.length <= 255));
+  });
+
+  it('is known again, however somebody has written it', () => {
+    const record = dkimRecord(rsa);
+    const found = (...texts: string[]): string => judgeRecord(texts, rsa);
+    assert.equal(found(record), 'ours');
+    assert.equal(found(record.replaceAll('; ', ';').replace('k=rsa;', ''), 'v=spf1 -all'), 'ours');
+    assert.equal(found(`${record.slice(0, 100)} ${record.slice(100)};`), 'ours');
+    assert.equal(found(), 'missing');
+    assert.equal(found('v=spf1 -all'), 'missing');
+    assert.equal(found(dkimRecord(rsa, true)), 'revoked');
+    assert.equal(found(record, record), 'several');
+    assert.equal(found(dkimRecord(ed25519)), 'another');
+    assert.equal(found(record.replace('k=rsa', 'k=rsa; h=sha1')), 'another');
+    assert.equal(found(record.replace('k=rsa', 'k=rsa; s=tlsrpt')), 'another');
+  });
+});

@@ -1,0 +1,41 @@
+/** Notices to senders: which mail, what each recipient got, in words that are true for each. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { type RecipientOutcome, senderNotice } from '#domain/partners/pdf/sender-notice.ts';
+import { PDF_LANGUAGES } from '#domain/partners/pdf/template.ts';
+
+const noticeOf = (
+  outcome: RecipientOutcome,
+  language: (typeof PDF_LANGUAGES)[number] = 'en',
+  subject = 'Invoice 4711',
+) =>
+  senderNotice({
+    ...{ language, subject, writtenAt: '18 December 2026 at 11:05', stated: null },
+    recipients: [{ address: 'bo@partner.example', outcome }],
+  });
+
+describe('the notice to a sender', () => {
+  for (const language of PDF_LANGUAGES) {
+    it(`names the mail and who writes (${language})`, () => {
+      const { fromName, subject, text } = noticeOf(
+        { kind: 'pdf', password: { kind: 'told', text: 'k7qm-2xwd', isRenewed: false } },
+        language,
+      );
+      assert.match(subject, /: Invoice 4711$/);
+      assert.match(text, /Invoice 4711.* 18 December 2026 at 11:05/);
+      assert.match(text, /k7qm-2xwd/);
+      assert.ok(fromName.length > 10);
+      assert.doesNotMatch(text + subject, /Kennwort|Anlage|UTC|gateway/i);
+    });
+  }
+
+  it('claims nothing that it cannot know', () => {
+    assert.doesNotMatch(noticeOf({ kind: 'pdf', password: { kind: 'known' } }).text, /knows/);
+    assert.doesNotMatch(noticeOf({ kind: 'inside' }).text, /not encrypted|without encryption/i);
+  });
+
+  it('does without a subject, and with a long one', () => {
+    assert.equal(noticeOf({ kind: 'waiting' }, 'en', '').subject, 'Your encrypted message');
+    assert.ok(noticeOf({ kind: 'waiting' }, 'en', 'word '.repeat(100)).subject.length < 150);
+  });
+});

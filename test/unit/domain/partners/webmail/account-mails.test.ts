@@ -1,0 +1,67 @@
+/** What partners are told about their mailbox, in each language: whom it is from, where to go, and nothing of the letter. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
+import {
+  invitationMail,
+  newPasswordMail,
+  secondRemovedMail,
+} from '#domain/partners/webmail/account-mails.ts';
+import { announcement } from '#domain/partners/webmail/announcement.ts';
+
+const LANGUAGES = ['en', 'de', 'nl', 'fr'] as const;
+const alice = 'alice@example.org';
+const mia = 'mia@client.example';
+const link = 'https://mail.example.org/letters/1';
+
+for (const language of LANGUAGES) {
+  describe(`mails to partners, ${language}`, () => {
+    it('say who tells the password, until the partner has one of her own', () => {
+      const facts = { sender: alice, link, address: mia };
+      const told = announcement(language, { ...facts, password: { toldBy: 'bob@example.org' } });
+      assert.ok(
+        [link, mia, alice, 'bob@example.org'].every((part) => told.text.includes(part)),
+        told.text,
+      );
+      for (const password of ['own', 'separately'] as const) {
+        const { text } = announcement(language, { ...facts, password });
+        assert.ok(text.includes(link) && !text.includes('bob@'), text);
+      }
+    });
+    it('ask for a password, and tell of a new one', () => {
+      const asked = { sender: alice, link, address: mia, untilMs: Date.UTC(2027, 0, 3), isReminder: false };
+      const { subject, text } = invitationMail(language, asked);
+      assert.ok(text.includes(link) && text.includes('2027'), text);
+      assert.notEqual(invitationMail(language, { ...asked, isReminder: true }).subject, subject);
+      const facts = { sender: alice, url: link, password: 'separately' } as const;
+      const anew = newPasswordMail(language, { ...facts, withoutSecond: false });
+      assert.ok(anew.text.includes(link) && anew.text.includes(alice), anew.text);
+      const removed = secondRemovedMail(language, facts);
+      const [what = ''] = removed.text.split('\n');
+      assert.ok(removed.text.includes(link) && removed.text.includes(alice), removed.text);
+      assert.ok(!anew.text.includes(what));
+      assert.ok(newPasswordMail(language, { ...facts, withoutSecond: true }).text.includes(what));
+    });
+  });
+}
+
+describe('the notice to a sender', () => {
+  const told = (text: string, isRenewed = false) => ({ kind: 'told', text, isRenewed }) as const;
+  const notice = (recipients: Parameters<typeof senderNotice>[0]['recipients']): string =>
+    senderNotice({ language: 'en', subject: 'Offer', writtenAt: 'today', recipients, stated: null }).text;
+
+  it('keeps what is true of PDFs and of mailboxes apart', () => {
+    const both = notice([
+      { address: 'pat@client.example', outcome: { kind: 'pdf', password: told('12345') } },
+      { address: mia, outcome: { kind: 'webmail', password: told('67890') } },
+    ]);
+    assert.ok(both.includes('next messages to this recipient') && both.includes('first sign-in'), both);
+    const mailbox = notice([{ address: mia, outcome: { kind: 'webmail', password: told('67890', true) } }]);
+    assert.ok(mailbox.includes('The old one does not work any more'), mailbox);
+    assert.ok(!mailbox.includes('Older messages') && !mailbox.includes('next messages'), mailbox);
+  });
+  it('does not say that a password is the same as last time to who never had one', () => {
+    const text = notice([{ address: mia, outcome: { kind: 'webmail', password: { kind: 'given' } } }]);
+    assert.ok(text.includes('was given the password with an earlier message'), text);
+  });
+});

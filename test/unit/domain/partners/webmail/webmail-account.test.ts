@@ -1,0 +1,129 @@
+/** The webmail account of a partner, as a specification. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
+import {
+  type WebmailAccountEvent,
+  webmailAccountDecider,
+  webmailAccountStream,
+} from '#domain/partners/webmail/webmail-account.ts';
+import { specification } from '../../specification.ts';
+
+const { given } = specification(webmailAccountDecider);
+const secret = { v: 1, subject: 'partner/mia@client.example', nonce: 'AQI', ciphertext: '_wA' } as const;
+const lock: PasswordLock = { v: 1, salt: 's', memoryKib: 1, passes: 1, lanes: 1, box: 'b', isMade: true };
+const password = { password: secret, lock, spoolId: 'gw.1.a', sender: 'alice@example.org' };
+const account = { address: 'mia@client.example', name: 'ab12', publicKey: 'pk', key: secret, ...password };
+const opened = { type: 'WebmailAccountOpened', ...account, invitedUntil: null, at: 10 } as const;
+const invited: WebmailAccountEvent = { ...opened, invitedUntil: 100 };
+const reset = { type: 'WebmailPasswordReset', ...password, spoolId: '', by: 'operator', at: 30 } as const;
+const closed: WebmailAccountEvent = { type: 'WebmailAccountClosed', by: 'operator', at: 40 };
+const { type: _, ...anew } = reset;
+
+describe('a webmail account', () => {
+  it('is one for a partner, however the address is written', () => {
+    assert.equal(webmailAccountStream('Mia@Client.example'), 'webmail-account/mia@client.example');
+  });
+  it('is opened once: whoever comes second takes the first one', () => {
+    given()
+      .when({ ...opened, type: 'OpenWebmailAccount' })
+      .records(opened);
+    given(opened)
+      .when({ ...opened, type: 'OpenWebmailAccount', publicKey: 'another' })
+      .recordsNothing();
+  });
+  it('gets another password with the same key', () => {
+    given(opened)
+      .when({ ...anew, type: 'ResetWebmailPassword' })
+      .records(reset);
+    const { opened: key, password: version, untold } = given(opened, reset).state();
+    assert.deepEqual([key, version, untold], [1, 2, 2]);
+    given()
+      .when({ ...anew, type: 'ResetWebmailPassword' })
+      .refuses('unknown');
+  });
+  it('remembers who wrote first when an operator sets the password', () => {
+    assert.equal(given(opened, { ...reset, sender: '' }).state().sender, 'alice@example.org');
+  });
+  it('knows that the partner has chosen a password, unless it was set anew meanwhile', () => {
+    given(opened)
+      .when({ type: 'NoteWebmailPassword', password: 1, at: 20 })
+      .records({ type: 'WebmailPasswordChosen', at: 20 });
+    given(opened, reset).when({ type: 'NoteWebmailPassword', password: 1, at: 35 }).recordsNothing();
+    assert.equal(given(opened, { type: 'WebmailPasswordChosen', at: 20 }, reset).state().chosenAt, null);
+  });
+  it('loses its second step, and its servers and the partner are told', () => {
+    const removed = { type: 'WebmailSecondStepRemoved', at: 35 } as const;
+    given(opened).when({ type: 'RemoveWebmailSecondStep', at: 35 }).records(removed);
+    given(invited).when({ type: 'RemoveWebmailSecondStep', at: 35 }).recordsNothing();
+    given().when({ type: 'RemoveWebmailSecondStep', at: 35 }).refuses('unknown');
+    const { secondRemoved, untold, told, password: version } = given(opened, reset, removed).state();
+    // The partner still has to hear of the password, too.
+    assert.deepEqual([secondRemoved, untold, told, version], [3, 3, 1, 2]);
+  });
+  it('is told to the messenger once for each password', () => {
+    const handed = { type: 'WebmailPasswordHandedOver', password: 1, at: 12 } as const;
+    given(opened).when({ type: 'RecordWebmailHandOver', password: 1, at: 12 }).records(handed);
+    given(opened, handed).when({ type: 'RecordWebmailHandOver', password: 1, at: 13 }).recordsNothing();
+    given(opened, reset).when({ type: 'RecordWebmailHandOver', password: 1, at: 33 }).recordsNothing();
+    assert.equal(given(opened, handed, { ...reset, by: 'sender' }).state().handedOver, false);
+    // An operator has told it on the telephone.
+    assert.equal(given(opened, reset).state().handedOver, true);
+  });
+});
+
+describe('a closed webmail account', () => {
+  it('is followed by another one, with another key, at the next mail', () => {
+    const next = { ...opened, publicKey: 'next', at: 50 };
+    given(opened, closed)
+      .when({ ...next, type: 'OpenWebmailAccount' })
+      .records(next);
+    assert.equal(given(opened, closed, next).state().opened, 3);
+  });
+  it('is opened again with the key that it had', () => {
+    given(opened, closed)
+      .when({ ...anew, type: 'ReopenWebmailAccount', at: 50 })
+      .records({ type: 'WebmailAccountReopened', at: 50 }, { ...reset, at: 50 });
+    given(opened)
+      .when({ ...anew, type: 'ReopenWebmailAccount' })
+      .refuses('already-open');
+    const state = given(opened, closed, { type: 'WebmailAccountReopened', at: 50 }, reset).state();
+    assert.deepEqual([state.status, state.opened, state.password, state.closed], ['open', 1, 4, null]);
+  });
+  it('takes no other change', () => {
+    given(opened, closed).when({ type: 'CloseWebmailAccount', by: 'partner', at: 50 }).refuses('unknown');
+    given(opened, closed)
+      .when({ ...anew, type: 'ResetWebmailPassword' })
+      .refuses('unknown');
+  });
+  it('is told to the servers once', () => {
+    const told = { type: 'WebmailChangeTold', change: 2, at: 41 } as const;
+    given(opened, closed).when({ type: 'RecordWebmailChangeTold', change: 2, at: 41 }).records(told);
+    given(opened, closed, told).when({ type: 'RecordWebmailChangeTold', change: 2, at: 42 }).recordsNothing();
+    // A change that came meanwhile is still to be told.
+    given(opened, reset, closed)
+      .when({ type: 'RecordWebmailChangeTold', change: 2, at: 42 })
+      .recordsNothing();
+  });
+});
+
+describe('an invitation to webmail', () => {
+  it('is over when the partner has chosen a password, or an operator has set one', () => {
+    assert.equal(given(invited).state().invitedUntil, 100);
+    assert.equal(given(invited, { type: 'WebmailPasswordChosen', at: 20 }).state().invitedUntil, null);
+    assert.equal(given(invited, reset).state().invitedUntil, null);
+  });
+  it('closes the account when its time is over, not before', () => {
+    given(invited).when({ type: 'ExpireWebmailInvitation', at: 99 }).refuses('not-yet');
+    given(invited)
+      .when({ type: 'ExpireWebmailInvitation', at: 100 })
+      .records({ type: 'WebmailAccountClosed', by: 'gateway', at: 100 });
+    given(opened).when({ type: 'ExpireWebmailInvitation', at: 100 }).recordsNothing();
+  });
+  it('is repeated once for each reminder', () => {
+    const reminded = { type: 'WebmailPartnerReminded', number: 1, at: 20 } as const;
+    given(invited).when({ type: 'RemindWebmailPartner', number: 1, at: 20 }).records(reminded);
+    given(invited, reminded).when({ type: 'RemindWebmailPartner', number: 1, at: 21 }).recordsNothing();
+    given(opened).when({ type: 'RemindWebmailPartner', number: 1, at: 21 }).recordsNothing();
+  });
+});

@@ -1,0 +1,37 @@
+/** For whom a mailbox can be filled, as rules ask it. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { webmailAccountDecider } from '#domain/partners/webmail/webmail-account.ts';
+import { webmailFactsOf } from '#domain/partners/webmail/webmail-facts.ts';
+import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
+
+const base: Parameters<typeof webmailFactsOf>[0] = {
+  ...{ sender: 'alice@example.org', senderIsOurs: true, zone: 'inside', servers: 1, receivedAt: 100 },
+  account: webmailAccountDecider.zero,
+  policy: { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' },
+};
+const whyNot = (change: Partial<typeof base>): string => webmailFactsOf({ ...base, ...change }).whyNot;
+
+describe('a mailbox', () => {
+  it('is possible for a partner who has none yet', () => {
+    assert.deepEqual(webmailFactsOf(base), { hasAccount: false, whyNot: '' });
+  });
+  it('is filled by our own people only, and by nobody before webmail is set up', () => {
+    for (const change of [
+      { zone: 'outside' as const },
+      { senderIsOurs: false },
+      { sender: null },
+      { servers: 0 },
+      { policy: DEFAULT_WEBMAIL_POLICY },
+    ])
+      assert.notEqual(whyNot(change), '', JSON.stringify(change));
+  });
+  it('is not for mails that have waited for its owner in vain; later ones invite anew', () => {
+    const closed = (by: 'gateway' | 'operator') => {
+      return { ...webmailAccountDecider.zero, status: 'closed' as const, closed: { by, at: 100 } };
+    };
+    assert.equal(whyNot({ account: closed('gateway') }), 'the partner did not register in time');
+    assert.equal(whyNot({ account: closed('gateway'), receivedAt: 101 }), '');
+    assert.equal(whyNot({ account: closed('operator') }), '');
+  });
+});

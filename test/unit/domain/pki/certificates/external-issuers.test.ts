@@ -1,0 +1,120 @@
+/** Authorities of others that issue for our people, and what becomes of a request to one. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Decider } from '#domain/kernel/decider.ts';
+import {
+  type ExternalIssuerCommand,
+  type ExternalIssuers,
+  externalIssuersDecider,
+  issuerOfAddress,
+} from '#domain/pki/certificates/external-issuers.ts';
+import {
+  type ExternalRequest,
+  type ExternalRequestCommand,
+  externalRequestDecider,
+} from '#domain/pki/certificates/external-request.ts';
+
+const url = 'https://ca.example/.well-known/est';
+type SetIssuer = Extract<ExternalIssuerCommand, { type: 'SetExternalIssuer' }>;
+const set = (fields: Partial<SetIssuer> = {}): SetIssuer => ({
+  type: 'SetExternalIssuer',
+  domain: '*',
+  protocol: 'est',
+  url,
+  user: null,
+  trust: null,
+  at: 1,
+  ...fields,
+});
+
+/** The state, and how many events there were. */
+function after<C, E extends { readonly type: string }, S>(
+  decider: Decider<C, E, S, string>,
+  ...commands: readonly C[]
+): [S, number] {
+  let state = decider.zero;
+  let count = 0;
+  for (const command of commands) {
+    const decision = decider.decide(command, state);
+    assert.ok(decision.kind === 'accepted', JSON.stringify(decision));
+    count += decision.events.length;
+    for (const event of decision.events) state = decider.evolve(state, event);
+  }
+  return [state, count];
+}
+const issuers = (...commands: readonly ExternalIssuerCommand[]): [ExternalIssuers, number] =>
+  after(externalIssuersDecider, ...commands);
+
+describe('an external issuer', () => {
+  it('is for one mail domain, or for all others', () => {
+    const [both] = issuers(set(), set({ domain: 'example.org', url: `${url}/own` }));
+    assert.equal(issuerOfAddress(both, 'a@Example.org')?.url, `${url}/own`);
+    assert.equal(issuerOfAddress(both, 'a@sub.example.org')?.url, url);
+    const [one] = issuers(set({ domain: 'example.org' }));
+    assert.equal(issuerOfAddress(one, 'a@example.com'), null);
+  });
+
+  it('is recorded once when it is set twice, and can be removed', () => {
+    assert.equal(issuers(set(), set())[1], 1);
+    assert.deepEqual(issuers(set(), { type: 'RemoveExternalIssuer', domain: '*', at: 2 })[0], []);
+  });
+
+  it('is refused where a password would go in clear, or nobody knows it', () => {
+    for (const wrong of ['http://ca.example/est', 'https://a:b@ca.example/est', 'https://ca.example/?a']) {
+      const decision = externalIssuersDecider.decide(set({ url: wrong }), []);
+      assert.deepEqual(decision, { kind: 'refused', refusal: 'malformed' });
+    }
+    const remove = { type: 'RemoveExternalIssuer', domain: '*', at: 2 } as const;
+    assert.deepEqual(externalIssuersDecider.decide(remove, []), { kind: 'refused', refusal: 'unknown' });
+  });
+});
+
+describe('a request to an external issuer', () => {
+  const begin = { type: 'RequestExternally', keyId: 'k', request: 'cGtjczEw', issuer: url, at: 1 } as const;
+  const answer = { type: 'AnswerExternalRequest', certificate: 'ab', notAfter: 9, at: 3 } as const;
+  const state = (...commands: readonly ExternalRequestCommand[]): ExternalRequest =>
+    after(externalRequestDecider, ...commands)[0];
+
+  it('waits with the same octets until there is an answer', () => {
+    const later = {
+      type: 'PutOffExternalRequest',
+      askAt: 7,
+      why: '',
+      resume: 'x',
+      instead: '',
+      at: 2,
+    } as const;
+    const { request, keyId, issuer } = begin;
+    const waiting = {
+      status: 'waiting',
+      request,
+      keyId,
+      issuer,
+      renews: null,
+      since: 1,
+      askAt: 7,
+      why: '',
+      resume: 'x',
+    };
+    assert.deepEqual(state(begin, later), waiting);
+    assert.deepEqual(state(begin, later, answer), {
+      status: 'answered',
+      certificate: 'ab',
+      notAfter: 9,
+      issuer: url,
+    });
+  });
+
+  it('knows the certificate that it renews, also after a refusal', () => {
+    const refuse = { type: 'RefuseExternalRequest', why: 'no', at: 4 } as const;
+    const next = state(begin, answer, begin, refuse, begin);
+    assert.equal(next.status === 'waiting' && next.renews, 'ab');
+    const elsewhere = state(begin, answer, { ...begin, issuer: 'https://other.example/est' });
+    assert.equal(elsewhere.status === 'waiting' && elsewhere.renews, null);
+  });
+
+  it('is answered once: the second gateway with an answer is refused', () => {
+    const decision = externalRequestDecider.decide(answer, state(begin, answer));
+    assert.deepEqual(decision, { kind: 'refused', refusal: 'none-is-waiting' });
+  });
+});

@@ -1,0 +1,30 @@
+/** What owners are told about their certificates, once for each stage. */
+import { it } from 'node:test';
+import { ownerNoticeDecider } from '#domain/pki/certificates/owner-notice.ts';
+import { specification } from '../../specification.ts';
+
+const { given } = specification(ownerNoticeDecider);
+const early = { owner: 'ann@example.org', thing: 'smime/a', endsAt: 90, days: 30 };
+const late = { ...early, days: 7 };
+
+it('is recorded once for each stage', () => {
+  const told = { type: 'OwnersTold', things: [early], at: 1 } as const;
+  given()
+    .when({ type: 'TellOwners', things: [early], at: 1 })
+    .records(told);
+  given(told)
+    .when({ type: 'TellOwners', things: [early], at: 2 })
+    .recordsNothing();
+  given(told)
+    .when({ type: 'TellOwners', things: [late], at: 2 })
+    .records({ type: 'OwnersTold', things: [late], at: 2 });
+});
+
+it('is nothing when it is switched off', () => {
+  const off = { type: 'OwnerNoticesChosen', wanted: false, at: 1 } as const;
+  given().when({ type: 'ChooseOwnerNotices', wanted: true, at: 1 }).recordsNothing();
+  given().when({ type: 'ChooseOwnerNotices', wanted: false, at: 1 }).records(off);
+  given(off)
+    .when({ type: 'TellOwners', things: [early], at: 2 })
+    .recordsNothing();
+});

@@ -1,0 +1,67 @@
+/** The servers of time stamps: set, changed, removed. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import {
+  type TimeStampCommand,
+  type TimeStampServers,
+  timeStampDecider,
+} from '#domain/pki/certificates/time-stamp-servers.ts';
+
+const url = 'https://time.example/tsa';
+const us = { name: 'us', password: 'a token' };
+type Set = Extract<TimeStampCommand, { type: 'SetTimeStampServer' }>;
+const set = (fields: Partial<Set> = {}): Set => ({
+  type: 'SetTimeStampServer',
+  url,
+  user: null,
+  policy: null,
+  trusted: [],
+  at: 1,
+  ...fields,
+});
+
+function after(...commands: readonly TimeStampCommand[]): TimeStampServers {
+  let state = timeStampDecider.zero;
+  for (const command of commands) {
+    const decision = timeStampDecider.decide(command, state);
+    assert.ok(decision.kind === 'accepted', JSON.stringify(decision));
+    for (const event of decision.events) state = timeStampDecider.evolve(state, event);
+  }
+  return state;
+}
+const refusal = (state: TimeStampServers, command: TimeStampCommand): string => {
+  const decision = timeStampDecider.decide(command, state);
+  return decision.kind === 'refused' ? decision.refusal : 'accepted';
+};
+
+describe('a time stamp server', () => {
+  it('is set, and asked twice recorded once', () => {
+    assert.deepEqual(after(set()).servers, [{ url, user: null, policy: null, trusted: [] }]);
+    assert.equal(after(set(), set()).version, 1);
+  });
+
+  it('keeps its place among the others when it changes', () => {
+    const second = 'https://two.example/';
+    const state = after(set(), set({ url: second }), set({ user: us, policy: '1.2.3' }));
+    assert.deepEqual(
+      state.servers.map((server) => [server.url, server.policy, server.user]),
+      [
+        [url, '1.2.3', us],
+        [second, null, null],
+      ],
+    );
+  });
+
+  it('is refused with the reason', () => {
+    assert.equal(refusal(after(), set({ url: 'ftp://time.example' })), 'malformed');
+    assert.equal(refusal(after(), set({ url: 'https://user:secret@time.example/' })), 'malformed');
+    assert.equal(refusal(after(), set({ policy: 'best' })), 'malformed');
+    assert.equal(refusal(after(), { type: 'RemoveTimeStampServer', url, at: 1 }), 'unknown');
+    const five = [1, 2, 3, 4, 5].map((n) => set({ url: `https://${n}.example` }));
+    assert.equal(refusal(after(...five), set()), 'too-many');
+  });
+
+  it('is removed', () => {
+    assert.deepEqual(after(set(), { type: 'RemoveTimeStampServer', url, at: 2 }).servers, []);
+  });
+});

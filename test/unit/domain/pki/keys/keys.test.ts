@@ -1,0 +1,223 @@
+/** Our private keys and partners' OpenPGP keys, as specifications. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { encodeEvent } from '#domain/kernel/decider.ts';
+import { type KeyEvent, type KeyFacts, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
+import { isMadeInHsm, keyResidenceDecider } from '#domain/pki/keys/key-residence.ts';
+import {
+  type PartnerKeyEvent,
+  type PartnerKeyFacts,
+  partnerKeyDecider,
+} from '#domain/pki/keys/partner-key.ts';
+import { recordSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
+import { specification } from '../../specification.ts';
+
+const secret = recordSecret({
+  v: 1,
+  subject: 'person/alice@example.org',
+  nonce: new Uint8Array([1, 2]),
+  ciphertext: new Uint8Array([255, 0]),
+});
+
+describe('a sealed secret', () => {
+  it('goes into an event as text and comes back', () => {
+    assert.deepEqual(secret, { v: 1, subject: 'person/alice@example.org', nonce: 'AQI', ciphertext: '_wA' });
+    assert.deepEqual(secretOfRecord(secret).ciphertext, new Uint8Array([255, 0]));
+  });
+});
+
+describe('a key record', () => {
+  const { given } = specification(keyRecordDecider);
+  const facts: KeyFacts = {
+    keyId: 'k1',
+    technology: 'smime',
+    usage: 'sign',
+    owner: { kind: 'person', address: 'alice@example.org' },
+    publicKey: 'MAA',
+    secret,
+  };
+  const generated: KeyEvent = { type: 'KeyGenerated', ...facts, at: 1 };
+  const retired: KeyEvent = { type: 'KeyRetired', at: 2 };
+  const revoked: KeyEvent = { type: 'KeyRevoked', reason: 'compromised', at: 3 };
+  it('begins with the sealed secret', () => {
+    given()
+      .when({ type: 'RecordGeneratedKey', ...facts, at: 1 })
+      .records(generated);
+    given(generated)
+      .when({ type: 'RecordGeneratedKey', ...facts, at: 1 })
+      .refuses('already-known');
+  });
+  it('or with an imported one', () => {
+    const pgp = { ...facts, technology: 'openpgp' as const, fingerprint: 'ff' };
+    given()
+      .when({ type: 'RecordImportedKey', ...pgp, origin: 'openpgp', at: 1 })
+      .records({ type: 'KeyImported', ...pgp, origin: 'openpgp', at: 1 });
+    given(generated)
+      .when({ type: 'RecordImportedKey', ...pgp, origin: 'openpgp', at: 1 })
+      .refuses('already-known');
+  });
+  it('is retired, and stays for reading', () => {
+    given(generated).when({ type: 'RetireKey', at: 2 }).records(retired);
+    given(generated, retired).when({ type: 'RetireKey', at: 2 }).recordsNothing();
+    assert.equal(given(generated, retired).state().status, 'retired');
+  });
+  it('of OpenPGP says itself that it is revoked', () => {
+    const updated: KeyEvent = { type: 'KeyUpdated', publicKey: 'MAE', at: 3 };
+    given(generated)
+      .when({ type: 'RevokeKey', reason: 'compromised', publicKey: 'MAE', at: 3 })
+      .records(updated, revoked);
+    const after = given(generated, updated).state();
+    assert.equal(after.status === 'absent' || after.facts.publicKey, 'MAE');
+  });
+  it('says where the key lives, when it was made in a hardware security module', () => {
+    const { secret: _, ...publicFacts } = facts;
+    const inHsm = { ...publicFacts, resident: { 'gateway-1': 'pkcs11:token=a;id=%01' } };
+    const made: KeyEvent = { type: 'KeyGenerated', ...inHsm, at: 1 };
+    given()
+      .when({ type: 'RecordGeneratedKey', ...inHsm, at: 1 })
+      .records(made);
+    assert.equal(encodeEvent(keyRecordDecider, made).schema, 2);
+    assert.equal(encodeEvent(keyRecordDecider, generated).schema, 1);
+    const handle = { gateway: 'gateway-2', uri: 'pkcs11:token=b;id=%01' };
+    const added: KeyEvent = { type: 'KeyHandleAdded', ...handle, at: 2 };
+    given(made)
+      .when({ type: 'AddKeyHandle', ...handle, at: 2 })
+      .records(added);
+    given(made, added)
+      .when({ type: 'AddKeyHandle', ...handle, at: 3 })
+      .recordsNothing();
+    const after = given(made, added).state();
+    assert.deepEqual(after.status !== 'absent' && after.facts.resident, {
+      'gateway-1': 'pkcs11:token=a;id=%01',
+      'gateway-2': 'pkcs11:token=b;id=%01',
+    });
+  });
+  it('is revoked for good', () => {
+    given(generated, retired).when({ type: 'RevokeKey', reason: 'compromised', at: 3 }).records(revoked);
+    given(generated, revoked).when({ type: 'RevokeKey', reason: 'superseded', at: 4 }).recordsNothing();
+    given(generated, revoked).when({ type: 'RetireKey', at: 4 }).refuses('revoked');
+    given().when({ type: 'RetireKey', at: 4 }).refuses('unknown');
+  });
+});
+
+describe('the choice where new keys live', () => {
+  const { given } = specification(keyResidenceDecider);
+  const recommended = { authorities: true, signing: true, decryption: false, dkim: false };
+  it('is the log, until operators choose', () => {
+    given()
+      .when({
+        type: 'ChooseKeyResidence',
+        ...{ authorities: false, signing: false, decryption: false, dkim: false },
+        at: 1,
+      })
+      .recordsNothing();
+    given()
+      .when({ type: 'ChooseKeyResidence', ...recommended, at: 1 })
+      .records({ type: 'KeyResidenceChosen', ...recommended, at: 1 });
+  });
+  it('counts a key that signs and opens mail as one that opens it', () => {
+    const person = { kind: 'person', address: 'alice@example.org' } as const;
+    const inHsm = (['authority', 'sign', 'encrypt', 'both'] as const).filter((usage) =>
+      isMadeInHsm(recommended, { usage, owner: person }),
+    );
+    assert.deepEqual(inHsm, ['authority', 'sign']);
+    const owner = { kind: 'authority', id: 'dkim-example.org' } as const;
+    assert.equal(isMadeInHsm(recommended, { usage: 'sign', owner }), false);
+  });
+});
+
+describe("a partner's OpenPGP key", () => {
+  const { given } = specification(partnerKeyDecider);
+  const facts: PartnerKeyFacts = {
+    publicKey: 'AAAA',
+    addresses: ['bob@partner.example'],
+    userIds: ['Bob <bob@partner.example>'],
+    createdAt: 0,
+    expiresAt: 100,
+    usages: ['sign', 'encrypt'],
+  };
+  const fromMail = { type: 'ImportPartnerKey', fingerprint: 'ff', origin: 'mail', ...facts, at: 5 } as const;
+  const imported: PartnerKeyEvent = {
+    type: 'PartnerKeyImported',
+    fingerprint: 'ff',
+    origin: 'mail',
+    ...facts,
+    at: 5,
+  };
+  const trusted: PartnerKeyEvent = { type: 'PartnerKeyTrusted', at: 6 };
+  it('that came by mail is not trusted', () => {
+    given().when(fromMail).records(imported);
+    assert.equal(given(imported).state().status, 'untrusted');
+  });
+  it('that an operator imports is trusted', () => {
+    assert.equal(given({ ...imported, origin: 'operator' }).state().status, 'trusted');
+  });
+  it('is trusted by an operator until it expires', () => {
+    given(imported).when({ type: 'TrustPartnerKey', at: 6 }).records(trusted);
+    given(imported, trusted).when({ type: 'TrustPartnerKey', at: 6 }).recordsNothing();
+    given(imported).when({ type: 'TrustPartnerKey', at: 100 }).refuses('expired');
+  });
+  it('is not replaced by a copy that has ended, which old programs go on sending', () => {
+    const [old, older] = [
+      { ...facts, publicKey: 'OLD' },
+      { ...facts, publicKey: 'OLDER', expiresAt: 50 },
+    ];
+    const long = { ...imported, publicKey: 'LONG', expiresAt: 300 };
+    for (const copy of [old, older])
+      given(long, trusted)
+        .when({ ...fromMail, ...copy, at: 150 })
+        .recordsNothing();
+    given(imported, trusted)
+      .when({ ...fromMail, ...older, at: 150 })
+      .recordsNothing();
+  });
+  it('is brought up to date, and stays trusted', () => {
+    const longer = { ...facts, publicKey: 'BBBB', expiresAt: 200 };
+    const updated: PartnerKeyEvent = { type: 'PartnerKeyUpdated', origin: 'mail', ...longer, at: 5 };
+    given(imported, trusted)
+      .when({ ...fromMail, ...longer })
+      .records(updated);
+    given(imported).when(fromMail).recordsNothing();
+    assert.equal(given(imported, trusted, updated).state().status, 'trusted');
+  });
+  it('is revoked by its owner, in a copy of it', () => {
+    const withdrawn = { ...facts, publicKey: 'BBBB', usages: [], expiresAt: 4 };
+    const revoked: PartnerKeyEvent = { type: 'PartnerKeyRevoked', at: 5 };
+    const updated: PartnerKeyEvent = { type: 'PartnerKeyUpdated', origin: 'mail', ...withdrawn, at: 5 };
+    given(imported, trusted)
+      .when({ ...fromMail, ...withdrawn, revoked: true })
+      .records(updated, revoked);
+    given()
+      .when({ ...fromMail, origin: 'operator', revoked: true })
+      .records({ ...imported, origin: 'operator' }, revoked);
+  });
+  it('does not take over a further address from outside', () => {
+    const wider = { ...facts, publicKey: 'CCCC', addresses: ['bob@partner.example', 'ceo@partner.example'] };
+    given(imported)
+      .when({ ...fromMail, ...wider })
+      .refuses('address-change-needs-operator');
+    given(imported)
+      .when({ ...fromMail, ...wider, origin: 'operator' })
+      .records({ type: 'PartnerKeyUpdated', origin: 'operator', ...wider, at: 5 });
+  });
+  it('without an address is of no use, until an operator says whom it is for', () => {
+    const nobody = { ...facts, addresses: [] };
+    given()
+      .when({ ...fromMail, ...nobody })
+      .refuses('no-address');
+    given()
+      .when({ ...fromMail, ...nobody, origin: 'operator' })
+      .records({ ...imported, ...nobody, origin: 'operator' });
+  });
+  it('is distrusted, or revoked for good', () => {
+    const distrusted: PartnerKeyEvent = { type: 'PartnerKeyDistrusted', at: 7 };
+    const revoked: PartnerKeyEvent = { type: 'PartnerKeyRevoked', at: 8 };
+    given(imported).when({ type: 'DistrustPartnerKey', at: 7 }).records(distrusted);
+    given(imported, distrusted).when({ type: 'DistrustPartnerKey', at: 7 }).recordsNothing();
+    given(imported, distrusted).when({ type: 'RevokePartnerKey', at: 8 }).records(revoked);
+    given(imported, revoked).when({ type: 'RevokePartnerKey', at: 9 }).recordsNothing();
+    given(imported, revoked).when({ type: 'TrustPartnerKey', at: 9 }).refuses('revoked');
+    given(imported, revoked).when(fromMail).refuses('revoked');
+    given().when({ type: 'RevokePartnerKey', at: 9 }).refuses('unknown');
+  });
+});

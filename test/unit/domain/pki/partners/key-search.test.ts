@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import {
+  DEFAULT_KEY_SEARCH,
+  keySearchDecider,
+  keySearchSchema,
+  sourcesFor,
+} from '#domain/pki/partners/key-search.ts';
+
+const directory = {
+  kind: 'ldap',
+  name: 'Directory',
+  server: 'ldap://d.example',
+  addresses: ['.gov.example'],
+};
+const search = keySearchSchema.parse({
+  sources: [directory, { kind: 'wkd', name: 'WKD' }],
+  never: ['secret.gov.example', 'boss@partner.example'],
+});
+const set = (given: unknown) => {
+  const command = { type: 'SetKeySearch', search: given as typeof search, at: 1 } as const;
+  return keySearchDecider.decide(command, DEFAULT_KEY_SEARCH);
+};
+
+describe('whom a search for a key asks', () => {
+  const names = (address: string, methods: ('smime' | 'openpgp')[] = ['smime', 'openpgp']) =>
+    sourcesFor(search, address, methods).map(({ name }) => name);
+
+  it('is who can know the address and has such keys, in order', () => {
+    assert.deepEqual(names('ann@tax.gov.example'), ['Directory', 'WKD']);
+    assert.deepEqual(names('ann@tax.gov.example', ['smime']), ['Directory']);
+    assert.deepEqual(names('bob@partner.example'), ['WKD']);
+    assert.deepEqual(names('bob@partner.example', ['smime']), []);
+  });
+
+  it('is nobody for addresses that are named as private, and as long as nothing is set', () => {
+    assert.deepEqual(names('ann@secret.gov.example'), []);
+    assert.deepEqual(names('Boss@Partner.example'), []);
+    assert.deepEqual(sourcesFor(DEFAULT_KEY_SEARCH, 'bob@partner.example', ['smime', 'openpgp']), []);
+  });
+});
+
+describe('a list of key servers', () => {
+  it('is refused with two of one name, a path behind a server, and a pattern that matches nobody', () => {
+    const twice = { sources: [directory, { ...directory, name: 'directory' }] };
+    assert.deepEqual(set(twice), { kind: 'refused', refusal: 'two-of-one-name' });
+    for (const wrong of [
+      { server: 'ldap://d.example/o=x' },
+      { server: 'd.example' },
+      { addresses: ['a@b@c'] },
+    ])
+      assert.deepEqual(set({ sources: [{ ...directory, ...wrong }] }), {
+        kind: 'refused',
+        refusal: 'malformed',
+      });
+  });
+
+  it('is recorded once', () => {
+    const done = set(search);
+    assert.equal(done.kind === 'accepted' && done.events.length, 1);
+    const again = keySearchDecider.decide({ type: 'SetKeySearch', search, at: 2 }, search);
+    assert.deepEqual(again, { kind: 'accepted', events: [] });
+  });
+});

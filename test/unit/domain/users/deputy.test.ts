@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { type Deputyship, deputyDecider, goesInCircles, readersFor } from '#domain/users/deputy.ts';
+import { specification } from '../specification.ts';
+
+const day = 86_400_000;
+const ship = (change: Partial<Deputyship> = {}): Deputyship => ({
+  address: 'alice@example.org',
+  deputy: 'bob@example.org',
+  from: 10 * day,
+  until: 20 * day,
+  keepsMail: true,
+  withPrivate: false,
+  ...change,
+});
+const { given } = specification(deputyDecider);
+const appoint = (change: Partial<Deputyship> = {}, at = 1) => ({
+  type: 'AppointDeputy' as const,
+  ...ship(change),
+  at,
+});
+const appointed = { type: 'DeputyAppointed' as const, ...ship(), at: 1 };
+
+describe('a deputy', () => {
+  it('is appointed for a time, once, and another one takes the place', () => {
+    given().when(appoint()).records(appointed);
+    given(appointed).when(appoint()).recordsNothing();
+    given(appointed)
+      .when(appoint({ deputy: 'carol@example.org' }, 2))
+      .records({ ...appointed, deputy: 'carol@example.org', at: 2 });
+  });
+
+  it('is nobody else than somebody else, for a time that is to come and ends', () => {
+    given()
+      .when(appoint({ deputy: 'Alice@example.org' }))
+      .refuses('own-deputy');
+    given()
+      .when(appoint({ until: 10 * day }))
+      .refuses('no-such-time');
+    given()
+      .when(appoint({}, 20 * day))
+      .refuses('no-such-time');
+    given()
+      .when(appoint({ until: 1000 * day }))
+      .refuses('no-such-time');
+  });
+
+  it('can be dismissed before the end', () => {
+    given(appointed).when({ type: 'DismissDeputy', at: 2 }).records({ type: 'DeputyDismissed', at: 2 });
+    given(appointed)
+      .when({ type: 'DismissDeputy', at: 20 * day })
+      .refuses('no-deputy');
+    given().when({ type: 'DismissDeputy', at: 2 }).refuses('no-deputy');
+  });
+
+  const among =
+    (...all: Deputyship[]) =>
+    (address: string) =>
+      all.find((one) => one.address === address) ?? null;
+  const bob = ship({ address: 'bob@example.org', deputy: 'carol@example.org', withPrivate: true });
+  const carol = ship({ address: 'carol@example.org', deputy: 'alice@example.org' });
+
+  it('reads from the first moment to the last, and the deputy of a deputy who is away, too', () => {
+    const readers = (atMs: number, ...all: Deputyship[]) =>
+      readersFor('alice@example.org', atMs, among(...all)).readers.map(({ address }) => address);
+    assert.deepEqual(readers(10 * day - 1, ship()), []);
+    assert.deepEqual(readers(10 * day, ship()), ['bob@example.org']);
+    assert.deepEqual(readers(20 * day, ship()), []);
+    assert.deepEqual(readers(15 * day, ship(), bob), ['bob@example.org', 'carol@example.org']);
+    assert.deepEqual(
+      readers(15 * day, ship(), bob, carol),
+      ['bob@example.org', 'carol@example.org'],
+      'no circle',
+    );
+    const [, last] = readersFor('alice@example.org', 15 * day, among(ship(), bob)).readers;
+    assert.equal(last?.withPrivate, false, 'Alice keeps hers to herself, whatever Bob allows');
+  });
+
+  it('is refused where mail would go in circles while all are away', () => {
+    assert.equal(goesInCircles(carol, among(ship(), bob)), true);
+    assert.equal(goesInCircles(carol, among(ship(), { ...bob, from: 0, until: 10 * day })), false);
+    assert.equal(goesInCircles(carol, among(ship())), false);
+  });
+});

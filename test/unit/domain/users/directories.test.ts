@@ -1,0 +1,47 @@
+/** Directories that the gateway reads by itself, as specifications. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { type DirectoriesEvent, directoriesDecider, directorySchema } from '#domain/users/directories.ts';
+import { specification } from '../specification.ts';
+
+describe('a directory of the company', () => {
+  const { given } = specification(directoriesDecider);
+  const settings = directorySchema.parse({ name: 'Office', servers: ['ldaps://dc1.example.org'] });
+  const set: DirectoriesEvent = { type: 'DirectorySet', settings, at: 1 };
+  const started: DirectoriesEvent = { type: 'DirectoryStarted', name: 'office', at: 2 };
+  const isStarted = (...events: DirectoriesEvent[]) =>
+    given(...events)
+      .state()
+      .get('office')?.isStarted;
+
+  it('is set once, and has lists of its own', () => {
+    given().when({ type: 'SetDirectory', settings, at: 1 }).records(set);
+    given(set).when({ type: 'SetDirectory', settings, at: 2 }).recordsNothing();
+    const branch = { ...settings, name: 'Branch' };
+    given(set).when({ type: 'SetDirectory', settings: branch, at: 2 }).refuses('list-of-another-directory');
+    const one = { ...settings, groupsList: 'People' };
+    given().when({ type: 'SetDirectory', settings: one, at: 2 }).refuses('malformed');
+  });
+
+  it('is looked at again when somebody else would be read or get a seat, not for another password', () => {
+    given(set).when({ type: 'StartDirectory', name: 'office', at: 2 }).records(started);
+    assert.equal(isStarted(set, started), true);
+    const user = { dn: 'cn=reader', password: 'token' };
+    assert.equal(isStarted(set, started, { ...set, settings: { ...settings, user } }), true);
+    const seats = { groups: ['Staff'], takesOver: false };
+    assert.equal(isStarted(set, started, { ...set, settings: { ...settings, seats } }), false);
+    const follow = ['dc1.berlin.example.org'];
+    assert.equal(isStarted(set, started, { ...set, settings: { ...settings, follow } }), false);
+  });
+
+  it('is told to be silent once, however often it is tried', () => {
+    const condition = { kind: 'silent', since: 5, why: 'no answer' } as const;
+    const told: DirectoriesEvent = { type: 'DirectoryConditionTold', name: 'Office', condition, at: 6 };
+    const tell = { ...told, type: 'TellDirectoryCondition' } as const;
+    given(set).when(tell).records(told);
+    given(set, told)
+      .when({ ...tell, condition: { ...condition, since: 7, why: 'refused' } })
+      .recordsNothing();
+    given().when(tell).refuses('no-such-directory');
+  });
+});

@@ -1,0 +1,48 @@
+/** Organisations, and the mail domains that are theirs. */
+import { describe, it } from 'node:test';
+import { type MailDomainEvent, mailDomainDecider } from '#domain/users/mail-domain.ts';
+import { type OrganisationEvent, organisationDecider } from '#domain/users/organisation.ts';
+import { specification } from '../specification.ts';
+
+describe('an organisation', () => {
+  const { given } = specification(organisationDecider);
+  const added: OrganisationEvent = { type: 'OrganisationAdded', name: 'town-hall', at: 1 };
+  const removed: OrganisationEvent = { type: 'OrganisationRemoved', at: 2 };
+  const add = { type: 'AddOrganisation', name: 'town-hall', at: 1 } as const;
+
+  it('is added once', () => {
+    given().when(add).records(added);
+    given(added).when(add).refuses('organisation-known');
+  });
+  it('has a name that can stand in a command, and not that of the first one', () => {
+    for (const name of ['', 'first', 'Town Hall', '-town', 'town/hall', 'a'.repeat(41)])
+      given()
+        .when({ ...add, name })
+        .refuses('not-an-organisation-name');
+  });
+  it('is removed, and nobody gets its name again', () => {
+    given(added).when({ type: 'RemoveOrganisation', at: 2 }).records(removed);
+    given(added, removed).when(add).refuses('not-an-organisation-name');
+    given().when({ type: 'RemoveOrganisation', at: 2 }).refuses('no-such-organisation');
+  });
+});
+
+describe('the mail domain of an organisation', () => {
+  const { given } = specification(mailDomainDecider);
+  const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'de' } as const;
+  const added: MailDomainEvent = { type: 'MailDomainAdded', domain: 'town.example', settings, at: 1 };
+  const given1: MailDomainEvent = { type: 'OrganisationChosen', organisation: 'town-hall', at: 1 };
+
+  it('belongs to it from the first moment', () => {
+    given()
+      .when({ type: 'AddMailDomain', domain: 'town.example', settings, organisation: 'town-hall', at: 1 })
+      .records(added, given1);
+  });
+  it('belongs to the first one unless somebody says otherwise', () => {
+    given(added).when({ type: 'ChooseOrganisation', organisation: 'first', at: 2 }).recordsNothing();
+    given(added).when({ type: 'ChooseOrganisation', organisation: 'town-hall', at: 1 }).records(given1);
+    given(added, given1)
+      .when({ type: 'ChooseOrganisation', organisation: 'town-hall', at: 3 })
+      .recordsNothing();
+  });
+});

@@ -1,0 +1,154 @@
+/** Imported lists of people, as specifications. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { encodeEvent } from '#domain/kernel/decider.ts';
+import { entryKey, type ListEntry, listChange } from '#domain/users/list-entry.ts';
+import { groupCircles, withGroupsAbove } from '#domain/users/nested-groups.ts';
+import { packed, unpacked } from '#domain/users/packed-entries.ts';
+import { type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
+import { seatsConcern, seatsDecider } from '#domain/users/seats.ts';
+import { specification } from '../specification.ts';
+
+const entry = (name: string, given: Partial<ListEntry> = {}): ListEntry => ({
+  name,
+  also: [],
+  attributes: {},
+  groups: [],
+  ...given,
+});
+const jo = entry('jo@example.org', { attributes: { department: ['HR'] }, groups: ['Board'] });
+
+describe('a list of people', () => {
+  const { given } = specification(peopleListDecider);
+  const importing = {
+    type: 'ImportPeopleList',
+    list: 'Staff',
+    kind: 'people',
+    version: 0,
+    set: [jo],
+    gone: [],
+    size: 1,
+    losing: 0,
+    confirmed: false,
+    at: 1,
+  } as const;
+  const imported: PeopleListEvent = {
+    type: 'PeopleListImported',
+    list: 'Staff',
+    kind: 'people',
+    gone: [],
+    size: 20,
+    at: 1,
+    texts: ['department', 'HR', 'Board'],
+    entries: [{ name: 'jo@example.org', attributes: [0, 1], groups: [2] }],
+  };
+  it('is recorded once, each text once', () => {
+    given()
+      .when({ ...importing, size: 20 })
+      .records(imported);
+    given(imported)
+      .when({ ...importing, version: 1, set: [] })
+      .recordsNothing();
+  });
+  it('is not taken away by a slip: more than one in ten need a second word', () => {
+    const less = { ...importing, version: 1, set: [], gone: ['jo@example.org'], size: 17, losing: 3 };
+    given(imported).when(less).refuses('takes-many');
+    const event = { ...imported, gone: less.gone, size: 17, texts: [], entries: [] };
+    given(imported)
+      .when({ ...less, confirmed: true })
+      .records(event);
+    given(imported)
+      .when({ ...less, losing: 2 })
+      .records(event);
+  });
+  it('is not changed by who has not seen the last change, or has the other kind of file', () => {
+    given(imported).when(importing).refuses('list-changed');
+    given(imported)
+      .when({ ...importing, version: 1, kind: 'groups' })
+      .refuses('list-of-other-kind');
+  });
+  it('can be removed, and begun again', () => {
+    const removed: PeopleListEvent = { type: 'PeopleListRemoved', at: 2 };
+    given(imported).when({ type: 'RemovePeopleList', at: 2 }).records(removed);
+    given(imported, removed).when({ type: 'RemovePeopleList', at: 3 }).recordsNothing();
+    given(imported, removed)
+      .when({ ...importing, kind: 'groups', version: 2, size: 20 })
+      .records({ ...imported, kind: 'groups' });
+  });
+  it('comes back as it was, in parts that an event holds', () => {
+    const many = Array.from({ length: 20_000 }, (_, n) =>
+      entry(`person.${n}@example.org`, {
+        also: [`cn=person ${n},ou=staff,dc=example,dc=org`],
+        attributes: { department: [`Dept ${n % 50}`], title: [`Title ${n % 900}`], constructor: ['x', 'y'] },
+        groups: [`Group ${n % 300}`, 'All staff'],
+      }),
+    );
+    const decision = peopleListDecider.decide({ ...importing, set: many }, peopleListDecider.zero);
+    assert.ok(decision.kind === 'accepted' && decision.events.length > 1);
+    for (const event of decision.events)
+      assert.ok(encodeEvent(peopleListDecider, event).payload.length < 1024 * 1024);
+    assert.deepEqual(packed(many, 500_000).flatMap(unpacked), many);
+  });
+});
+
+describe('what a new file changes', () => {
+  const before = new Map([jo, entry('ann@example.org')].map((one) => [entryKey(one.name), one]));
+  const changeTo = (...after: ListEntry[]) => {
+    const { added, changed, gone, losing } = listChange(before, after);
+    return [added.length, changed.length, gone, losing];
+  };
+  it('is who comes, who changes and who is gone', () => {
+    assert.deepEqual(changeTo(jo, entry('ann@example.org')), [0, 0, [], []]);
+    assert.deepEqual(changeTo(jo, entry('new@example.org')), [
+      1,
+      0,
+      ['ann@example.org'],
+      ['ann@example.org'],
+    ]);
+    assert.deepEqual(listChange(before, [jo], { isPartial: true }).gone, []);
+  });
+  it('takes nothing away by a move, but by a column that is missing', () => {
+    const ann = entry('ann@example.org');
+    const moved = { ...jo, attributes: { department: ['Sales'] }, groups: ['Sales team'] };
+    assert.deepEqual(changeTo(moved, ann), [0, 1, [], []]);
+    assert.deepEqual(changeTo({ ...jo, groups: [] }, ann), [0, 1, [], ['jo@example.org']]);
+    const two = new Map([['x', entry('x', { groups: ['All', 'Board'] })]]);
+    const losing = (...groups: string[]) => listChange(two, [entry('x', { groups })]).losing.length;
+    assert.deepEqual(
+      [losing('All'), losing('all', 'BOARD'), losing('All', 'HR'), losing('HR')],
+      [1, 0, 0, 0],
+    );
+    assert.deepEqual(changeTo({ ...jo, attributes: {} }, ann), [0, 1, [], ['jo@example.org']]);
+  });
+});
+
+describe('groups in groups', () => {
+  const above: Record<string, string[]> = { board: ['Management'], management: ['All', 'Board'], all: [] };
+  const groupsOf = (key: string): string[] => above[key] ?? [];
+  it('are followed to their end, and a circle ends and is told', () => {
+    assert.deepEqual(withGroupsAbove(['Board'], groupsOf), ['All', 'Board', 'Management']);
+    assert.deepEqual(groupCircles(['Board', 'Management', 'All'], groupsOf), [['Board', 'Management']]);
+    assert.deepEqual(
+      groupCircles(['A'], () => ['A']),
+      [['A']],
+    );
+  });
+});
+
+describe('the number of seats', () => {
+  const { given } = specification(seatsDecider);
+  it('is chosen once, and may be none', () => {
+    const chosen = { type: 'SeatLimitChosen', limit: 100, at: 1 } as const;
+    given().when({ type: 'ChooseSeatLimit', limit: 100, at: 1 }).records(chosen);
+    given(chosen).when({ type: 'ChooseSeatLimit', limit: 100, at: 2 }).recordsNothing();
+    given(chosen)
+      .when({ type: 'ChooseSeatLimit', limit: null, at: 2 })
+      .records({ type: 'SeatLimitChosen', limit: null, at: 2 });
+    given().when({ type: 'ChooseSeatLimit', limit: 0, at: 2 }).refuses('malformed');
+  });
+  it('warns before it is passed, and when it is', () => {
+    const concern = (taken: number) => seatsConcern({ taken, limit: 100 });
+    assert.deepEqual([89, 90, 100, 101].map(concern), [null, 'nearly', 'nearly', 'exceeded']);
+    assert.equal(seatsConcern({ taken: 1e6, limit: null }), null);
+  });
+});

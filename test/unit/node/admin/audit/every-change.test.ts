@@ -1,0 +1,74 @@
+/** Every kind of event that changes the gateway's state shows in the difference of two moments, as the cause of a row. */
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { parse } from 'yaml';
+import { canonicalJson } from '#domain/kernel/canonical-json.ts';
+import { LogFold } from '#node/admin/audit/log-fold.ts';
+import { changesBetween } from '#node/admin/audit/past-state.ts';
+import { STATE_SECTIONS } from '#projections/gateway-state.ts';
+import { formsWritten } from '../../../../support/domain/forms-written.ts';
+
+/** Why these make no row. They are found in the log, and `sealgate audit diff` lists them with all other events. */
+const NO_STATE = {
+  'an act that leaves everything as it was': `SecretShown DataExported PrivateKeyExported RevocationExported PdfPasswordShown
+    AuthorityKeyLent DirectoryCertificatesWritten`,
+  'it is about a mail, and mails are not in the log': `QueuedMailRetried QueuedMailStopped QueuedMailDeleted QueuedMailReturned
+    DomainQueueActed HeldMailReleased HeldMailReturned HeldMailDropped PdfReplySent WebmailLetterRecalled WebmailRecallAnswered`,
+  'somebody is told, and only once': `EndingsTold OwnersTold HeldDigestSent PdfNoticeAsked PdfNoticeSent PdfPartnerReminded
+    WebmailPartnerReminded WebmailPartnerTold WebmailSenderTold WebmailChangeTold`,
+  'a visit, which ends by itself': `OperatorSignedIn OperatorSessionUsed OperatorConfirmed OperatorSessionEnded OperatorAppCodeUsed
+    OperatorPasskeyUsed PdfSessionEnded PdfAddressFailed PdfAddressCleared ApiRequestBegun ApiRequestEnded`,
+  'the state is on the machine, and the event only says who acted': `RunLevelSet ProcessRestarted LogLevelSet ServerCertificateSet
+    ServerCertificateOrdered ServerCertificateOrderEnded NetworkChangeTried NetworkChangeKept NetworkChangeUndone`,
+  'answers that change nothing before they are carried out': 'FirstRunAnswered FirstRunDeclined',
+  'it is about the log itself': 'LogFormatRaised',
+};
+
+/**
+ * Stream by stream, each event changes what an auditor sees. A kind is there again for each secret, key or picture that can be
+ * replaced while all else stays. Secrets begin with SECRET.
+ */
+const history = globSync('test/unit/node/admin/audit/every-change/*.yaml').flatMap((file) =>
+  Object.entries<Record<string, object>[]>(parse(readFileSync(file, 'utf8'), { merge: true })),
+);
+const events = history
+  .flatMap(([stream, all]) =>
+    all.flatMap(Object.entries).map(([kind, fields], i) => ({ stream, kind, fields, version: i + 1 })),
+  )
+  .map(({ fields, ...event }, i) => ({
+    ...event,
+    ...{ position: BigInt(i + 1), atMs: i + 1, actor: 'cli', reason: '' },
+    ...{ schema: 1, payload: canonicalJson({ ...fields, at: i + 1 }) },
+  }));
+const log = {
+  head: async () => ({ position: BigInt(events.length) }),
+  read: async (from: bigint, limit: number) => events.slice(Number(from) - 1, Number(from) - 1 + limit),
+} as unknown as ConstructorParameters<typeof LogFold>[0];
+
+describe('the difference of two moments', () => {
+  it('is tried with every kind of event: a new one goes into every-change/, or gets a reason in NO_STATE', async () => {
+    const without = Object.values(NO_STATE).flatMap((kinds) => kinds.split(/\s+/));
+    assert.deepEqual(
+      [...new Set(events.map(({ kind }) => kind)), ...without].sort(),
+      [...new Set((await formsWritten()).map(({ kind }) => kind))].sort(),
+    );
+  });
+
+  it('has a row for each event, with that event as its cause, and never a secret', async () => {
+    const unseen: string[] = [];
+    const sections = new Set<string>();
+    const fold = new LogFold(log);
+    for (const { position, kind, stream } of events) {
+      const changes = await changesBetween(fold, { position: position - 1n }, { position });
+      if (changes.differences.length === 0) unseen.push(`${kind} of ${stream}`);
+      for (const { section, id, events: causes } of changes.differences) {
+        sections.add(section);
+        if (causes[0]?.position !== String(position)) unseen.push(`${kind} as the cause of ${section} ${id}`);
+      }
+      assert.doesNotMatch(JSON.stringify(changes), /SECRET/, kind);
+    }
+    assert.deepEqual(unseen, []);
+    assert.deepEqual([...sections].sort(), [...STATE_SECTIONS].sort());
+  });
+});

@@ -1,0 +1,90 @@
+/** `sealgate certs import`: several files go on after a bad one, and a password file is read as it was saved. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { type AdminClient, CommandFailed } from '#node/admin/cli/admin-client.ts';
+import { certsImport } from '#node/admin/cli/certs-import.ts';
+import type { CommandContext } from '#node/admin/cli/command.ts';
+
+const PASSWORD = 'Grüße 2026!';
+let folder: string;
+before(() => {
+  folder = mkdtempSync(join(tmpdir(), 'sealgate-import-'));
+});
+after(() => rmSync(folder, { recursive: true }));
+
+const file = (name: string, content: string | Buffer): string => {
+  writeFileSync(join(folder, name), content);
+  return join(folder, name);
+};
+
+interface Call {
+  readonly fileName: string;
+  readonly password: string;
+}
+
+/** A gateway whose files open under PASSWORD, but for `broken.pem`. */
+async function run(words: readonly string[], options: CommandContext['options'] = {}) {
+  const calls: string[] = [];
+  const printed: string[] = [];
+  const admin: AdminClient = {
+    query: () => Promise.reject(new Error('not asked')),
+    async change<T>(procedure: string, input: unknown): Promise<T> {
+      const { fileName, password } = input as Call;
+      calls.push(`${procedure} ${fileName}`);
+      if (fileName === 'broken.pem')
+        throw new CommandFailed('Nothing in this file could be read.', 'malformed');
+      if (fileName.endsWith('.p12') && password !== PASSWORD) {
+        throw new CommandFailed('The password does not open this file.', 'wrong-password');
+      }
+      const entry = { what: 'certificate', name: fileName, outcome: 'imported', note: '', id: null };
+      return { entries: [entry] } as T;
+    },
+  };
+  const print = (_: unknown, lines: readonly string[]): void => void printed.push(...lines);
+  const context = { admin, words, options, print } as unknown as CommandContext;
+  return { good: await certsImport.run(context), calls, text: printed.join('\n') };
+}
+
+describe('an import of several files', () => {
+  it('names each with its result and goes on after one that cannot be read', async () => {
+    const files = [file('a.pem', 'a'), file('broken.pem', 'b'), join(folder, 'gone.pem'), file('c.pem', 'c')];
+    const { good, text } = await run(files);
+    assert.equal(good, false);
+    assert.match(text, /a\.pem:\n {2}imported {2}certificate {2}a\.pem/);
+    assert.match(text, /broken\.pem: Nothing in this file could be read/);
+    assert.match(text, /gone\.pem: .*no such file/);
+    assert.match(text, /c\.pem:\n {2}imported/);
+  });
+
+  it('of one file fails with its reason', async () => {
+    await assert.rejects(run([file('broken.pem', 'b')]), /Nothing in this file could be read/);
+  });
+
+  it('only looks when it is told to', async () => {
+    const { calls } = await run([file('a.pem', 'a')], { look: true });
+    assert.deepEqual(calls, ['certificates.look a.pem']);
+  });
+});
+
+describe('the password of a file', () => {
+  const saved: Readonly<Record<string, Buffer>> = {
+    'as UTF-8': Buffer.from(`${PASSWORD}\n`),
+    'by Notepad': Buffer.from(`\ufeff${PASSWORD}\r\n`),
+    'as UTF-16': Buffer.from(`\ufeff${PASSWORD}\r\n`, 'utf16le'),
+    'as "ANSI"': Buffer.from(`${PASSWORD}\r\n`, 'latin1'),
+  };
+  for (const [how, octets] of Object.entries(saved)) {
+    it(`is read when it was saved ${how}`, async () => {
+      const options = { 'password-file': file('password.txt', octets) };
+      assert.equal((await run([file('hans.p12', 'x')], options)).good, true);
+    });
+  }
+
+  it('that is wrong is told, whatever it was saved as', async () => {
+    const options = { 'password-file': file('password.txt', Buffer.from('falsch für ihn', 'latin1')) };
+    await assert.rejects(run([file('hans.p12', 'x')], options), /password does not open/);
+  });
+});

@@ -1,0 +1,55 @@
+/** What the command line says about a token and its PIN, without a gateway. */
+import assert from 'node:assert/strict';
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import { statusLines } from '#node/admin/cli/hsm-commands.ts';
+import type { HsmState } from '#node/pki/hsm/port.ts';
+import { cli, good } from '../../../../support/node/admin/cli/cli-run.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-hsm-words-'));
+const file = join(folder, 'pin');
+after(() => rmSync(folder, { recursive: true }));
+
+const said = (state: HsmState, pin?: { file: string } | { credential: string }): string =>
+  statusLines({ state, token: null, lacks: [], sessions: { inUse: 0, max: 8 } }, { token: 'gw-1', pin }).join(
+    '\n',
+  );
+
+describe('hsm status', () => {
+  it('names the token that is not there', () =>
+    assert.match(said('absent'), /^gw-1: there is no such token/));
+
+  it('says why the PIN of the settings is missing, and never shows it', () => {
+    assert.match(said('no-pin', { credential: 'hsm-pin' }), /no PIN from the credential hsm-pin/);
+    writeFileSync(file, '123456\nmore\n');
+    assert.match(said('no-pin', { file }), /pin has several lines/);
+    writeFileSync(file, '123456\n');
+    assert.match(said('no-pin', { file }), /user of the gateway must be able to read/);
+    assert.doesNotMatch(said('no-pin', { file }), /123456/);
+  });
+
+  it('says where the refused PIN is', () =>
+    assert.ok(said('wrong-pin', { file }).includes(`correct the PIN in ${file}`)));
+
+  it('has no advice on a PIN that is typed, or right', () => {
+    assert.doesNotMatch(said('no-pin'), /!/);
+    assert.doesNotMatch(said('ready', { file }), /!/);
+  });
+});
+
+describe('config check', () => {
+  it('finds a PIN that every user may read', async () => {
+    const config = join(folder, 'sealgate.yaml');
+    writeFileSync(join(folder, 'module.so'), '');
+    writeFileSync(config, 'hsm: {module: module.so, token: gw-1, pin: {file: pin}}\n');
+    writeFileSync(file, '123456\n');
+    chmodSync(file, 0o644);
+    const { code, out } = await cli('--config', config)('config', 'check');
+    assert.equal(code, 1);
+    assert.match(out, /every user may read the PIN: chmod 600/);
+    chmodSync(file, 0o600);
+    assert.equal(await good(cli('--config', config)('config', 'check')), 'correct\n');
+  });
+});

@@ -1,0 +1,78 @@
+/** Members of groups as OpenLDAP and its relatives name them. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { fileOf, tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
+import type { KnownNames } from '#node/admin/features/users/directory/known-names.ts';
+import { readList, readRows } from '#node/admin/features/users/directory/read-list.ts';
+import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
+
+const entry = (dn: string, values: Record<string, string[]>): DirectoryEntry => ({
+  dn,
+  attributes: Object.fromEntries(
+    Object.entries(values).map(([name, texts]) => [name, texts.map((text) => Buffer.from(text))]),
+  ),
+});
+const person = (rdn: string, uid: string, more = {}) =>
+  entry(`${rdn},ou=People,o=x`, { uid: [uid], mail: [`${uid}@example.org`], ...more });
+const group = (name: string, values = {}) => entry(`cn=${name},ou=Groups,o=x`, { cn: [name], ...values });
+
+const nobody: KnownNames = { peopleNamed: () => [], isGroup: () => false };
+const peopleOf = (people: DirectoryEntry[], columns: string[] = []) =>
+  readRows(tableOf(people, 'people', columns, nobody), columns, nobody).entries;
+
+/** `member group`; the same whether the directory is connected or imported from. */
+function membersOf(people: DirectoryEntry[], groups: DirectoryEntry[]): string[] {
+  const listed = peopleOf(people);
+  const known: KnownNames = {
+    isGroup: () => false,
+    peopleNamed: (key) =>
+      listed.filter(({ also }) => also.includes(key.toLowerCase())).map(({ name }) => name),
+  };
+  const { entries, problems } = readRows(tableOf(groups, 'groups', [], known), [], known);
+  const bytes = fileOf(groups, 'groups', [], known);
+  assert.deepEqual(readList({ bytes, encoding: null, columns: [] }, known).entries, entries);
+  assert.deepEqual(problems, []);
+  return entries.map(({ name, groups: own }) => `${name} ${own}`);
+}
+
+describe('a member of a group', () => {
+  it('is the account of a memberUid, also where a group or somebody else has that name', () => {
+    const people = [person('uid=jo', 'jo'), person('uid=max', 'max'), person('uid=m', 'm', { cn: ['Max'] })];
+    const groups = [group('jo'), group('HR'), group('staff', { memberuid: ['jo', 'max', 'hr'] })];
+    assert.deepEqual(membersOf(people, groups), ['jo@example.org staff', 'max@example.org staff']);
+  });
+
+  for (const [rdn, member] of [
+    ['mail=jo@example.org', 'mail=jo@example.org,ou=People,o=x'],
+    ['uid=jo@example.org', 'uid=jo@example.org,ou=People,o=x'],
+    ['employeeNumber=17', 'employeeNumber=17,ou=People,o=x'],
+    ['uid=jo', 'UID=Jo, ou=People , o = x'],
+    ['uid=jo', "uid=jo,ou=People,o=x#'0101'B"],
+    ['cn=Müller\\2C Jo', 'cn=Müller\\, Jo,ou=People,o=x'],
+    ['cn=Müller\\, Jo', 'cn=M\\C3\\BCller\\2c Jo,ou=People,o=x'],
+  ] as const) {
+    it(`is found as ${member}`, () => {
+      const people = [person(rdn, 'jo')];
+      assert.deepEqual(membersOf(people, [group('Board', { uniquemember: [member] })]), [
+        'jo@example.org Board',
+      ]);
+      assert.ok(peopleOf(people)[0]?.also.includes(people[0]!.dn.toLowerCase()), 'a seat needs this name');
+    });
+  }
+
+  it('is in the group by its new name where that has kept the old one', () => {
+    const renamed = group('Legal', { cn: ['Recht', 'Legal'], member: ['uid=jo,ou=People,o=x'] });
+    assert.deepEqual(membersOf([person('uid=jo', 'jo')], [renamed]), ['jo@example.org Legal']);
+  });
+
+  it('has no address that is only the name of its account', () => {
+    const [jo] = peopleOf([
+      person('uid=1', 'jo', { uid: ['boss@example.org'], cn: ['a=b,cn=c@example.org'] }),
+    ]);
+    assert.deepEqual(jo?.also, ['uid=1,ou=people,o=x', 'uid=boss\\40example.org']);
+  });
+
+  it('has its uid as an attribute where that is asked for', () => {
+    assert.deepEqual(peopleOf([person('uid=jo', 'jo')], ['uid'])[0]?.attributes, { uid: ['jo'] });
+  });
+});

@@ -1,0 +1,168 @@
+/** Whom a list of groups means where names are alike, as rules see it afterwards. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { namesIn } from '#domain/users/cell-values.ts';
+import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
+import { tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
+import { directoryWith } from '#node/admin/features/users/directory/import-outcome.ts';
+import { readList, readRows } from '#node/admin/features/users/directory/read-list.ts';
+import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
+import { DirectoryProjection } from '#projections/directory.ts';
+
+type Values = Record<string, string[]>;
+const entry = (dn: string, values: Values): DirectoryEntry => ({
+  dn,
+  attributes: Object.fromEntries(
+    Object.entries(values).map(([name, texts]) => [name, texts.map((text) => Buffer.from(text))]),
+  ),
+});
+const person = (uid: string, more: Values = {}, dn = `uid=${uid},o=x`) =>
+  entry(dn, { uid: [uid], mail: [`${uid}@example.org`], ...more });
+const group = (name: string, values: Values) => entry(`cn=${name},ou=Groups,o=x`, { cn: [name], ...values });
+const none = new DirectoryProjection();
+const withList = (lists: DirectoryProjection, name: string, entries: readonly ListEntry[]) =>
+  directoryWith(lists, name, new Map(entries.map((one) => [entryKey(one.name), one])));
+const listOf = (...people: DirectoryEntry[]) =>
+  withList(none, 'people', readRows(tableOf(people, 'people', [], none), [], none).entries);
+
+/** `groups`: of a server, or the text of a file. */
+function after(people: DirectoryProjection, groups: DirectoryEntry[] | string) {
+  const { entries, problems } =
+    typeof groups === 'string'
+      ? readList({ bytes: Buffer.from(groups), encoding: null, columns: [] }, people)
+      : readRows(tableOf(groups, 'groups', [], people), [], people);
+  const lists = withList(people, 'groups', entries);
+  return {
+    lists,
+    told: problems.map(({ message }) => message).join('\n'),
+    of: (...who: string[]) => who.map((one) => lists.about([`${one}@example.org`]).groups.join()),
+  };
+}
+
+describe('a name that somebody has chosen', () => {
+  const SID = 'S-1-5-21-1-2-3-4';
+  const groups = [
+    group('A', { member: ['uid=jo,o=x', 'uid=backup,o=x', `CN=${SID},CN=ForeignSecurityPrincipals,DC=x`] }),
+    group('B', { memberuid: ['jo', 'backup'] }),
+  ];
+  for (const name of [
+    'uid=jo,o=x',
+    'UID=jo, o=x',
+    'jo',
+    'uid=jo',
+    'uid=backup,o=x',
+    'backup',
+    'x\nuid=jo,o=x',
+    SID,
+  ]) {
+    it(`neither takes nor gives groups as ${JSON.stringify(name)}`, () => {
+      const eve = person('eve', { displayname: [name], cn: [name] });
+      assert.deepEqual(after(listOf(person('jo'), eve), groups).of('jo', 'eve'), ['A,B', '']);
+    });
+  }
+
+  it('stands behind accounts and groups in a file', () => {
+    const people = listOf(
+      person('jo'),
+      person('ann', { memberof: ['cn=HR,o=x'] }),
+      person('eve', { cn: ['jo', 'HR'] }),
+    );
+    const { of, told } = after(people, 'Group,Member\nA,jo\nA,HR\n');
+    assert.deepEqual(of('jo', 'ann', 'eve'), ['A', 'A,HR', '']);
+    assert.match(told, /^HR is a group and a person/);
+  });
+
+  it('finds a person in a file, and is told where several have it', () => {
+    const people = listOf(
+      person('jo', { cn: ['Jo Doe'] }),
+      person('eve', { displayname: ['Jo Doe'] }),
+      person('ann', { cn: ['Ann Lee'] }),
+    );
+    const { of, told } = after(people, 'Group,Member\nA,Jo Doe\nA,Ann Lee\n');
+    assert.deepEqual(of('jo', 'eve', 'ann'), ['', '', 'A']);
+    assert.match(told, /several people are called Jo Doe \(jo@example.org, eve@example.org\)/);
+  });
+
+  it('of a group does not take the place of a person', () => {
+    const file = 'DN;cn;displayName;member\ncn=A,o=x;A;uid=jo,o=x;\ncn=B,o=x;B;;uid=jo,o=x\n';
+    assert.deepEqual(after(listOf(person('jo')), file).of('jo'), ['B']);
+  });
+});
+
+describe('a member', () => {
+  it('whose account several people have is all of them, and is told', () => {
+    const { of, told } = after(listOf(person('jo'), person('jo2', { uid: ['jo'] })), [
+      group('A', { memberuid: ['jo'] }),
+    ]);
+    assert.deepEqual(of('jo', 'jo2'), ['A', 'A']);
+    assert.match(told, /several people are uid=jo/);
+  });
+
+  it('is found in a list that has all names as they were written', () => {
+    const jo = { name: 'jo@example.org', also: ['uid=jo,o=x', 'jo', 'jo doe'], attributes: {}, groups: [] };
+    const file = 'Group;Member;memberUid\nA;uid=jo,o=x;\nB;Jo Doe;\nC;;jo\n';
+    assert.deepEqual(after(withList(none, 'people', [jo]), file).of('jo'), ['A,B,C']);
+  });
+
+  for (const dn of [
+    'mail=jo@example.org,o=x',
+    'employeeNumber=7,l=Bonn',
+    'mail=jo@example.org,domainName=x',
+    'uid=jo,dc=a,ou=Domains,dc=x',
+    'uid=jo,o=a@example.org',
+  ]) {
+    it(`is found as ${dn}, which is no address`, () => {
+      const people = listOf(person('jo', {}, dn), person('ann', { uid: ['a@b'] }));
+      const { of, told, lists } = after(people, [group('A', { memberuid: ['a@b'], member: [dn] })]);
+      assert.deepEqual([of('jo', 'ann'), told], [['A', 'A'], '']);
+      assert.deepEqual([...new Set(lists.addressesOf('jo@example.org'))], ['jo@example.org']);
+    });
+  }
+
+  it('stays whole beside others in a cell', () => {
+    const names = ['HR', 'jo@example.org', 'employeeNumber=7,ou=P,dc=x', 'mail=a@b,ou=P,dc=x'];
+    for (const between of [';', ' | ', '\n']) assert.deepEqual(namesIn(names.join(between)), names);
+    assert.deepEqual(namesIn(names.slice(2).join()), names.slice(2));
+  });
+
+  const board = listOf(person('jo', { memberof: ['cn=Board,ou=Groups,o=x'] }), person('ann'));
+
+  it('that is only called like a group is not that group', () => {
+    const admins = group('Admins', { member: ['cn=Board,ou=Services,o=x'] });
+    const { of, told } = after(board, [group('Board', { member: ['uid=jo,o=x'] }), admins]);
+    assert.deepEqual(of('jo'), ['Board']);
+    assert.match(told, /ou=Services,o=x; the group Board is another entry/);
+  });
+
+  it('may be a group that is not read, which is told', () => {
+    const { of, told } = after(board, [group('All', { member: ['cn=Board,ou=Groups,o=x'] })]);
+    assert.deepEqual(of('jo'), ['All,Board']);
+    assert.match(told, /counts as the group Board, by its name alone/);
+  });
+});
+
+describe('the address of a group', () => {
+  const addresses = { mail: ['board@example.org'], proxyaddresses: ['smtp:chiefs@example.org', 'X500:/o=x'] };
+  const all = group('All', { member: ['cn=Board,ou=Groups,o=x'] });
+
+  it('is in the group and those above it, from a server and from a file', () => {
+    const groups = [group('Board', { ...addresses, member: ['uid=jo,o=x'] }), all];
+    assert.deepEqual(after(listOf(person('jo')), groups).of('board', 'chiefs'), ['All,Board', 'All,Board']);
+    const file = 'Group,Mail,Member\nBoard,board@example.org,jo@example.org\nAll,,board@example.org\n';
+    assert.deepEqual(after(none, file).of('board', 'jo'), ['All,Board', 'All,Board']);
+  });
+
+  it('does not hide that nobody is in the group any more', () => {
+    assert.deepEqual(
+      after(listOf(person('jo')), [group('Board', addresses), all])
+        .lists.names()
+        .groups.includes('Board'),
+      false,
+    );
+  });
+
+  it('does not bring a person who has it, too, into the group', () => {
+    const people = listOf(person('jo', { mail: ['jo@example.org', 'board@example.org'] }));
+    assert.deepEqual(after(people, [group('Board', addresses), all]).of('jo', 'board'), ['', 'All,Board']);
+  });
+});

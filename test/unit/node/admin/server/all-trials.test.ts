@@ -1,0 +1,45 @@
+/** What several gateways found when they tried a draft, as one answer. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { allTrials } from '#node/admin/features/policy/decisions/all-trials.ts';
+import type { Change } from '#node/admin/features/policy/records/changed-decision.ts';
+import type { TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
+
+const told = (effect: Change['effect']): Change => ({
+  effect,
+  from: { rule: 'Outgoing', result: 'encrypted by smime' },
+  to: { rule: 'New', result: effect },
+});
+
+/** One mail to one recipient at each time, all changed alike. */
+function tried(change: Change, ...times: number[]): TriedMails {
+  return {
+    mails: times.map((atMs) => [atMs, 1]),
+    changes: [change],
+    changed: times.map((atMs) => ({
+      ...{ atMs, spoolId: `mail-${atMs}`, recipient: 'bob@partner.example' },
+      ...{ change: 0, looksForKey: false },
+    })),
+    unknown: times.map((atMs) => ({
+      ...{ atMs, spoolId: `mail-${atMs}`, recipient: 'eve@partner.example', asked: 'x-project' },
+    })),
+  };
+}
+
+it('counts the newest mails of all gateways together, and shows first what would leave in clear', () => {
+  const all = allTrials([tried(told('held'), 9, 7, 5, 1), tried(told('in-clear'), 8, 2)], 4);
+  assert.deepEqual([all.mails, all.recipients, all.sinceMs, all.changed], [4, 4, 5, 4]);
+  assert.deepEqual(
+    all.groups.map(({ effect, recipients, examples }) => [effect, recipients, examples[0]?.spoolId]),
+    [
+      ['in-clear', 1, 'mail-8'],
+      ['held', 3, 'mail-9'],
+    ],
+  );
+  assert.deepEqual(all.unknown, [{ asked: 'x-project', recipients: 4 }]);
+});
+
+it('says of no mail at all that there is none', () => {
+  const { mails, sinceMs, groups } = allTrials([], 10);
+  assert.deepEqual([mails, sinceMs, groups], [0, null, []]);
+});

@@ -1,0 +1,155 @@
+/** Queue and hold of several gateways as one list: in each order, page by page, also beside an earlier version. */
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import { allWaiting } from '#node/admin/features/mail/queue/all-waiting.ts';
+import { answerWaiting } from '#node/admin/features/mail/queue/answer-waiting.ts';
+import type { OwnWaiting } from '#node/admin/features/mail/queue/queue-adapter.ts';
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import { queuedList } from '#node/admin/features/mail/queue/queued-mails.ts';
+import {
+  heldQuestionSchema,
+  queuedQuestionSchema,
+} from '#node/admin/features/mail/queue/waiting-question.ts';
+import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { journalPath } from '#node/storage/queue/queue-state.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'sealgate-waiting-'));
+after(() => rmSync(root, { recursive: true, force: true }));
+
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n);
+const idOf = (n: number): string => `m-${String(n).padStart(4, '0')}`;
+/** Three mails in each millisecond; senders differ in case. */
+const mailOf = (n: number) => ({
+  spoolId: idOf(n),
+  sender: `${'aBcD'[n % 4]}@example.org`,
+  atMs: 990 + Math.floor(n / 3),
+  to: `to@d${n}.example`,
+});
+
+/** A gateway that has these mails in its queue, and holds them as long as they are in `mails`. */
+function gateway(mails: number[]): OwnWaiting {
+  const layout = layoutOf(mkdtempSync(join(root, 'gateway-')));
+  mkdirSync(layout.queueState, { recursive: true });
+  const states = mails.map(mailOf).map(({ atMs, to, ...mail }) => ({
+    ...{ ...mail, queueId: mail.spoolId, queuedAtMs: atMs, held: false, lastAnswer: '451 later' },
+    recipients: [{ address: to, state: 'waiting' }],
+  }));
+  writeFileSync(journalPath(layout), states.map((state) => `${JSON.stringify(state)}\n`).join(''));
+  const held = (): HeldRow[] =>
+    mails.map(mailOf).map(({ atMs, to, ...mail }) => ({
+      ...{ ...mail, holdId: mail.spoolId, heldAtMs: atMs, recipients: [to], sizeBytes: 1 },
+      ...{ reason: 'held by rule', rule: 'Look', kind: 'rule' },
+    }));
+  const lists: Pick<OwnWaiting, 'held' | 'queued'> = {
+    held,
+    queued: async (asked) => queuedList(layout, asked),
+  };
+  return lists as OwnWaiting;
+}
+
+type Answers = (question: string) => Promise<string | null>;
+
+const current =
+  (own: OwnWaiting): Answers =>
+  async (text) =>
+    JSON.stringify(await answerWaiting(own, JSON.parse(text)));
+
+/** It refuses what it does not know, and its answers have no `next`. */
+const earlier =
+  (own: OwnWaiting): Answers =>
+  async (text) => {
+    const { question } = JSON.parse(text);
+    if ('order' in question || 'after' in question || question.limit > 500) return null;
+    const answer = await answerWaiting(own, JSON.parse(text));
+    return JSON.stringify(answer, (name, value) =>
+      /^(next|hasMoreDomains)$/.test(name) ? undefined : value,
+    );
+  };
+
+function cluster(own: OwnWaiting, other: Answers) {
+  const gateways: OtherGateways = {
+    self: () => ({ node: 'one', name: 'gw-1' }),
+    isAlone: false,
+    ask: async (question) => [{ node: 'two', name: 'gw-2', answer: await question('two') }],
+    close: () => {},
+  };
+  const all = allWaiting(own, gateways, (_, question) => other(question));
+  return {
+    held: (asked: object) => all.heldEverywhere(heldQuestionSchema.parse(asked)),
+    queued: (asked: object) => all.queuedEverywhere(queuedQuestionSchema.parse(asked)),
+  };
+}
+
+type Lists = ReturnType<typeof cluster>;
+
+async function walk(list: Lists[keyof Lists], asked: object): Promise<string[]> {
+  const ids: string[] = [];
+  let place: string | null = null;
+  do {
+    const { rows, next }: Awaited<ReturnType<typeof list>> = await list({ ...asked, after: place });
+    ids.push(...rows.map(({ spoolId }) => spoolId));
+    place = next;
+  } while (place !== null);
+  return ids;
+}
+
+describe('the waiting mails of all gateways', () => {
+  const all = upTo(60);
+  const [few, many] = [all.filter((n) => n % 5 === 0), all.filter((n) => n % 5 !== 0)];
+  const bySender = all.toSorted((a, b) => (a % 4) - (b % 4)).map(idOf);
+
+  for (const [version, answering] of Object.entries({ current, earlier })) {
+    it(`come page by page, each once, in the order that is asked for; the other gateway is ${version}`, async () => {
+      const { held, queued } = cluster(gateway(few), answering(gateway(many)));
+      for (const [list, time] of [
+        [held, 'heldAtMs'],
+        [queued, 'queuedAtMs'],
+      ] as const) {
+        assert.deepEqual(await walk(list, { limit: 7 }), all.map(idOf));
+        assert.deepEqual(await walk(list, { limit: 7, order: `-${time}` }), all.map(idOf).reverse());
+        assert.deepEqual(await walk(list, { limit: 7, order: 'sender' }), bySender);
+        assert.deepEqual(await walk(list, { limit: 7, order: '-sender' }), bySender.toReversed());
+        assert.deepEqual(await walk(list, { limit: 7, sender: 'b@' }), bySender.slice(15, 30));
+        const { total, next, silent, partial } = await list({ limit: 60 });
+        assert.deepEqual(
+          { total, next, silent, partial },
+          { total: 60, next: null, silent: [], partial: [] },
+        );
+      }
+    });
+  }
+
+  it('go on where one gateway has more, though the other has none', async () => {
+    const { held } = cluster(gateway([]), current(gateway(all)));
+    assert.deepEqual(await walk(held, { limit: 20 }), all.map(idOf));
+  });
+
+  it('leave none out when mails of the page before have gone meanwhile', async () => {
+    const mails = upTo(9);
+    const { held } = cluster(gateway([]), current(gateway(mails)));
+    const { next } = await held({ limit: 4 });
+    mails.splice(0, 4);
+    assert.equal((await held({ limit: 4, after: next })).rows[0]?.spoolId, idOf(4));
+  });
+
+  it('name a gateway that is silent, and an earlier one that has more than it can list', async () => {
+    const { queued } = cluster(gateway([700]), earlier(gateway(upTo(600))));
+    const { rows, total, next, partial } = await queued({ limit: 2000 });
+    assert.deepEqual([rows.length, total, next, partial], [501, 601, null, ['gw-2']]);
+    assert.deepEqual((await cluster(gateway([1]), async () => null).held({})).silent, ['gw-2']);
+  });
+
+  it('say when not all domains are named', async () => {
+    const domainsOf = async (count: number) => {
+      const { queued } = cluster(gateway([5000]), current(gateway(upTo(count - 1))));
+      const { domains, hasMoreDomains } = await queued({});
+      return [domains.length, hasMoreDomains];
+    };
+    assert.deepEqual(await domainsOf(1000), [1000, false]);
+    assert.deepEqual(await domainsOf(1001), [1000, true]);
+  });
+});

@@ -1,0 +1,81 @@
+/** The list of certificates: a page costs what its rows cost, however many certificates are known. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { listCertificates } from '#node/admin/features/pki/certificates/certificate-list.ts';
+import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { certificateArrives, recorded } from '../../../../support/projections/history.ts';
+
+const CERTIFICATES = 500;
+const idOf = (n: number): string => n.toString(16).padStart(64, '0');
+
+function knowing(certificates: number): PortParts {
+  const der = toBase64Url(person(root()).certificate.der);
+  const models = new ReadModels();
+  const arrivals = Array.from({ length: certificates }, (_, n) =>
+    certificateArrives(idOf(n), { der, subject: `CN=Person ${n}`, addresses: [`p${n}@partner.example`] }),
+  );
+  for (const event of recorded(...arrivals)) models.apply(event);
+  return { models } as unknown as PortParts; // Nothing else is looked at.
+}
+
+describe('the list of certificates', () => {
+  const parts = knowing(CERTIFICATES);
+  const asked: string[] = [];
+  const judge = {
+    mayEncrypt: async (known: { facts: { sha256: string } }) => {
+      asked.push(known.facts.sha256);
+      return true;
+    },
+  };
+  const list = (change: object) => {
+    asked.length = 0;
+    const request = { search: '', kind: null, technology: null, page: 0, pageRows: 10, ...change };
+    return listCertificates(parts, request, {
+      judge: judge as never,
+      nowMs: 1000,
+      isTrustedAuthority: () => assert.fail(),
+      isListed: () => assert.fail(),
+      undecided: new Set(),
+    });
+  };
+
+  it('judges the rows of the page alone', async () => {
+    const { rows, total } = await list({ page: 2 });
+    assert.equal(total, CERTIFICATES);
+    const expected = Array.from({ length: 10 }, (_, n) => idOf(CERTIFICATES - 21 - n));
+    assert.deepEqual(
+      rows.map((row) => row.fingerprint),
+      expected,
+    );
+    assert.deepEqual(asked.toSorted(), expected.toSorted());
+  });
+
+  it('searches all of them, and judges what it found', async () => {
+    const { rows, total } = await list({ search: 'P123@Partner' });
+    assert.equal(total, 1);
+    assert.deepEqual(rows[0]?.addresses, ['p123@partner.example']);
+    assert.deepEqual(asked, [idOf(123)]);
+  });
+
+  it('calls revoked what its CA has revoked', async () => {
+    const revoked = { mayEncrypt: async () => false, isRevoked: async () => true };
+    const request = { search: 'p1@', kind: null, technology: null, page: 0, pageRows: 1 };
+    const rows = {
+      nowMs: 1000,
+      isTrustedAuthority: () => assert.fail(),
+      isListed: () => assert.fail(),
+      undecided: new Set<string>(),
+    };
+    const [row] = (await listCertificates(parts, request, { judge: revoked as never, ...rows })).rows;
+    assert.deepEqual([row?.revoked, row?.usable], [true, false]);
+  });
+
+  it('judges none where the kind or the technology has none', async () => {
+    assert.equal((await list({ kind: 'own' })).total, 0);
+    assert.equal((await list({ technology: 'openpgp' })).total, 0);
+    assert.deepEqual(asked, []);
+  });
+});

@@ -1,0 +1,86 @@
+/** What the trace says of a test mail between a cloud and the gateway, in a word for which there is an explanation. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { hintOf } from '#domain/mail/cloud-setup/answer-hints.ts';
+import { findingOf } from '#node/admin/features/mail/cloud/test-mail.ts';
+import type {
+  DeliveryAttempt,
+  MailState,
+  MailTrace,
+} from '#node/admin/features/mail/messages/trace-model.ts';
+
+const attempt = (outcome: DeliveryAttempt['outcome'], answer: string, atMs = 1): DeliveryAttempt => ({
+  atMs,
+  host: 'mx.example',
+  answer,
+  outcome,
+  tls: '',
+  by: '',
+  reason: '',
+});
+
+function mail(
+  state: MailState,
+  attempts: DeliveryAttempt[] = [],
+  { zone = 'inside' as 'inside' | 'outside', messageId = '<one@x>', spoolId = 'a' } = {},
+): MailTrace {
+  const copies = [{ queueId: 'q', deliverTo: 'x@y.example', protection: 'none', attempts }];
+  return {
+    spoolId,
+    atMs: 5,
+    messageId,
+    state,
+    session: { zone },
+    decision: { recipients: [{ copies }] },
+  } as unknown as MailTrace;
+}
+
+describe('a test mail', () => {
+  it('passed when it was delivered', () => {
+    const found = findingOf('out', [mail('sent', [attempt('delivered', '250 ok')])]);
+    assert.deepEqual([found.state, found.answer, found.hint], ['passed', '250 ok', null]);
+  });
+
+  it('has not come, or not as one from this customer', () => {
+    assert.equal(findingOf('out', []).state, 'nothing');
+    assert.equal(findingOf('out', [mail('sent', [], { zone: 'outside' })]).state, 'not-proven');
+    assert.equal(findingOf('in', [mail('sent', [], { zone: 'outside' })]).state, 'passed');
+  });
+
+  it('came again: the rules in the cloud do not see the word of the gateway', () => {
+    const twice = [mail('sent', [], { spoolId: 'b' }), mail('sent')];
+    assert.equal(findingOf('out', twice).state, 'again');
+    const other = mail('sent', [], { messageId: '<two@x>' });
+    assert.equal(findingOf('out', [mail('sent'), other]).state, 'passed');
+  });
+
+  it('was refused or put off, with what the last answer means', () => {
+    const denied = '550 5.7.64 TenantAttribution; Relay Access Denied SMTP';
+    const first = attempt('deferred', '451 4.7.500 Server busy', 1);
+    const refused = findingOf('out', [mail('returned', [first, attempt('failed', denied, 2)])]);
+    assert.deepEqual([refused.state, refused.hint], ['returned', 'not-attributed']);
+    const waits = findingOf('out', [mail('sending', [first])]);
+    assert.deepEqual([waits.state, waits.hint], ['waits', 'busy']);
+    assert.equal(findingOf('out', [mail('in-line')]).state, 'on-its-way');
+    assert.equal(findingOf('out', [mail('returned')]).state, 'sent-back'); // By a rule: no server was asked.
+  });
+});
+
+describe('the answer of a cloud', () => {
+  const answers: readonly [string, string][] = [
+    ['550 5.7.64 TenantAttribution; Relay Access Denied SMTP', 'not-attributed'],
+    ['550 5.7.51 TenantInboundAttribution; There is a partner connector configured', 'other-connector'],
+    ['550 5.7.68 TenantInboundAttribution; Direct Send not allowed for this organization', 'direct-send'],
+    ['554 5.4.14 Hop count exceeded - possible mail loop', 'too-many-hops'],
+    ['550 5.1.10 RESOLVER.ADR.RecipientNotFound; Recipient not found by SMTP address lookup', 'no-mailbox'],
+    ['550 5.7.606 Access denied, banned sending IP [192.0.2.1]', 'address-blocked'],
+    ['550-5.7.0 Mail relay denied [192.0.2.1]. Please visit', 'relay-denied'],
+    ['550 5.4.5 Daily SMTP relay limit exceeded for customer', 'limit'],
+    ['451 4.7.500 Server busy. Please try again later', 'busy'],
+    ['connect ETIMEDOUT 192.0.2.1:25', 'no-connection'],
+    ['550 something else', 'other'],
+  ];
+  for (const [answer, hint] of answers) {
+    it(`is understood: ${hint}`, () => assert.equal(hintOf(answer), hint));
+  }
+});

@@ -1,0 +1,53 @@
+/** Gateways that are told to hand over their mails, or to stay, over the real log. */
+import assert from 'node:assert/strict';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
+import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
+import { departures } from '#node/admin/features/system/cluster/departures.ts';
+import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { type RecordedCluster, recordedCluster, WHY } from '../../cluster/membership/recorded-cluster.ts';
+
+const by = { actor: 'operator/ada', reason: WHY, requestId: 'request', atMs: 5 };
+const STAYS: DrainState = {
+  ...{ draining: false, left: 0, inLine: 0, queued: 0, held: 0, handedOver: 0, waitsFor: '' },
+};
+
+let cluster: RecordedCluster;
+beforeEach(async () => {
+  cluster = await recordedCluster('a', 'b', 'c');
+});
+afterEach(() => cluster.close());
+
+async function replace(node: string): Promise<void> {
+  const parts = { node, name: node, role: 'gateway', voters: 1, known: ['a', 'b', 'c'], withoutDrain: false };
+  const command = { type: 'BeginReplacement', ...parts, at: 2 } as never;
+  const meta = { requestId: 'replace', actor: 'operator/ada', reason: WHY, atMs: 2 };
+  await execute(cluster.ledger, replacementDecider, REPLACEMENT_STREAM, command, meta);
+}
+
+function leaving() {
+  const members = ['a', 'b', 'c'].map((node) => ({ node, name: node }));
+  return departures(
+    { ledger: cluster.ledger } as never,
+    { view: async () => ({ members, self: 'a' }) } as never,
+    { drain: async () => STAYS },
+  );
+}
+
+describe('a gateway that is told to stay', () => {
+  it('is replaced no more, or it would be told to leave again', async () => {
+    await replace('b');
+    await cluster.change({ type: 'BeginDeparture', node: 'b', aim: 'out', toPair: false, at: 3 });
+    await leaving().drain({ member: 'b', on: false }, by);
+    assert.deepEqual(await cluster.kinds(CLUSTER_STREAM), ['DepartureBegun', 'DepartureCalledOff']);
+    assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun', 'ReplacementEnded']);
+  });
+
+  it('leaves the replacement of another one alone', async () => {
+    await replace('b');
+    await cluster.change({ type: 'BeginDeparture', node: 'c', aim: 'empty', toPair: false, at: 3 });
+    await leaving().drain({ member: 'c', on: false }, by);
+    assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun']);
+  });
+});

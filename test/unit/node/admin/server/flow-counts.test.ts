@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { countedLine } from '#node/admin/features/mail/messages/flow-counts.ts';
+
+it('the log line of a delivery attempt has a code only where a server replied', () => {
+  const codes: [string, string | undefined][] = [
+    ['451 4.3.0 Not now', '451 4.3.0'],
+    ['421-4.7.28 Rate limited 421 4.7.28 Try later', '421 4.7.28'],
+    ['450 Busy', '450'],
+    ['127.0.0.1:2600: ECONNREFUSED', undefined],
+    ['212.0.2.1:25: ECONNREFUSED', undefined],
+    ['365mail.example:25: ENOTFOUND', undefined],
+  ];
+  for (const [reply, code] of codes) {
+    const line = JSON.stringify({
+      event: 'deferred',
+      atMs: 0,
+      traceId: 't',
+      queueId: 'q',
+      reply,
+      tls: null,
+      attempts: 1,
+    });
+    assert.deepEqual(countedLine('send', line, () => false)?.told?.facts, {
+      spoolId: 't',
+      queueId: 'q',
+      code,
+      tls: null,
+      attempts: 1,
+    });
+  }
+});

@@ -1,0 +1,80 @@
+/** ID tokens that no real provider would give (OpenID Connect Core 1.0, section 3.1.3.7), so this one is made by hand. */
+import assert from 'node:assert/strict';
+import { createHmac, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
+import { describe, it } from 'node:test';
+import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
+import { discover, personOf } from '#node/admin/features/access/operators/provider-client.ts';
+import { openTicket, sealSecret, ticketOf } from '#node/admin/features/access/operators/sealed-texts.ts';
+import { demoSignIn } from '../../../../support/node/admin/server/demo-sign-in.ts';
+
+const ISSUER = 'https://id.example.org';
+const CHECKS = { page: 'https://gateway.example.org', state: 's', nonce: 'n', verifier: 'v'.repeat(43) };
+const newKeys = () => generateKeyPairSync('ec', { namedCurve: 'P-256' });
+const own = newKeys();
+const demo = demoSignIn(Date.now);
+const by = (key: KeyObject) => (signed: Buffer) => sign('sha256', signed, { key, dsaEncoding: 'ieee-p1363' });
+
+async function subjectOf({ claims = {}, header = {}, signer = by(own.privateKey), issuer = ISSUER }) {
+  const now = Math.floor(Date.now() / 1000);
+  const all = { iss: ISSUER, aud: 'sealgate', sub: 'u-1', nonce: 'n', iat: now, exp: now + 3600, ...claims };
+  const signed = [{ alg: 'ES256', ...header }, all]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+    .join('.');
+  const answers: Record<string, object> = {
+    '/.well-known/openid-configuration': {
+      issuer,
+      token_endpoint: `${ISSUER}/token`,
+      jwks_uri: `${ISSUER}/keys`,
+      id_token_signing_alg_values_supported: ['ES256', 'HS256', 'none'],
+    },
+    '/keys': { keys: [own.publicKey.export({ format: 'jwk' })] },
+    '/token': {
+      access_token: 'a',
+      token_type: 'Bearer',
+      id_token: `${signed}.${signer(Buffer.from(signed)).toString('base64url')}`,
+    },
+  };
+  const exchange = async ({ url }: { url: string }) => {
+    const bytes = Buffer.from(JSON.stringify(answers[new URL(url).pathname]));
+    return { kind: 'ok', status: 200, headers: { 'content-type': ['application/json'] }, bytes } as never;
+  };
+  const secret = await sealSecret(demo, 'secret');
+  const provider = { issuer: ISSUER, clientId: 'sealgate', secret, rolesClaim: '', trust: '' } as Provider;
+  const configuration = await discover({ ...demo, fetch: { exchange } }, provider);
+  return (await personOf(configuration, provider, '?code=c&state=s', CHECKS)).subject;
+}
+
+describe('an ID token', () => {
+  it('counts only from this issuer, for this client and this sign-in, and in its time', async () => {
+    assert.equal(await subjectOf({}), 'u-1');
+    for (const claims of [
+      { iss: 'https://id.example.net' },
+      { aud: 'other' },
+      { nonce: 'old' },
+      { exp: 1000 },
+    ])
+      await assert.rejects(subjectOf({ claims }), JSON.stringify(claims));
+    await assert.rejects(subjectOf({ issuer: `${ISSUER}/`, claims: { iss: `${ISSUER}/` } }), /calls itself/);
+  });
+
+  it('counts only with a signature by a key that the issuer publishes', async () => {
+    const other = newKeys();
+    const header = { jwk: other.publicKey.export({ format: 'jwk' }) };
+    await assert.rejects(subjectOf({ header, signer: by(other.privateKey) }));
+    await assert.rejects(subjectOf({ header: { alg: 'none' }, signer: () => Buffer.alloc(0) }));
+    const signer = (signed: Buffer) => createHmac('sha256', 'secret').update(signed).digest();
+    await assert.rejects(subjectOf({ header: { alg: 'HS256' }, signer }));
+  });
+});
+
+describe('a ticket of the sign-in', () => {
+  it('is good for its own step only, and not for long', async () => {
+    const ticket = await ticketOf(demo, 'challenge', {});
+    assert.deepEqual(await openTicket(demo, 'challenge', ticket), {});
+    assert.equal(await openTicket(demo, 'provider', ticket), null);
+    assert.equal(
+      await openTicket({ ...demo, nowMs: () => Date.now() + 3_600_000 }, 'challenge', ticket),
+      null,
+    );
+  });
+});

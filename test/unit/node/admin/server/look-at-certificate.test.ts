@@ -1,0 +1,28 @@
+/** What an operator is told of a certificate that says it is an authority, and may be a person's. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { lookAtCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
+import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import {
+  make,
+  NOW,
+  root,
+  type Shape,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+
+const parts = { models: new ReadModels() } as unknown as PortParts;
+const look = (shape: Shape) => lookAtCertificate(parts, make(shape).certificate, NOW);
+const mail = ['bob@partner.example'];
+
+it('takes a self-signed certificate whose key may not sign others for what it is: of a person', () => {
+  const { what, note } = look({ ca: true, usage: ['digitalSignature', 'keyEncipherment'], mail });
+  assert.deepEqual({ what, note }, { what: 'certificate', note: '' });
+});
+
+it('says that no mail is encrypted to an authority which names a mail address', () => {
+  const { what, note } = look({ ca: true, mail }); // As `openssl req -x509` makes it.
+  assert.equal(what, 'authority');
+  assert.match(note, /no mail is encrypted to it/);
+  assert.match(lookAtCertificate(parts, root().certificate, NOW).note, /until you trust it/);
+});

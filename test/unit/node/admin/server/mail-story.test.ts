@@ -1,0 +1,170 @@
+/** One mail's story for people: its moments in order, and the one thing that decided for each recipient. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { type PlainAnswer, plainAnswer } from '#node/admin/features/mail/messages/plain-answer.ts';
+import { timelineOf } from '#node/admin/features/mail/messages/timeline.ts';
+import { mergedParts, withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
+import { type MailParts, NO_PARTS, readTraceLine } from '#node/admin/features/mail/messages/trace-records.ts';
+import { traceOf } from '#node/admin/features/mail/messages/trace-story.ts';
+import { HELD_ID, journals } from '../../../../support/node/admin/server/trace-fixture.ts';
+
+const [, held] = journals.protect;
+const [recipient] = held?.recipients ?? [];
+const otto = 'otto@old.example';
+const atMs = held?.atMs ?? 0;
+const act = {
+  event: 'acted',
+  act: 'released',
+  atMs: atMs + 9_000,
+  spoolId: HELD_ID,
+  holdId: 'h',
+  recipients: [otto],
+};
+const copies = [{ queueId: 'q9', deliverTo: otto, protection: 'smime encrypted' }];
+const sent = { traceId: HELD_ID, queueId: 'q9', recipients: [otto], nextHop: 'mx.old.example', tls: null };
+const LINES = [
+  ['receive', journals.receive[1]],
+  ['protect', held],
+  ['web', { ...act, by: 'operator/olga', reason: 'key is here' }],
+  [
+    'protect',
+    { ...held, atMs: atMs + 10_000, recipients: [{ ...recipient, end: 'delivered', why: '', copies }] },
+  ],
+  ['send', { ...sent, event: 'deferred', atMs: atMs + 11_000, reply: '451 later' }],
+  ['send', { ...sent, event: 'delivered', atMs: atMs + 71_000, reply: '250 Ok' }],
+] as const;
+
+const partsOf = (lines: readonly (typeof LINES)[number][]): MailParts =>
+  lines.reduce<MailParts>((parts, [journal, record]) => {
+    const read = readTraceLine(journal, JSON.stringify(record));
+    assert.ok(read, journal);
+    return withRecords(parts, [read]);
+  }, NO_PARTS);
+
+describe('a mail in webmail', () => {
+  const inMailbox = [{ queueId: 'q9', deliverTo: otto, protection: 'webmail' }];
+  const decided = { ...held, recipients: [{ ...recipient, end: 'delivered', why: '', copies: inMailbox }] };
+  const told = { ...sent, queueId: 'q10', event: 'delivered', atMs: atMs + 2_000, reply: '250 Ok' };
+  const mark = (what: string, after: number) =>
+    [
+      'protect',
+      { event: 'mailbox', act: what, atMs: atMs + after, spoolId: HELD_ID, recipient: otto },
+    ] as const;
+  const lines = [
+    ['protect', decided],
+    ['send', { ...sent, event: 'delivered', atMs: atMs + 1_000, reply: 'kept' }],
+    ['send', told],
+    mark('answered', 9_000),
+    mark('read', 8_000),
+    mark('read', 4_000),
+  ] as const;
+  const parts = partsOf(lines as unknown as typeof LINES);
+
+  it('shows when its recipient was told, read and answered it, once each, by whichever server said it first', () => {
+    const [first] = traceOf(HELD_ID, parts).decision?.recipients ?? [];
+    assert.deepEqual(
+      first?.mailbox?.map(({ act: what, atMs: at }) => [what, at - atMs]),
+      [
+        ['announced', 2_000],
+        ['read', 4_000],
+        ['answered', 9_000],
+      ],
+    );
+    assert.deepEqual(
+      timelineOf(parts).flatMap(({ what }) => (what.startsWith('mailbox') ? [what] : [])),
+      ['mailbox-read', 'mailbox-answered'],
+    );
+  });
+
+  const marksIn = (known: typeof parts) =>
+    traceOf(HELD_ID, known).decision?.recipients.find(({ recipient }) => recipient === otto)?.mailbox;
+
+  it('is the same from two gateways, in any order', () => {
+    const other = partsOf([['protect', decided], mark('read', 3_000)] as unknown as typeof LINES);
+    const marks = [mergedParts(parts, other), mergedParts(other, parts)].map((one) =>
+      marksIn(one)?.map(({ act: what, atMs: at }) => [what, at - atMs]),
+    );
+    assert.deepEqual(marks[0], marks[1]);
+    assert.deepEqual(marks[0]?.[1], ['read', 3_000]);
+  });
+
+  it('says so in one sentence, and no other mail has such a mark', () => {
+    const [first] = traceOf(HELD_ID, parts).decision?.recipients ?? [];
+    assert.ok(first);
+    assert.equal(plainAnswer(first).kind, 'mailbox');
+    assert.equal(marksIn(partsOf(LINES)), undefined);
+  });
+});
+
+describe('the story of a mail', () => {
+  it('tells when it was held, who released it, and each attempt, with the time in between', () => {
+    const told = timelineOf(partsOf(LINES)).map(({ what, afterMs }) => [what, afterMs]);
+    assert.deepEqual(told, [
+      ['received', 0],
+      ['hold', 50],
+      ['act-released', 9_000],
+      ['queued', 1_000],
+      ['attempt-deferred', 1_000],
+      ['attempt-delivered', 60_000],
+    ]);
+  });
+
+  it('is the same when lines are read twice, and when two gateways know a part of it each', () => {
+    const whole = timelineOf(partsOf(LINES));
+    assert.deepEqual(timelineOf(partsOf([...LINES, ...LINES])), whole);
+    assert.deepEqual(timelineOf(mergedParts(partsOf(LINES), partsOf(LINES.slice(0, 3)))), whole);
+  });
+});
+
+describe('why a recipient got it as it left', () => {
+  const answer = (over: object): PlainAnswer =>
+    plainAnswer({
+      rule: 'R',
+      reasons: ['direction: outgoing'],
+      end: 'delivered',
+      why: '',
+      copies: [],
+      ...over,
+    });
+  const left = (protection: string) => ({
+    copies: [{ queueId: 'q', deliverTo: otto, protection, attempts: [] }],
+  });
+
+  it('is the rule that did not ask, the key that was missing, or the sender who had done it', () => {
+    assert.deepEqual(answer(left('clear')), { kind: 'not-asked', rule: 'R' });
+    const reasons = [
+      'smime not possible: no certificate known',
+      'openpgp not possible: no key known',
+      'no encryption possible, the rule says: clear',
+    ];
+    const missing = ['smime', 'openpgp'];
+    assert.deepEqual(answer({ reasons, ...left('smime signed') }), {
+      kind: 'not-possible',
+      missing,
+      rule: 'R',
+    });
+    const before = ['already encrypted by the sender: not encrypted twice'];
+    assert.equal(answer({ reasons: before, ...left('clear') }).kind, 'encrypted-before');
+    assert.equal(answer({ reasons: ['direction: internal'], ...left('untouched') }).kind, 'inside');
+  });
+
+  it('tells a bounce by a rule from a message that matches no rule', () => {
+    const bounced = { end: 'back-to-sender', why: 'no-rule-matches' };
+    assert.deepEqual(answer(bounced), { kind: 'returned', why: 'bounced-by-rule', rule: 'R' });
+    assert.deepEqual(answer({ ...bounced, rule: null }), {
+      kind: 'returned',
+      why: 'no-rule-matches',
+      rule: '',
+    });
+  });
+
+  it('does not blame the rule for a pending lookup', () => {
+    assert.equal(answer({ end: 'hold', why: 'lookup-pending' }).rule, '');
+  });
+
+  it('never says encrypted while one copy is open', () => {
+    assert.equal(answer(left('pdf, carrier signed with smime')).kind, 'encrypted');
+    const two = { copies: [...left('smime encrypted').copies, ...left('clear').copies] };
+    assert.equal(answer(two).kind, 'not-asked');
+  });
+});

@@ -1,0 +1,20 @@
+/** A table of passwords as people keep it: whose password belongs to which file. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { passwordTable } from '#node/admin/features/pki/imports/job-tables.ts';
+
+const asked = (text: string, file: string): string[] => passwordTable(Buffer.from(text))(file);
+
+it('finds a file by its name, however it is written', () => {
+  const text = 'file;password\r\nStaff\\B\u00dcRO.p12;one\r\nanna.p12;two\n';
+  assert.deepEqual(asked(text, 'staff/bu\u0308ro.p12'), ['one']);
+  assert.deepEqual(asked(text, 'old/Anna.P12'), ['two']);
+  assert.deepEqual(asked(text, 'eve.p12'), []);
+  assert.deepEqual(passwordTable(new Uint8Array())('anna.p12'), []);
+});
+
+it('finds the column of the password, and tries it without spaces around it, too', () => {
+  assert.deepEqual(asked('Passwort,Datei\ngeheim,anna.p12\n', 'anna.p12'), ['geheim']);
+  assert.deepEqual(asked('anna.p12, geheim\n', 'anna.p12'), [' geheim', 'geheim']);
+  assert.deepEqual(asked('anna.p12,"a,b;c"\n', 'anna.p12'), ['a,b;c']);
+});

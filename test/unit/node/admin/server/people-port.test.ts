@@ -1,0 +1,29 @@
+/** One address or domain in a field of the page, as people type and paste it. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { addressOf, domainOf } from '#node/admin/features/users/users/typed-address.ts';
+
+describe('a field for one address', () => {
+  it('takes it with spaces, a name, a link', () => {
+    for (const text of [
+      'jo@Example.org',
+      ' jo@example.org ',
+      'Doe, Jo <jo@example.org>',
+      'mailto:jo@example.org',
+    ])
+      assert.equal(addressOf(text), 'jo@example.org', text);
+  });
+  it('takes no second one, and no name alone', () => {
+    for (const text of ['jo@example.org, ann@example.org', 'Jo Doe', '', 'jo@'])
+      assert.throws(() => addressOf(text), /is not a mail address/, text);
+  });
+});
+
+describe('a field for a mail domain', () => {
+  it('takes it in any spelling, and nothing else', () => {
+    for (const text of ['@Example.org', ' example.org.', 'EXAMPLE.ORG'])
+      assert.equal(domainOf(text), 'example.org');
+    for (const text of ['jo@example.org', '*.example.org', 'a.example, b.example', ''])
+      assert.throws(() => domainOf(text), /is not a domain name/, text);
+  });
+});

@@ -1,0 +1,44 @@
+/** The OpenAPI document: it has what tokens may call, and its schemas take and refuse what the gateway does. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { z } from 'zod';
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
+import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
+import { describeApi } from '#node/admin/server/describe-api.ts';
+import { isOpenToTokens } from '#node/admin/server/rest/token-scope.ts';
+
+const text = JSON.stringify(describeApi());
+const document = JSON.parse(text);
+
+it('has each procedure that a token may call, with an id of its own', () => {
+  const open = ADMIN_PROCEDURES.filter(isOpenToTokens).map(({ name }) => `/${name.replaceAll('.', '/')}`);
+  assert.deepEqual(Object.keys(document.paths), open);
+  assert.equal(new Set(open.map((path) => document.paths[path].post.operationId)).size, open.length);
+});
+
+it('refers only to what it has, and has patterns that other languages read', () => {
+  for (const [, pointer = ''] of text.matchAll(/"\$ref":"#\/([^"]+)"/g))
+    assert.ok(
+      pointer.split('/').reduce((part, step) => part?.[step], document),
+      pointer,
+    );
+  JSON.parse(text, (key, value: unknown) => {
+    if (key === 'pattern' && typeof value === 'string')
+      assert.doesNotMatch(new RegExp(value, 'u').source, /\\p\{/);
+    return value;
+  });
+});
+
+it('describes an input that contains itself, as conditions of rules do', () => {
+  const { schemas } = JSON.parse(text.replaceAll('#/components/schemas/', '#/$defs/')).components;
+  const input = z.fromJSONSchema({ ...schemas.policySaveDraftInput, $defs: schemas });
+  const withCondition = (when: object) => ({
+    version: 1,
+    book: { ...DEFAULT_RULE_BOOK, rules: [{ ...DEFAULT_RULE_BOOK.rules[0], when }] },
+  });
+  assert.equal(
+    input.safeParse(withCondition({ not: { any: [{ direction: 'outgoing' }] } })).error,
+    undefined,
+  );
+  assert.equal(input.safeParse(withCondition({ not: { any: [{ direction: 'sideways' }] } })).success, false);
+});

@@ -1,0 +1,51 @@
+/** The entries of `sealgate.yaml` on the page, and what the first run tells there. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { ENTRY_NAMES, entriesOf, KEEPERS } from '#node/admin/features/system/settings/settings-entries.ts';
+import { answeredSettings } from '#node/admin/features/system/setup/answered-settings.ts';
+import { type Finding, found } from '#node/admin/features/system/setup/findings.ts';
+
+const texts = JSON.parse(readFileSync('admin-ui/src/i18n/en.json', 'utf8'));
+
+describe('the entries that operators may change', () => {
+  it('are entries of the file, and the page says what each does', () => {
+    for (const name of KEEPERS.keys()) {
+      assert.ok(ENTRY_NAMES.includes(name), name);
+      assert.ok(texts.settings.does[name.replaceAll('.', '_')], name);
+    }
+  });
+
+  it('show no password that somebody wrote into an address', () => {
+    const text = 'send: {routes: [{domain: "*", host: "smtp://jo:hunter2@relay.example"}]}';
+    const shown = JSON.stringify(entriesOf(text));
+    assert.match(shown, /relay\.example/);
+    assert.doesNotMatch(shown, /hunter2/);
+  });
+});
+
+describe('the answers of the first run', () => {
+  const situation = { domains: ['acme.example'], staysTryOut: false, namesAuthority: false };
+  const valueAfter = (answers: Parameters<typeof answeredSettings>[0], text: string, name: string) =>
+    answeredSettings(answers, { ...situation, text }).find(({ path }) => path.join('.') === name)?.value;
+
+  it('leave the port for inside on this machine while no mail server is named', () => {
+    const listen = { address: '0.0.0.0', insidePort: 2525, outsidePort: 25 };
+    const listeners = valueAfter({ listen, mailServer: { kind: 'google' } }, '', 'receive.listeners');
+    const addresses = (listeners as { address: string }[]).map(({ address }) => address);
+    assert.deepEqual(addresses, ['127.0.0.1', '0.0.0.0']);
+  });
+
+  it('put the own domains in front of the route for all others, and keep the other routes', () => {
+    const text = 'send: {routes: [{domain: b.example, host: b.example}, {domain: "*", host: r.example}]}';
+    const mailServer = { kind: 'other', host: 'm.example', port: 25, tls: 'none' } as const;
+    const routes = valueAfter({ mailServer: { ...mailServer, peers: ['192.0.2.1'] } }, text, 'send.routes');
+    const domains = (routes as { domain: string }[]).map(({ domain }) => domain);
+    assert.deepEqual(domains, ['acme.example', 'b.example', '*']);
+  });
+
+  it('are judged in the same words on the page and on the command line', () => {
+    for (const [code, text] of Object.entries(texts.setup.finding))
+      assert.equal(found(code as Finding['code'], '{{name}}', '{{detail}}').text, text);
+  });
+});

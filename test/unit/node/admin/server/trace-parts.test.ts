@@ -1,0 +1,100 @@
+/** The trace of a mail to many: how it ended for each is kept, and what happens again and again stays bounded. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { timelineOf } from '#node/admin/features/mail/messages/timeline.ts';
+import { mergedParts, withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
+import {
+  type MailParts,
+  NO_PARTS,
+  readTraceLine,
+  type TraceRecord,
+} from '#node/admin/features/mail/messages/trace-records.ts';
+import { traceOf } from '#node/admin/features/mail/messages/trace-story.ts';
+import { journals, MAIL_ID } from '../../../../support/node/admin/server/trace-fixture.ts';
+
+const PEOPLE = Array.from({ length: 150 }, (_, n) => `person-${n}@partner-${n}.example`);
+const [FIRST = '', ...OTHERS] = PEOPLE;
+
+function read(journal: 'protect' | 'send', record: object): TraceRecord {
+  const found = readTraceLine(journal, JSON.stringify(record));
+  assert.ok(found);
+  return found;
+}
+
+function decided(queueIdOf: (address: string) => string, end = 'delivered', atMs = 1): TraceRecord {
+  const recipients = PEOPLE.map((recipient) => ({
+    ...{ recipient, rule: null, reasons: [], end, why: '' },
+    copies: [{ queueId: queueIdOf(recipient), deliverTo: recipient, protection: 'clear' }],
+  }));
+  return read('protect', { ...journals.protect[0], atMs, recipients });
+}
+
+const sent = (queueId: string, event: string, atMs: number, recipients: string[], more = {}): TraceRecord =>
+  read('send', {
+    traceId: MAIL_ID,
+    queueId,
+    event,
+    atMs,
+    recipients,
+    nextHop: '',
+    reply: '',
+    tls: null,
+    ...more,
+  });
+
+const blind = decided((address) => address);
+const delivered = OTHERS.map((address, n) => sent(address, 'delivered', 100 + n, [address]));
+
+/** As the index takes them in when each comes alone. */
+const partsOf = (...records: TraceRecord[]): MailParts =>
+  records.reduce((parts, record) => withRecords(parts, [record]), NO_PARTS);
+const stateOf = (parts: MailParts): string => traceOf(MAIL_ID, parts).state;
+
+describe('the trace of a mail to many', () => {
+  it('says sent when each blind copy has left', () => {
+    assert.equal(stateOf(partsOf(blind, ...delivered)), 'sending');
+    assert.equal(stateOf(partsOf(blind, sent(FIRST, 'delivered', 2, [FIRST]), ...delivered)), 'sent');
+  });
+
+  it('does not forget that the first copy came back, or was stopped before its first attempt', () => {
+    assert.equal(stateOf(partsOf(blind, sent(FIRST, 'bounced', 2, [FIRST]), ...delivered)), 'returned');
+    assert.equal(stateOf(partsOf(blind, sent(FIRST, 'held', 2, []), ...delivered)), 'held');
+  });
+
+  it('has all transactions of one copy that end in the same millisecond', () => {
+    const ends = PEOPLE.map((address) => sent('q', 'delivered', 2, [address]));
+    assert.equal(
+      stateOf(
+        partsOf(
+          decided(() => 'q'),
+          ...ends,
+        ),
+      ),
+      'sent',
+    );
+  });
+
+  it('is whole from two gateways, whatever the first says of the takeover', () => {
+    const first = partsOf(
+      blind,
+      sent(FIRST, 'bounced', 2, [FIRST]),
+      sent(FIRST, 'removed', 3, [FIRST], { by: 'cluster' }),
+    );
+    const second = partsOf(blind, ...delivered);
+    assert.equal(stateOf(mergedParts(first, second)), 'returned');
+    assert.equal(stateOf(mergedParts(second, first)), 'returned');
+  });
+
+  it('keeps the last forty retries and the end of each recipient, also when old lines are read again', () => {
+    const retries = Array.from({ length: 120 }, (_, n) => sent(FIRST, 'deferred', 1000 + n, [FIRST]));
+    const parts = partsOf(blind, ...delivered, ...retries, sent(FIRST, 'delivered', 2000, [FIRST]));
+    assert.equal(parts.sent.length, OTHERS.length + 40);
+    assert.equal(stateOf(parts), 'sent');
+    assert.deepEqual(withRecords(parts, retries), parts);
+  });
+
+  it('tells of each recipient that the mail was held before it left', () => {
+    const parts = partsOf(decided(String, 'hold', 1), decided(String, 'delivered', 2));
+    assert.deepEqual(timelineOf(parts).find(({ what }) => what === 'hold')?.recipients, PEOPLE);
+  });
+});

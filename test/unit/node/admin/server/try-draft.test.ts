@@ -1,0 +1,110 @@
+/** What a draft would change for one recorded mail. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { compileRuleBook } from '#domain/policy/compile.ts';
+import type { DecisionView } from '#domain/policy/decide.ts';
+import { decideWatched, decisionIn, decisionText } from '#domain/policy/decision-record.ts';
+import type { PersonFacts } from '#domain/policy/facts.ts';
+import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
+import { RULE_BOOK_SCHEMA } from '#domain/policy/rule-book-record.ts';
+import { replayDecision } from '#node/admin/features/policy/records/replay-decision.ts';
+import { draftTrier, type TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
+
+const bob = 'bob@partner.example';
+const alice = 'alice@example.org';
+const possible = { smime: true, openpgp: false, pdf: false };
+const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
+
+function bookOf(...actions: object[]): RuleBook {
+  const read = readRuleBook({
+    version: 1,
+    rules: [{ name: 'All', when: { always: true }, passes: [{ actions }] }],
+  });
+  assert.ok('book' in read, JSON.stringify(read));
+  return read.book;
+}
+
+function tried(zone: 'inside' | 'outside', draft: RuleBook, senderPerson?: PersonFacts): TriedMails {
+  const published = bookOf(encrypt);
+  const inside = zone === 'inside';
+  const recipient = { address: inside ? bob : alice, isOurs: !inside, enrolled: false, possible };
+  const mail = {
+    zone,
+    sender: inside ? alice : bob,
+    author: inside ? alice : null,
+    commands: new Set(),
+    header: () => [],
+    attachments: [],
+    ...(senderPerson && { senderPerson }),
+  };
+  const view = {
+    mail,
+    recipients: [{ ...recipient, impossibleBecause: {} }],
+    ...{ others: [], past: [], isPortalCopy: false, wordsGiven: [] },
+  } as unknown as DecisionView;
+  const compiled = compileRuleBook(published);
+  const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_BOOK_SCHEMA };
+  const ruleBooks = [{ organisation: 'first', position: '1' }];
+  const line = decisionText({ ...name, ruleBooks, ...decideWatched(() => compiled, view, []) });
+  const trier = draftTrier({ published, draft, others: [], mailsMax: 10, sinceMs: 0 });
+  trier.take(line);
+  return trier.result();
+}
+
+it('says that a mail would leave in clear, and nothing where nothing changes', () => {
+  assert.deepEqual(
+    tried('inside', bookOf({ do: 'nothing' })).changes.map(({ effect }) => effect),
+    ['in-clear'],
+  );
+  assert.deepEqual(tried('inside', bookOf(encrypt)).changed, []);
+  assert.notEqual(tried('outside', bookOf({ do: 'nothing' })).changes[0]?.effect, 'in-clear');
+});
+
+it('knows, as the replay does, whom a rule forwards to when the mail is for that one as well', () => {
+  const book = bookOf(encrypt, { do: 'forward', to: ['carol@partner.example'] });
+  const facts = (address: string) => ({ address, isOurs: false, possible, impossibleBecause: {} });
+  const view = {
+    mail: {
+      zone: 'inside',
+      sender: alice,
+      author: alice,
+      commands: new Set(),
+      header: () => [],
+      attachments: [],
+    },
+    recipients: [facts(bob), facts('carol@partner.example')],
+    ...{ past: [], isPortalCopy: false, wordsGiven: [] },
+  } as unknown as DecisionView;
+  const compiled = compileRuleBook(book);
+  const place = { organisation: 'first', position: '1' };
+  const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_BOOK_SCHEMA, ruleBooks: [place, place] };
+  const line = decisionText({ ...name, ...decideWatched(() => compiled, view, []) });
+  const traced = [{ recipient: bob, rule: 'All', reasons: [] }];
+  const [replayed] = replayDecision(decisionIn(line), new Map([['1', book]]), traced);
+  assert.deepEqual(replayed?.differences, []);
+  const trier = draftTrier({ published: bookOf(encrypt), draft: book, others: [], mailsMax: 10, sinceMs: 0 });
+  trier.take(line);
+  assert.deepEqual(trier.result().unknown, []);
+});
+
+it('does not take a mail for held because no directory had to be asked about its sender', () => {
+  const byGroup = bookOf(encrypt);
+  const when = { group: { of: 'sender', is: 'Board' } } as const;
+  const draft = readRuleBook({
+    version: 1,
+    rules: [{ name: 'Board', when, passes: [{ actions: [{ do: 'nothing' }] }] }, ...byGroup.rules],
+  });
+  assert.ok('book' in draft, JSON.stringify(draft));
+  const asked = { addresses: [alice], directory: 'Office', otherwise: 'hold' as const, waitMs: 0 };
+  const found = (because: 'not-asked' | 'silent') =>
+    tried('inside', draft.book, { attributes: {}, groups: [], unknown: { ...asked, because } });
+  const { changed, unknown } = found('not-asked');
+  assert.deepEqual([changed.length, unknown.map(({ asked }) => asked)], [0, ['*people']]);
+  assert.equal(found('silent').changes[0]?.effect, 'held');
+});
+
+it('does not guess whether somebody can read what the draft forwards to him', () => {
+  const forward = { do: 'forward', to: ['eve@else.example'] };
+  const { changed, unknown } = tried('outside', bookOf(encrypt, forward));
+  assert.deepEqual([changed.length, unknown.map(({ asked }) => asked)], [0, ['eve@else.example']]);
+});

@@ -1,0 +1,43 @@
+/** Authorities that several gateways have seen with mail. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { GatewayAnswer } from '#node/admin/features/mail/messages/all-traces.ts';
+import type { AuthoritiesParts } from '#node/admin/features/pki/authorities/authorities-parts.ts';
+import { undecidedPort } from '#node/admin/features/pki/authorities/undecided-port.ts';
+import type { SeenAuthority } from '#node/mail/protect/answers/seen-authorities.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { make, NOW } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+
+const { certificate } = make({ name: 'Their CA' });
+
+const seen = (address: string, change: Partial<SeenAuthority>): SeenAuthority => ({
+  sha256: certificate.sha256,
+  der: toBase64Url(certificate.der),
+  addresses: [address],
+  mails: 1,
+  firstAtMs: NOW,
+  lastAtMs: NOW,
+  ...change,
+});
+
+const gateway = (node: string, authorities: SeenAuthority[] | null): GatewayAnswer => ({
+  node,
+  name: node,
+  sources: authorities && [{ of: null, moments: [], next: null, mails: [], authorities }],
+});
+
+it('are one line, whichever gateway took the mails, and though one gives no answer', async () => {
+  const askGateways = async (): Promise<GatewayAnswer[]> => [
+    gateway('a', [seen('ann@x.example', { mails: 3, lastAtMs: NOW + 5 })]),
+    gateway('b', [seen('bob@x.example', { firstAtMs: NOW - 7 })]),
+    gateway('c', null),
+  ];
+  const parts = { models: new ReadModels(), askGateways } as unknown as AuthoritiesParts;
+  const [row, ...others] = await undecidedPort(parts).undecided();
+  assert.deepEqual(others, []);
+  assert.deepEqual(
+    [row?.addresses, row?.mails, row?.firstAtMs, row?.lastAtMs],
+    [['ann@x.example', 'bob@x.example'], 4, NOW - 7, NOW + 5],
+  );
+});

@@ -1,0 +1,101 @@
+/** The drain of a gateway for its upgrade beside those of operators, over the real log. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it, type TestContext } from 'node:test';
+import pino from 'pino';
+import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
+import {
+  type DrainWay,
+  UPGRADE_STREAM,
+  type UpgradeCommand,
+  upgradeDecider,
+} from '#domain/cluster/upgrade.ts';
+import {
+  byGateway,
+  type DrainParts,
+  drainFor,
+  endOwnDrain,
+} from '#node/admin/features/system/upgrade/upgrade-drain.ts';
+import { perform } from '#node/admin/server/api/port-parts.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
+import { GatewaysProjection } from '#projections/gateways.ts';
+import { UpgradeProjection } from '#projections/upgrade.ts';
+import { recordedCluster } from '../../cluster/membership/recorded-cluster.ts';
+
+const status = {
+  status: async () => ({ spool: { waiting: 0 }, queue: { waiting: 0, deferred: 0 }, processes: [] }),
+};
+
+/** It is the turn of `b`, in the step `drain`. */
+async function inItsTurn(t: TestContext, drain: DrainWay) {
+  const cluster = await recordedCluster('a', 'b');
+  const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-drain-')));
+  t.after(() => cluster.close().then(() => rmSync(layout.root, { recursive: true })));
+  const models = { gateways: new GatewaysProjection(), upgrade: new UpgradeProjection() };
+  async function reached(): Promise<void> {
+    Object.assign(models, { gateways: new GatewaysProjection(), upgrade: new UpgradeProjection() });
+    for (const event of await cluster.ledger.readStream(CLUSTER_STREAM)) models.gateways.apply(event);
+    for (const event of await cluster.ledger.readStream(UPGRADE_STREAM)) models.upgrade.apply(event);
+  }
+  const parts = {
+    ...{ layout, models, feed: { reached }, settings: { node: 'b' }, log: pino({ level: 'silent' }) },
+    ledger: { ...cluster.ledger, head: async () => ({}) },
+    others: { drain: async () => ({ draining: true, left: 0 }) },
+  } as unknown as DrainParts;
+  const record = (command: UpgradeCommand) =>
+    perform(parts, upgradeDecider, UPGRADE_STREAM, command, byGateway(parts, 'b'));
+  await record({
+    type: 'BeginUpgrade',
+    version: '2',
+    gateways: [{ node: 'b', name: 'b' }],
+    patienceMs: 1,
+    withoutDrain: false,
+    at: 2,
+  });
+  await record({ type: 'AdvanceUpgrade', revision: 1, way: { drain, byHand: false, from: '1' }, at: 3 });
+  return {
+    layout,
+    byOperator: (command: Parameters<typeof cluster.change>[0]) => cluster.change(command).then(reached),
+    drained: () => drainFor(parts, status as never, 'b')(drain, models.upgrade.last!),
+    callOff: () => record({ type: 'CallOffUpgrade', at: 4 }),
+    /** Who is without mail, and the run level, after the gateway has looked at that. */
+    async left() {
+      await endOwnDrain(parts, 'b');
+      return [models.gateways.departure?.node, readRunLevel(layout)?.level];
+    },
+  };
+}
+
+it('hands over the mails until the upgrade needs that no more', async (t) => {
+  const { drained, callOff, left } = await inItsTurn(t, 'hand-over');
+  assert.deepEqual(await drained(), { kind: 'done' });
+  assert.deepEqual(await left(), ['b', undefined]);
+  await callOff();
+  assert.deepEqual(await left(), [undefined, undefined]);
+});
+
+it('pauses until the upgrade needs that no more', async (t) => {
+  const { drained, callOff, left } = await inItsTurn(t, 'pause');
+  await drained();
+  assert.deepEqual(await left(), [undefined, 'draining']);
+  await callOff();
+  assert.deepEqual(await left(), [undefined, 'running']);
+});
+
+it('does not overrule an operator who calls off the drain', async (t) => {
+  const { drained, byOperator } = await inItsTurn(t, 'hand-over');
+  await drained();
+  await byOperator({ type: 'CallOffDeparture', node: 'b', at: 4 });
+  assert.deepEqual(await drained(), { kind: 'fault', why: 'an operator has called off its drain' });
+});
+
+it('ends no drain and no run level of an operator', async (t) => {
+  const { layout, byOperator, callOff, left } = await inItsTurn(t, 'none');
+  await byOperator({ type: 'BeginDeparture', node: 'b', aim: 'empty', toPair: false, at: 4 });
+  writeRunLevel(layout, { level: 'draining', sinceMs: 1, actor: 'cli', reason: 'disks' });
+  await callOff();
+  assert.deepEqual(await left(), ['b', 'draining']);
+});

@@ -1,0 +1,44 @@
+/** How soon letters are read, over several pages of traces. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { MailPage } from '#node/admin/features/mail/messages/all-traces.ts';
+import type { MailboxMark } from '#node/admin/features/mail/messages/trace-model.ts';
+import { letterFigures } from '#node/admin/features/partners/webmail/letter-figures.ts';
+
+const HOUR = 3_600_000;
+const NOW = Date.UTC(2026, 11, 20);
+const mail = (...mailboxes: (readonly [MailboxMark['act'], number])[][]) =>
+  ({
+    atMs: NOW,
+    mailboxes: mailboxes.map((marks) => marks.map(([act, hours]) => ({ act, atMs: NOW + hours * HOUR }))),
+  }) as unknown as MailPage['rows'][number];
+
+it('counts each recipient once, and whoever answers as a reader', async () => {
+  const pages: Record<string, MailPage> = {
+    first: {
+      rows: [
+        mail(
+          [
+            ['announced', 0],
+            ['read', 2],
+          ],
+          [['announced', 0]],
+        ),
+      ],
+      next: 'second',
+      silent: [],
+    },
+    second: {
+      rows: [mail([['read', 30]]), mail([['answered', 3]]), { ...mail(), mailboxes: undefined } as never],
+      next: null,
+      silent: [],
+    },
+  };
+  const asked: unknown[] = [];
+  const search = async (request: { before: string | null; left?: string }): Promise<MailPage> => {
+    asked.push(request.left);
+    return pages[request.before ?? 'first'] as MailPage;
+  };
+  assert.deepEqual(await letterFigures({ search }, NOW), { letters: 4, readWithinDay: 2, answered: 1 });
+  assert.deepEqual(asked, ['webmail', 'webmail']);
+});

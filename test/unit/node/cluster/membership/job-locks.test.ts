@@ -1,0 +1,30 @@
+/** Who does a job of the cluster: one gateway, which asks again and again without making the engine write. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { OwnLease } from '#node/cluster/membership/member/own-lease.ts';
+import { FakeQuorum } from '../../../../support/consensus/fake-quorum.ts';
+
+it('is held by one, is only read while it stands, and passes on from who is no member', async (t) => {
+  const engine = new FakeQuorum();
+  const members = new Set(['a', 'b']);
+  let writing = 0;
+  const leaseOf = (node: string): OwnLease => {
+    const quorum = engine.client();
+    const txn = quorum.txn.bind(quorum);
+    quorum.txn = (request, ...rest) => {
+      if (request.success.some(({ type }) => type !== 'range')) writing += 1;
+      return txn(request, ...rest);
+    };
+    const isMember = (other: string): boolean => members.has(other);
+    const lease = new OwnLease({ quorum, node, ttlMs: 600_000, isMember, onChange: () => {} });
+    t.after(() => lease.close());
+    return lease;
+  };
+  const [a, b] = [leaseOf('a'), leaseOf('b')];
+  await Promise.all([a.start(), b.start()]);
+  assert.deepEqual(await Promise.all([a.leads('crl'), b.leads('crl'), a.leads('crl')]), [true, false, true]);
+  writing = 0;
+  assert.deepEqual([await a.leads('crl'), await b.leads('crl'), writing], [true, false, 0]);
+  members.delete('a');
+  assert.deepEqual([await b.leads('crl'), await a.leads('crl')], [true, false]);
+});

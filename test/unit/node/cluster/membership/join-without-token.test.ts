@@ -1,0 +1,55 @@
+/** A gateway without a security module asks to join a cluster whose key lives in such modules. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { it } from 'node:test';
+import { KEY_HOME_STREAM, type KeyHomeCommand, keyHomeDecider } from '#domain/cluster/key-home.ts';
+import { type AdmissionPorts, admitMember } from '#node/cluster/membership/join/admission.ts';
+import { issueToken, readToken } from '#node/cluster/membership/join/join-token.ts';
+import { joinRequestSchema } from '#node/cluster/membership/join-protocol.ts';
+import { VERSION } from '#node/platform/runtime/version.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { GatewaysProjection } from '#projections/gateways.ts';
+import { FakeQuorum } from '../../../../support/consensus/fake-quorum.ts';
+import { memoryLedger } from '../../../../support/node/pki/keys/running-keys.ts';
+
+const atMs = Date.UTC(2026, 10, 23);
+const text = (bytes: number): string => randomBytes(bytes).toString('base64url');
+
+it('is refused with the reason before it is admitted, and may use its token again', async () => {
+  const ledger = memoryLedger();
+  const commands: KeyHomeCommand[] = [
+    {
+      type: 'TellToken',
+      node: 'gateway-1',
+      token: 'pkcs11:token=1',
+      wrappingKey: 'a2V5',
+      trusts: [],
+      at: atMs,
+    },
+    { type: 'BeginKeyMove', to: 'token', gateways: ['gateway-1'], at: atMs },
+    { type: 'EndKeyMove', number: 1, at: atMs },
+  ];
+  for (const command of commands) {
+    const meta = { requestId: command.type, actor: 'operator/admin', reason: 'a test', atMs };
+    await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, command, meta);
+  }
+  const quorum = new FakeQuorum().client();
+  const wanted = { role: 'gateway', by: 'operator/admin', reason: 'a test', atMs } as const;
+  const token = readToken((await issueToken(quorum, 'a'.repeat(64), wanted)).text)!;
+  const ports = {
+    ...{ quorum, ledger, administration: null, gateways: new GatewaysProjection(), nowMs: () => atMs },
+    ...{ file: { engine: 'external' }, keys: {} },
+  } as unknown as AdmissionPorts;
+  const ask = (more: object) => {
+    const request = {
+      ...{ v: 1, tokenId: token.id, secret: token.secret, witness: false, node: 'gateway-2', name: 'gw-2' },
+      ...{ version: VERSION, atMs, publicKey: 'a2V5', nodeKey: text(32), publicKeys: {}, site: '' },
+      ...{ peerAddress: 'gw-2:1', etcdClient: 'https://gw-2:2', etcdPeer: 'https://gw-2:3', reads: 1000 },
+    };
+    return admitMember(ports, joinRequestSchema.parse({ ...request, ...more }));
+  };
+  assert.deepEqual(await ask({}), { kind: 'refused', refusal: 'no-security-module', detail: '' });
+  // The next thing that is wrong with it.
+  const withToken = await ask({ hasToken: true });
+  assert.deepEqual(withToken, { kind: 'refused', refusal: 'other-engine', detail: 'external' });
+});

@@ -1,0 +1,61 @@
+/** The real log of a gateway on its own that tells of a cluster, for what follows from its events. */
+import assert from 'node:assert/strict';
+import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
+import type { ClusterCommand, MemberFacts } from '#domain/cluster/cluster-messages.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { all, openLog, removeFolder, scratchFolder } from '../../../../support/consensus/scratch-log.ts';
+
+const ca = { series: 1, certificate: 'Z3c' };
+const authorities = { gateway: ca, peer: ca, client: ca };
+export const WHY = 'old machine';
+
+const factsOf = (node: string): MemberFacts => ({
+  ...{ node, name: node, publicKey: node, nodeKey: node, site: '', peerAddress: `${node}:1` },
+  ...{ etcdClient: `https://${node}:2`, etcdPeer: `https://${node}:3` },
+});
+
+export interface RecordedCluster {
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+  /** By an operator. */
+  change(command: ClusterCommand): Promise<Extract<Cluster, { status: 'formed' }>>;
+  /** Of the events of a stream since its beginning here. */
+  kinds(stream: string): Promise<string[]>;
+  close(): Promise<void>;
+}
+
+/** The first votes, the others follow; their node ids are their names. */
+export async function recordedCluster(...nodes: readonly string[]): Promise<RecordedCluster> {
+  const folder = await scratchFolder();
+  const log = await openLog(folder);
+  const ledger: RecordedCluster['ledger'] = {
+    readStream: (stream) => all(log.readStream(stream)),
+    append: (batch, expect) => log.append(batch, { expect }),
+  };
+  let requests = 0;
+  const change: RecordedCluster['change'] = async (command) => {
+    requests += 1;
+    const meta = { requestId: String(requests), actor: 'operator/ada', reason: WHY, atMs: command.at };
+    const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
+    assert.ok(done.kind === 'done' && done.state.status === 'formed');
+    return done.state;
+  };
+  const [founder = 'a', ...others] = nodes;
+  const forming = { clusterId: 'id', founder: factsOf(founder), authorities, external: false, at: 1 };
+  await change({ type: 'FormCluster', ...forming });
+  for (const node of others)
+    await change({ type: 'AdmitMember', member: factsOf(node), role: 'gateway', at: 1 });
+  const before = (await ledger.readStream(CLUSTER_STREAM)).length;
+  return {
+    ledger,
+    change,
+    async kinds(stream) {
+      const events = await ledger.readStream(stream);
+      return events.slice(stream === CLUSTER_STREAM ? before : 0).map(({ kind }) => kind);
+    },
+    async close() {
+      await log.close();
+      await removeFolder(folder);
+    },
+  };
+}

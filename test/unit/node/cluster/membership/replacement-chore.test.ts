@@ -1,0 +1,146 @@
+/** A replacement that was asked for goes on by itself, over the real log; what is seen of the members is played. */
+import assert from 'node:assert/strict';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
+import type { Departure } from '#domain/cluster/departure.ts';
+import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
+import { ReplacementChore } from '#node/cluster/membership/member/replacement-chore.ts';
+import type { SeenCluster, SeenMember } from '#node/cluster/membership/member/seen-members.ts';
+import { processLog } from '#node/platform/runtime/log.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { type RecordedCluster, recordedCluster, WHY } from './recorded-cluster.ts';
+
+let cluster: RecordedCluster;
+let nowMs: number;
+let departure: Departure | null;
+let seen: SeenCluster;
+
+const member = (node: string, over: Partial<SeenMember> = {}): SeenMember => ({
+  ...{ node, name: node, role: 'gateway', alive: true, behind: 0, engine: null },
+  ...over,
+});
+const founder = member('a', { role: 'voter' });
+
+beforeEach(async () => {
+  cluster = await recordedCluster('a', 'b', 'c');
+  [nowMs, departure] = [0, null];
+  locks.clear();
+  const members = [founder, member('b'), member('c')];
+  seen = { mode: 'client', members, writable: true, reason: '', settling: '' };
+});
+afterEach(() => cluster.close());
+
+/** `b` is to be replaced, and `c` has come for it. */
+async function asked(withoutDrain = false): Promise<void> {
+  const parts = {
+    node: 'b',
+    name: 'b',
+    role: 'gateway',
+    voters: 1,
+    known: ['a', 'b'],
+    withoutDrain,
+  } as const;
+  const meta = { requestId: `replace-${withoutDrain}`, actor: 'operator/ada', reason: WHY, atMs: 2 };
+  const command = { type: 'BeginReplacement', ...parts, at: 2 } as const;
+  await execute(cluster.ledger, replacementDecider, REPLACEMENT_STREAM, command, meta);
+}
+
+/** Locks that a gateway holds, by job. */
+const locks = new Map<string, string>();
+const chore = (node = 'a', look = async () => seen): ReplacementChore =>
+  new ReplacementChore({
+    ...{ node, ledger: cluster.ledger, log: processLog('test'), nowMs: () => nowMs },
+    gateways: {
+      get departure() {
+        return departure;
+      },
+    },
+    seen: look,
+    async leads(job) {
+      if (!locks.has(job)) locks.set(job, node);
+      return locks.get(job) === node;
+    },
+  });
+
+const changes = (): Promise<string[]> => cluster.kinds(CLUSTER_STREAM);
+
+describe('a replacement', () => {
+  it('tells the old gateway to leave when the new one has all; one gateway does it, and not the old one', async () => {
+    await asked();
+    seen = { ...seen, members: [founder, member('b'), member('c', { behind: 5000 })] };
+    await chore().look();
+    seen = { ...seen, members: [founder, member('b'), member('c')] };
+    locks.set('replacement/b', 'c');
+    await chore('a').look();
+    locks.clear();
+    await chore('b').look();
+    assert.deepEqual(await changes(), []);
+    await chore().look();
+    assert.deepEqual(await changes(), ['DepartureBegun']);
+    assert.equal((await cluster.ledger.readStream(CLUSTER_STREAM)).at(-1)?.reason, WHY);
+  });
+
+  it('does not hurry a gateway that leaves, and asks an operator when it could not', async () => {
+    await asked();
+    for (const givenUp of ['', 'nothing has moved for a minute']) {
+      departure = { node: 'b', aim: 'out', toPair: false, at: 3, givenUp };
+      await chore().look();
+    }
+    assert.deepEqual(await changes(), []);
+    await asked(true);
+    await chore().look();
+    assert.deepEqual(await changes(), ['GatewayRemoved']);
+  });
+
+  it('tells a gateway to leave that was emptied before', async () => {
+    await asked();
+    departure = { node: 'b', aim: 'empty', toPair: false, at: 1, givenUp: '' };
+    await chore().look();
+    assert.deepEqual(await changes(), ['DepartureBegun']);
+  });
+
+  it('does no more for one that was called off while the members were looked at', async () => {
+    await asked();
+    const members = seen;
+    const slow = chore('a', async () => {
+      const meta = { requestId: 'end', actor: 'operator/ada', reason: WHY, atMs: 3 };
+      const end = { type: 'EndReplacement', node: null, at: 3 } as const;
+      await execute(cluster.ledger, replacementDecider, REPLACEMENT_STREAM, end, meta);
+      return members;
+    });
+    await slow.look();
+    assert.deepEqual(await changes(), []);
+  });
+
+  it('goes on when the gateway that did the last one is the next to go', async () => {
+    locks.set('replacement/c', 'b'); // It has replaced `c`, and keeps that lock as long as it lives.
+    await asked();
+    await chore('b').look();
+    await chore('a').look();
+    assert.deepEqual(await changes(), ['DepartureBegun']);
+  });
+
+  it('takes a silent gateway out after a minute: one that restarts has mails to give away', async () => {
+    await asked();
+    seen = { ...seen, members: [founder, member('b', { alive: false }), member('c')] };
+    const going = chore();
+    await going.look();
+    nowMs = 60_000;
+    await going.look();
+    assert.deepEqual(await changes(), []);
+    nowMs = 60_001;
+    await going.look();
+    assert.deepEqual(await changes(), ['GatewayRemoved']);
+  });
+
+  it('ends when as many vote as before', async () => {
+    await asked();
+    seen = { ...seen, members: [founder, member('c')], settling: 'a new voter copies the state' };
+    await chore().look();
+    assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun']);
+    seen = { ...seen, settling: '' };
+    await chore().look();
+    await chore().look();
+    assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun', 'ReplacementEnded']);
+  });
+});

@@ -1,0 +1,159 @@
+/** Copies that go to their holder in one request: each has its own answer, and none counts without one. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PassThrough, Readable } from 'node:stream';
+import { describe, it, type TestContext } from 'node:test';
+import {
+  PeerError,
+  type PeerRequestOptions,
+  type PeerResponse,
+} from '#node/cluster/peer/link/peer-client.ts';
+import { copyRequests } from '#node/cluster/shadow/copy-requests.ts';
+import { type CopyRoutesPorts, copyRoutes } from '#node/cluster/shadow/copy-routes.ts';
+import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
+import {
+  COPIES_HEADER,
+  COPIES_MAX,
+  EPOCH_HEADER,
+  STATUSES_HEADER,
+} from '#node/cluster/shadow/shadow-protocol.ts';
+import { HOLDER_MS } from '#node/cluster/shadow/timing.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+
+type Answering = (options: PeerRequestOptions) => Promise<PeerResponse>;
+
+const mailsOf = (count: number) =>
+  Array.from({ length: count }, (_, n) => ({ id: newSpoolId('a', 1, n), bytes: randomBytes(10 + n) }));
+const bare = (status: number): PeerResponse => ({ status, headers: {}, body: Buffer.alloc(0) });
+
+/** A real holder of `a`, for whom epoch 1 is the current one. */
+function holderOf(t: TestContext, ownId = '') {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-together-'));
+  const store = new CopyStore(folder, 0);
+  t.after(async () => {
+    await store.close();
+    rmSync(folder, { recursive: true });
+  });
+  const routes = copyRoutes({
+    store,
+    takeover: { refusalOf: (_: string, epoch: number) => (epoch < 1 ? { epoch: 1, owner: 'c' } : null) },
+    self: () => 'b',
+    notesOf: () => ({ adopterOf: () => null }),
+    isHere: (id: string) => id === ownId,
+  } as unknown as CopyRoutesPorts);
+  const answer: Answering = async ({ method, path, headers = {}, body }) => {
+    const given = await routes
+      .find((route) => route.method === method)!
+      .handle({
+        ...{ from: 'a', path: path.split('/').slice(2), query: new URLSearchParams(), headers },
+        body: body instanceof Readable ? body : Readable.from([body]),
+      });
+    return { ...bare(given.status), headers: given.headers ?? {} };
+  };
+  return { store, answer };
+}
+
+function ownerOf(answer: Answering) {
+  const methods: string[] = [];
+  const request = copyRequests({
+    request(_, options) {
+      methods.push(options.method);
+      return answer(options);
+    },
+  });
+  const copy = (mails: ReturnType<typeof mailsOf>, epoch = 1): Promise<(number | string)[]> =>
+    Promise.all(
+      mails.map(({ id, bytes }) =>
+        request({
+          node: 'b',
+          epoch,
+          spoolId: id,
+          sizeBytes: bytes.length,
+          body: bytes,
+          timeoutMs: HOLDER_MS,
+        }).then(
+          ({ status }) => status,
+          (error: PeerError) => error.code,
+        ),
+      ),
+    );
+  return { methods, copy };
+}
+
+describe('copies that come at the same time', () => {
+  it('go in one request, and each is held or refused for itself', async (t) => {
+    const mails = mailsOf(3);
+    const { store, answer } = holderOf(t, mails[1]!.id);
+    const { methods, copy } = ownerOf(answer);
+    assert.deepEqual(await copy(mails), [204, 410, 204]);
+    assert.deepEqual([methods, store.count], [['POST'], 2]);
+    for (const { id, bytes } of [mails[0]!, mails[2]!])
+      assert.deepEqual(readFileSync(store.pathOf('a', 1, id)), bytes);
+  });
+
+  it('go in several when they are too many for one', async (t) => {
+    const { methods, copy } = ownerOf(holderOf(t).answer);
+    assert.deepEqual(new Set(await copy(mailsOf(COPIES_MAX + 2))), new Set([204]));
+    assert.deepEqual(methods, ['POST', 'POST']);
+  });
+
+  it('are all refused under an epoch that is over', async (t) => {
+    const { store, answer } = holderOf(t);
+    assert.deepEqual([await ownerOf(answer).copy(mailsOf(2), 0), store.count], [[409, 409], 0]);
+  });
+
+  it('go one by one to a holder of an earlier release', async (t) => {
+    const { store, answer } = holderOf(t);
+    const { methods, copy } = ownerOf(async (asked) => (asked.method === 'POST' ? bare(404) : answer(asked)));
+    assert.deepEqual([...(await copy(mailsOf(2))), ...(await copy(mailsOf(2)))], [204, 204, 204, 204]);
+    assert.deepEqual([methods, store.count], [['POST', 'PUT', 'PUT', 'PUT', 'PUT'], 4]);
+  });
+
+  it('do not count as held without an answer of their own', async () => {
+    const short = ownerOf(async () => ({ ...bare(204), headers: { [STATUSES_HEADER]: '204' } }));
+    assert.deepEqual(await short.copy(mailsOf(2)), [204, 500]);
+    const lost = ownerOf(() => Promise.reject(new PeerError('timeout', 'no answer')));
+    assert.deepEqual(await lost.copy(mailsOf(2)), ['timeout', 'timeout']);
+  });
+
+  it('do not wait for the end of a request that hangs', async () => {
+    const hanging = Promise.withResolvers<void>();
+    const { methods, copy } = ownerOf(async () => {
+      if (methods.length > 1) return bare(204);
+      hanging.resolve();
+      return new Promise(() => {});
+    });
+    void copy(mailsOf(1));
+    await hanging.promise;
+    assert.deepEqual(await copy(mailsOf(1)), [204]);
+  });
+});
+
+describe('a holder that is sent copies together', () => {
+  const [first, second] = mailsOf(2).map(({ id }) => id) as [string, string];
+  const asked = (body: Buffer | Readable, copies = `${first} 2,${second} 2`): PeerRequestOptions => ({
+    ...{ method: 'POST', path: '/shadow/copies', body, timeoutMs: HOLDER_MS },
+    headers: { [EPOCH_HEADER]: '1', [COPIES_HEADER]: copies },
+  });
+
+  it('keeps none when the octets are not those that were told, or the list is none', async (t) => {
+    const { store, answer } = holderOf(t);
+    for (const size of [3, 5])
+      assert.equal((await answer(asked(Buffer.alloc(size)))).headers[STATUSES_HEADER], '400,400');
+    for (const copies of ['', 'mail 4', first, `${first} 9999999`])
+      assert.equal((await answer(asked(Buffer.alloc(4), copies))).status, 400);
+    assert.equal(store.count, 0);
+  });
+
+  it('does not keep one that is discarded while they arrive', async (t) => {
+    const { store, answer } = holderOf(t);
+    const body = new PassThrough();
+    const answered = answer(asked(body));
+    await store.discard('a', [first]);
+    body.end(Buffer.alloc(4));
+    assert.deepEqual([(await answered).headers[STATUSES_HEADER], store.count], ['400,204', 1]);
+  });
+});

@@ -1,0 +1,94 @@
+/** What `send` was told about a mail counts for a moment: it may stand still, and the mail be taken over meanwhile. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import pino from 'pino';
+import { deliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
+import { bootId, fenceTeller } from '#node/cluster/shadow/fence-file.ts';
+import type { Verdict } from '#node/cluster/shadow/local-wire.ts';
+import { until } from '../../../../support/gateway/until.ts';
+
+it('asks again before a later attempt, as long as the fence is closed', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, 'fence.json');
+  fenceTeller(path, bootId()).publish({ openUntilNs: 0n, askUnless: '', graceMs: 60_000 });
+  let answer: Verdict = 'go';
+  let nowMs = 0;
+  t.mock.method(performance, 'now', () => nowMs);
+  const fence = deliveryFence({
+    path,
+    news: {
+      verdicts: async (ids) => ids.map(() => answer),
+      extension: async () => null,
+      tellDoubtful: () => assert.fail(),
+    },
+    nowNs: () => process.hrtime.bigint(),
+    log: pino({ level: 'silent' }),
+  });
+  const asked = async (): Promise<string> => {
+    fence.verdict('a.1.01');
+    fence.tick();
+    await setImmediate();
+    return fence.verdict('a.1.01');
+  };
+  assert.equal(await asked(), 'go');
+  answer = 'wait';
+  nowMs += 2100;
+  assert.equal(fence.verdict('a.1.01'), 'wait');
+  assert.equal(await asked(), 'wait');
+});
+
+it('is written again with the next renewal when its file was lost', (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, 'fence.json');
+  const teller = fenceTeller(path, bootId());
+  teller.publish({ openUntilNs: 10n, askUnless: '', graceMs: 60_000 });
+  rmSync(path);
+  teller.publish({ openUntilNs: 20n, askUnless: '', graceMs: 60_000 });
+  assert.equal(JSON.parse(readFileSync(path, 'utf8')).openUntilNs, '20');
+});
+
+it('follows a renewed lease without a write, and forgets it when the fence is closed early', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, 'fence.json');
+  const teller = fenceTeller(path, bootId());
+  const openUntil = (openUntilNs: bigint): void =>
+    teller.publish({ openUntilNs, askUnless: '', graceMs: 60_000 });
+  let nowNs = 20n;
+  let isAnswering = true;
+  openUntil(10n);
+  const written = readFileSync(path, 'utf8');
+  const fence = deliveryFence({
+    path,
+    news: {
+      verdicts: async () => null,
+      extension: async () => (isAnswering ? teller.extension() : null),
+      tellDoubtful: () => assert.fail(),
+    },
+    nowNs: () => nowNs,
+    log: pino({ level: 'silent' }),
+  });
+  const becomes = (verdict: Verdict): Promise<void> =>
+    until(
+      () => fence.verdict('a.1.01') === verdict,
+      20_000,
+      () => `not ${verdict}`,
+    );
+  assert.equal(fence.verdict('a.1.01'), 'wait');
+  openUntil(30n);
+  await becomes('go');
+  assert.equal(readFileSync(path, 'utf8'), written);
+  nowNs = 30n;
+  assert.equal(fence.verdict('a.1.01'), 'wait');
+  openUntil(50n);
+  await becomes('go');
+  isAnswering = false;
+  openUntil(0n);
+  await becomes('wait');
+});

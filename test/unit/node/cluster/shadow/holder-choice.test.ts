@@ -1,0 +1,34 @@
+/** Which gateways are asked for a copy, and in which order. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Departure } from '#domain/cluster/departure.ts';
+import { holdersFor } from '#node/cluster/shadow/holder-choice.ts';
+import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
+
+const member = (node: string, site: string): ClusterMember => ({
+  ...{ node, name: node, role: 'voter', site, peerAddress: '', alive: true, spoolEpoch: 1 },
+  ...{ spoolOwner: node, ackedPosition: null, twinHosts: [], version: '', reads: 1 },
+});
+const view: ClusterView = {
+  ...{ mode: 'voter', clusterId: 'c', generation: 1, self: 'a', quorum: true, reason: '', former: [] },
+  members: [member('a', 'north'), member('b', 'north'), member('c', 'south')],
+  ...{ departure: null, spoolEpoch: 1, leaseUntilNs: null },
+};
+const departure: Departure = { node: 'c', aim: 'out', toPair: false, at: 1, givenUp: '' };
+const rested = (): boolean => false;
+
+describe('a copy', () => {
+  it('goes to another site first, and to who failed lately when nobody else is there', () => {
+    assert.deepEqual(holdersFor(view, rested), ['c', 'b']);
+    assert.deepEqual(
+      holdersFor(view, (node) => node === 'c'),
+      ['b', 'c'],
+    );
+  });
+
+  it('does not go to a gateway that leaves while there is another one', () => {
+    assert.deepEqual(holdersFor({ ...view, departure }, rested), ['b', 'c']);
+    const stays = { ...departure, givenUp: 'nothing has moved' };
+    assert.deepEqual(holdersFor({ ...view, departure: stays }, rested), ['c', 'b']);
+  });
+});

@@ -1,0 +1,117 @@
+/** A gateway whose spool was taken over, and taken over again while it comes back. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import pino from 'pino';
+import type { HolderNews } from '#node/cluster/shadow/holder-news.ts';
+import { MailRegistry } from '#node/cluster/shadow/mail-registry.ts';
+import { OwnSpool, type OwnSpoolPorts } from '#node/cluster/shadow/own-spool.ts';
+import type { OwnState } from '#node/cluster/shadow/own-state.ts';
+import { Reconcile, type ReconcilePorts } from '#node/cluster/shadow/reconcile.ts';
+import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
+
+const MAIL = 'a.1.01';
+
+/** Of `a`, whose spool is `owner`'s under `epoch`. */
+function viewOf(epoch: number, owner: string): ClusterView {
+  const members = [{ node: 'a', spoolEpoch: epoch, spoolOwner: owner }];
+  const leaseUntilNs = process.hrtime.bigint() + 60_000_000_000n;
+  return { self: 'a', quorum: true, spoolEpoch: epoch, leaseUntilNs, members } as unknown as ClusterView;
+}
+
+function ownSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () => OwnState } {
+  let state: OwnState = { v: 1, epoch: 1, returning: null, dropped: [] };
+  const nowNs = (): bigint => process.hrtime.bigint();
+  const spool = new OwnSpool({
+    cluster: { renewSpool: async (epoch) => ({ renewed: true, epoch: epoch + 1, owner: 'a' }) },
+    registry: new MailRegistry(nowNs),
+    mayBeHeld: () => false,
+    registryComplete: () => true,
+    untold: () => [],
+    nowNs,
+    nowMs: Date.now,
+    leaseTtlMs: 15_000,
+    marginMs: 3000,
+    graceMs: 60_000,
+    load: () => state,
+    save: (now) => {
+      state = now;
+    },
+    publishFence: () => {},
+    askPromise: async () => null,
+    askAdopted: async () => ({ ids: [], claimants: [] }),
+    askTakenOver: async () => null,
+    mailsOnDisk: async () => [MAIL],
+    dropMails: async () => {},
+    takeOver: async () => false,
+    keepFrom: async () => {},
+    onDoubtful: () => {},
+    onReturned: () => {},
+    copiesOff: () => false,
+    onEpoch: () => {},
+    log: pino({ level: 'silent' }),
+    ...ports,
+  });
+  return { spool, state: () => state };
+}
+
+describe('a gateway without a lease', () => {
+  it('delivers a mail that has no copy, unless one may be left with a holder out of reach', () => {
+    const registry = new MailRegistry(() => 0n);
+    registry.note(MAIL, 'b');
+    const news = { isUntold: () => false } as unknown as HolderNews;
+    const log = pino({ level: 'silent' });
+    const reconcile = new Reconcile({ registry, news, log } as unknown as ReconcilePorts);
+    const { spool } = ownSpool({ registry, mayBeHeld: (id) => reconcile.mayBeHeld(id) });
+    spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n });
+    assert.equal(spool.verdict(MAIL), 'wait');
+    reconcile.holderLost('b'); // It may be back, and claim the mail.
+    assert.deepEqual([registry.get(MAIL)?.holder, spool.verdict(MAIL)], [null, 'wait']);
+    reconcile.begin();
+    assert.equal(spool.verdict(MAIL), 'go');
+  });
+});
+
+describe('a gateway that comes back', () => {
+  it('takes its spool from nobody whom it does not know of: it has to ask who adopted what', async () => {
+    const engine = { epoch: 3, owner: 'c' };
+    const asked: string[] = [];
+    const { spool, state } = ownSpool({
+      cluster: {
+        async renewSpool(epoch) {
+          const renewed = engine.epoch === epoch;
+          if (renewed) Object.assign(engine, { epoch: epoch + 1, owner: 'a' });
+          return { renewed, ...engine };
+        },
+      },
+      askAdopted: async (node) => {
+        asked.push(node);
+        return { ids: [], claimants: [] };
+      },
+    });
+    spool.onView(viewOf(2, 'b')); // `c` has followed `b` already.
+    await spool.tick();
+    assert.deepEqual([engine.owner, spool.verdict(MAIL)], ['c', 'wait']);
+    spool.onView(viewOf(3, 'c'));
+    await spool.tick();
+    assert.deepEqual([asked, state().epoch, state().returning], [['b', 'c'], 4, null]);
+  });
+
+  it('does not forget that it was taken over again before it was back', async () => {
+    let claimed = false;
+    const { spool, state } = ownSpool({
+      async mailsOnDisk() {
+        if (state().returning?.renewed && !claimed) {
+          claimed = true;
+          spool.onView(viewOf(4, 'c'));
+        }
+        return [MAIL];
+      },
+    });
+    spool.onView(viewOf(2, 'b'));
+    await spool.tick();
+    assert.ok(claimed);
+    assert.deepEqual([spool.verdict(MAIL), state().returning?.claimants], ['wait', ['b', 'c']]);
+    await spool.tick();
+    assert.deepEqual([spool.verdict(MAIL), state().epoch], ['go', 5]);
+  });
+});

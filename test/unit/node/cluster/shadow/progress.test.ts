@@ -1,0 +1,119 @@
+/** What the next owner of a message leaves out. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { MailRegistry } from '#node/cluster/shadow/mail-registry.ts';
+import { OwnerNotes } from '#node/cluster/shadow/owner-notes.ts';
+import {
+  bouncedIn,
+  mergedProgress,
+  onHoldIn,
+  onHoldMarker,
+  releasedMarker,
+  waitingMarkers,
+} from '#node/cluster/shadow/progress.ts';
+import { openRecipients } from '#node/mail/protect/pipeline/open-recipients.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+
+const spoolId = newSpoolId('a', 1, Date.now());
+const queueId = `${spoolId}.0.0123456789ab`;
+
+describe('progress at the holder', () => {
+  it('is not lost when the owner has forgotten it', () => {
+    const before = { spoolId, recipients: ['x'], left: [queueId, ...waitingMarkers(['y', 'z'])] };
+    const merged = mergedProgress(before, { spoolId, recipients: [], left: waitingMarkers(['z']) });
+    assert.deepEqual(merged, { spoolId, recipients: ['x'], left: [queueId, ...waitingMarkers(['z'])] });
+  });
+
+  it('does not count a recipient as done whom the owner still waits for', () => {
+    const before = { spoolId, recipients: ['x', 'y'], left: [] };
+    assert.deepEqual(
+      mergedProgress(before, { spoolId, recipients: [], left: waitingMarkers(['y']) }).recipients,
+      ['x'],
+    );
+  });
+});
+
+describe('a report of an earlier release', () => {
+  it('counts only for queue entries that have left, whether it was stored before the upgrade or after', async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'sealgate-notes-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const earlier = { spoolId, recipients: ['delivered', 'deferred'], left: [queueId] };
+    writeFileSync(join(folder, 'progress.jsonl'), `${JSON.stringify(earlier)}\n`);
+    const notes = new OwnerNotes(folder);
+    assert.deepEqual(notes.progressOf(spoolId), { ...earlier, recipients: [] });
+    await notes.addProgress([earlier]);
+    assert.deepEqual(notes.progressOf(spoolId), { ...earlier, recipients: [] });
+    const registry = new MailRegistry(() => 0n);
+    registry.note(spoolId, 'b');
+    registry.learn({ spoolId, recipients: ['delivered'], left: [] });
+    await notes.addProgress([registry.progressOf(spoolId)!]);
+    assert.deepEqual(notes.progressOf(spoolId)?.recipients, ['delivered']);
+    await notes.close();
+  });
+});
+
+describe('a queue entry on hold', () => {
+  it('is on hold for the holder until the owner reports otherwise', () => {
+    const report = (...left: string[]) => ({ spoolId, recipients: [], left });
+    const stopped = mergedProgress(report(onHoldMarker(['x', 'y'])), report(...waitingMarkers(['x', 'y'])));
+    assert.deepEqual([...onHoldIn(stopped.left)], ['x', 'y']);
+    assert.deepEqual([...onHoldIn(mergedProgress(stopped, report(onHoldMarker([]))).left)], []);
+  });
+});
+
+describe('a queue entry that an operator has bounced', () => {
+  it('is bounced by the next owner while its report is queued', () => {
+    const registry = new MailRegistry(() => 0n);
+    registry.note(spoolId, 'b');
+    registry.apply({ type: 'reported', spoolId, queueId: `${queueId}.b0`, bounced: ['x'] });
+    registry.apply({ type: 'gone', spoolId, queueId });
+    const { left } = registry.progressOf(spoolId)!;
+    assert.deepEqual([bouncedIn(left), left.includes(queueId)], [['x'], false]);
+  });
+});
+
+describe('a queue entry that the next hop has rejected', () => {
+  it('counts as done only when its bounce has left', () => {
+    const registry = new MailRegistry(() => 0n);
+    registry.note(spoolId, 'b');
+    const recipients = [{ recipient: 'x', copies: [{ queueId, deliverTo: 'x' }], open: false }];
+    registry.apply({ type: 'decided', spoolId, recipients, queued: [queueId], held: true });
+    registry.apply({ type: 'reported', spoolId, queueId: `${queueId}.f1.0` });
+    registry.apply({ type: 'gone', spoolId, queueId });
+    assert.equal(registry.progressOf(spoolId), null);
+    registry.apply({ type: 'gone', spoolId, queueId: `${queueId}.f1.0` });
+    assert.deepEqual(registry.progressOf(spoolId)?.recipients, ['x']);
+  });
+});
+
+describe('an adopted message', () => {
+  const header = {
+    envelope: { recipients: ['x', 'Y', 'z'].map((address) => ({ address })) },
+  } as unknown as SpoolHeader;
+  const addressesFor = (waiting: string[], bounced: string[] = []): string[][] =>
+    Object.values(
+      openRecipients(header, { recipients: new Set(), left: new Set(), waiting, bounced: new Set(bounced) }),
+    ).map(({ envelope }) => envelope.recipients.map(({ address }) => address));
+
+  it('goes on for the addresses that it waited for, and is bounced as an operator has ordered', () => {
+    assert.deepEqual(addressesFor(['y', 'z'], ['z']), [['Y'], ['z']]);
+  });
+
+  it('skips a rule only if it was released for all remaining recipients', () => {
+    const done = {
+      recipients: new Set<string>(),
+      left: new Set([releasedMarker('x', 'Review')]),
+      bounced: new Set<string>(),
+    };
+    assert.deepEqual(openRecipients(header, { ...done, waiting: ['x'] }).open.pastRules, ['Review']);
+    assert.equal(openRecipients(header, { ...done, waiting: ['x', 'z'] }).open.pastRules, undefined);
+  });
+
+  it('goes on for all recipients when it waited for an address that a rule has chosen', () => {
+    assert.deepEqual(addressesFor(['y', 'forwarded']), [['x', 'Y', 'z'], []]);
+  });
+});

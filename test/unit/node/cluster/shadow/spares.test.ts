@@ -1,0 +1,97 @@
+/** Files of copies and originals that are done are written over by later mails, but only when that is safe. */
+import assert from 'node:assert/strict';
+import {
+  linkSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import pino from 'pino';
+import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
+import { keptOriginals } from '#node/cluster/shadow/kept-originals.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+import { until } from '../../../../support/gateway/until.ts';
+
+let folder: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'sealgate-spares-'));
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+describe('the file of a discarded copy', () => {
+  async function put(store: CopyStore, text: string) {
+    const id = newSpoolId('a', 1, 0);
+    await store.put('a', 1, id, Promise.resolve(Buffer.from(text)), text.length);
+    const path = store.pathOf('a', 1, id);
+    assert.equal(readFileSync(path, 'utf8'), text);
+    return { id, path, inode: statSync(path).ino };
+  }
+
+  it('takes a copy of its size, once the end of its name is synced', async () => {
+    const store = new CopyStore(folder, 0);
+    const done = await put(store, 'first');
+    await store.discard('a', [done.id]);
+    assert.notEqual((await put(store, 'early')).inode, done.inode);
+    assert.notEqual((await put(store, 'few')).inode, done.inode);
+    assert.equal((await put(store, 'later')).inode, done.inode);
+    await store.close();
+  });
+
+  it('is not written over while it has another name', async () => {
+    const store = new CopyStore(folder, 0);
+    const done = await put(store, 'first');
+    linkSync(done.path, join(folder, 'link'));
+    await store.discard('a', [done.id]);
+    for (const text of ['early', 'later']) await put(store, text);
+    assert.equal(readFileSync(join(folder, 'link'), 'utf8'), 'first');
+    await store.close();
+  });
+
+  it('is no copy after a crash, and is removed', async () => {
+    const crashed = new CopyStore(folder, 0);
+    await crashed.discard('a', [(await put(crashed, 'first')).id]);
+    assert.deepEqual([new CopyStore(folder, 0).count, readdirSync(join(folder, 'a', '1'))], [0, []]);
+    await crashed.close();
+  });
+
+  it('is removed when no copy wants it', async (t) => {
+    t.mock.timers.enable({ apis: ['setInterval'] });
+    const store = new CopyStore(folder, 0);
+    await store.discard('a', [(await put(store, 'first')).id]);
+    t.mock.method(performance, 'now', () => Number.MAX_SAFE_INTEGER);
+    t.mock.timers.tick(60_000);
+    t.mock.restoreAll();
+    await until(
+      () => readdirSync(join(folder, 'a', '1')).length === 0,
+      20_000,
+      () => 'still there',
+    );
+    await store.close();
+  });
+});
+
+describe('the file of a kept original that is done', () => {
+  it('becomes a spare of the spool after a sync, unless it may be read', async () => {
+    const layout = layoutOf(folder);
+    const { spoolKept, spoolSpare } = layout;
+    mkdirSync(spoolKept, { recursive: true });
+    for (const name of ['done.sgf', 'read.sgf', 'open.sgf', '7.tmp'])
+      writeFileSync(join(spoolKept, name), name);
+    const kept = keptOriginals(layout, pino({ level: 'silent' }));
+    kept.end('done', false);
+    kept.end('read', true);
+    kept.end('unknown', false);
+    assert.deepEqual(readdirSync(spoolSpare), []);
+    await kept.stop();
+    const spares = readdirSync(spoolSpare).map((name) => readFileSync(join(spoolSpare, name), 'utf8'));
+    assert.deepEqual([readdirSync(spoolKept), spares], [['open.sgf'], ['done.sgf']]);
+  });
+});

@@ -1,0 +1,28 @@
+/** A claim on the spool of a gateway whose first claimant has died, too. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import pino from 'pino';
+import { Takeover } from '#node/cluster/shadow/takeover.ts';
+import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
+
+it('is noted with who had it before, also when the answer of the engine is lost', async () => {
+  let owner = 'b';
+  const followed: unknown[] = [];
+  const gone = ['a', 'b'].map((node) => ({ node, alive: false, spoolEpoch: 2, spoolOwner: 'b' }));
+  const takeover = new Takeover({
+    cluster: {
+      async claimSpool() {
+        owner = 'c';
+        throw new Error('disconnected');
+      },
+    },
+    store: { owners: () => ['a'], epochsOf: () => [{ epoch: 1, ids: new Set(['a.1.01']) }] },
+    promises: { give: assert.fail, mayClaim: () => true },
+    adopt: async () => {},
+    onFollowed: async (...told) => void followed.push(told),
+    log: pino({ level: 'silent' }),
+  });
+  await takeover.look({ self: 'c', quorum: true, members: gone, former: [] } as unknown as ClusterView);
+  assert.equal(owner, 'c');
+  assert.deepEqual(followed, [['a', 3, 'b']]);
+});

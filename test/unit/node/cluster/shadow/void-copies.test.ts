@@ -1,0 +1,170 @@
+/** A copy whose holder did not answer in time is void: it must not come into being behind its discard, nor be taken for a new one. */
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PassThrough, Readable } from 'node:stream';
+import { describe, it } from 'node:test';
+import pino from 'pino';
+import { PeerError } from '#node/cluster/peer/link/peer-client.ts';
+import { type CopyMaker, copyMaker } from '#node/cluster/shadow/copy-maker.ts';
+import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
+import type { HolderNews } from '#node/cluster/shadow/holder-news.ts';
+import { MailRegistry } from '#node/cluster/shadow/mail-registry.ts';
+import { Reconcile, type ReconcilePorts } from '#node/cluster/shadow/reconcile.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+
+const ID = newSpoolId('a', 1, Date.now());
+const VIEW = {
+  self: 'a',
+  members: ['a', 'b'].map((node) => ({ node, alive: true, site: '' })),
+} as unknown as ClusterView;
+
+describe('a copy that is discarded while it arrives', () => {
+  it('is not kept; the same mail may come again', async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'sealgate-copies-'));
+    const store = new CopyStore(folder, 0);
+    t.after(async () => {
+      await store.close();
+      rmSync(folder, { recursive: true });
+    });
+    // Small ones are gathered, large ones streamed.
+    for (const size of [4, 3_000_000]) {
+      const body = new PassThrough();
+      const put = store.put('a', 1, ID, body, size);
+      await store.discard('a', [ID]);
+      body.end(Buffer.alloc(size));
+      await assert.rejects(put, { name: 'CopyError' });
+      assert.equal(store.count, 0);
+    }
+    await store.put('a', 1, ID, Readable.from([Buffer.from('mail')]), 4);
+    assert.equal(store.count, 1);
+  });
+});
+
+describe('a copy that is to be discarded', () => {
+  it('is not counted as one by the comparison, though its holder still names it', async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'sealgate-copies-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const layout = layoutOf(folder);
+    mkdirSync(layout.spoolReady, { recursive: true });
+    writeFileSync(join(layout.spoolReady, `${ID}.sgf`), 'mail');
+    const nowNs = (): bigint => process.hrtime.bigint();
+    const registry = new MailRegistry(nowNs);
+    let discarding = true;
+    const reconcile = new Reconcile({
+      layout,
+      registry,
+      news: { isDiscarding: () => discarding, discard: assert.fail } as unknown as HolderNews,
+      kept: { end: () => assert.fail('not done') },
+      copies: {} as CopyMaker,
+      ownSpool: () => ({ isDropped: () => false, isInDoubt: () => false, dropAgain: async () => {} }),
+      drain: () => ({ isHanding: () => false, isHolding: () => false }),
+      view: () => VIEW,
+      async heldBy() {
+        discarding = false; // Answered while the question was under way.
+        return [ID];
+      },
+      nowNs,
+      log: pino({ level: 'silent' }),
+    });
+    await reconcile.compare();
+    assert.equal(registry.get(ID)?.holder, null);
+    await reconcile.compare();
+    assert.equal(registry.get(ID)?.holder, 'b');
+  });
+});
+
+describe('a holder that failed in the middle', () => {
+  it('is told to discard what it may have kept', async () => {
+    const discarded: string[] = [];
+    const copies = copyMaker({
+      client: { request: async () => ({ status: 500, headers: {}, body: Buffer.alloc(0) }) },
+      view: () => VIEW,
+      epoch: () => 1,
+      nowNs: () => process.hrtime.bigint(),
+      mayHold: () => true,
+      discard: (node, id) => discarded.push(`${node} ${id}`),
+      isDiscarding: () => false,
+      owesAnswer: () => false,
+      onDeposed: assert.fail,
+    });
+    assert.deepEqual(await copies.copy(ID, 4, () => Buffer.from('mail'), 'prefer'), { holder: null });
+    assert.deepEqual(discarded, [`b ${ID}`]);
+  });
+});
+
+describe('a holder that did not answer in time', () => {
+  for (const purpose of ['require', 'prefer'] as const)
+    it(`gets the mail again only when it has discarded the first copy: ${purpose}`, async () => {
+      let discarding = false;
+      let asked = 0;
+      const copies = copyMaker({
+        client: {
+          async request() {
+            assert.ok(!discarding);
+            asked += 1;
+            if (asked === 1) throw new PeerError('timeout', 'no answer');
+            return { status: 204, headers: {}, body: Buffer.alloc(0) };
+          },
+        },
+        view: () => VIEW,
+        epoch: () => 1,
+        nowNs: () => process.hrtime.bigint(),
+        mayHold: () => true,
+        discard() {
+          discarding = true;
+          setTimeout(() => {
+            discarding = false;
+          }, 300); // Some rounds of asking.
+        },
+        isDiscarding: () => discarding,
+        owesAnswer: () => discarding,
+        onDeposed: assert.fail,
+      });
+      assert.deepEqual(await copies.copy(ID, 4, () => Buffer.from('mail'), purpose), { holder: 'b' });
+      assert.equal(asked, 2);
+    });
+
+  it('is waited for once where a copy is only preferred, and gets copies again as soon as it responds', async () => {
+    let nowMs = 0;
+    let isSilent = true;
+    const copies = copyMaker({
+      client: {
+        async request(_node, { timeoutMs }) {
+          if (!isSilent) return { status: 204, headers: {}, body: Buffer.alloc(0) };
+          nowMs += timeoutMs;
+          throw new PeerError('timeout', 'no answer');
+        },
+      },
+      view: () => VIEW,
+      epoch: () => 1,
+      nowNs: () => BigInt(nowMs) * 1_000_000n,
+      mayHold: () => true,
+      discard: () => {},
+      isDiscarding: () => false,
+      owesAnswer: () => isSilent,
+      onDeposed: assert.fail,
+    });
+    const copy = (): Promise<unknown> => copies.copy(ID, 0, () => Buffer.alloc(0), 'prefer');
+    assert.deepEqual([await copy(), nowMs], [{ holder: null }, 10_000]);
+    assert.deepEqual([await copy(), nowMs, copies.canCopy()], [{ holder: null }, 10_000, false]);
+    isSilent = false;
+    assert.deepEqual([copies.canCopy(), await copy()], [true, { holder: 'b' }]);
+  });
+});
+
+describe('a message whose holder is gone', () => {
+  it('stays on the list of messages without a copy when that holder is given up', () => {
+    const nowNs = (): bigint => 0n;
+    const registry = new MailRegistry(nowNs);
+    const ports = { registry, nowNs, view: () => null, log: pino({ level: 'silent' }) };
+    const reconcile = new Reconcile(ports as unknown as ReconcilePorts);
+    registry.note(ID, 'b');
+    assert.deepEqual(reconcile.uncopied(), [ID]);
+    reconcile.holderLost('b');
+    assert.deepEqual(reconcile.uncopied(), [ID]);
+  });
+});

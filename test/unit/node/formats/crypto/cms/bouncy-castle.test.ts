@@ -1,0 +1,53 @@
+/** Post-quantum messages, certificates and lists of another program are read (test/support/fixtures/post-quantum). */
+import assert from 'node:assert/strict';
+import { createPrivateKey } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { readCrl } from '#node/formats/crypto/x509/crl.ts';
+import { listVerdict, signedList } from '#node/formats/crypto/x509/list-verdict.ts';
+import { checkedPrivateKey } from '#node/pki/keys/process/make-key.ts';
+import { decapsulateWith } from '#node/pki/keys/process/private-operations.ts';
+import { read } from '../../../../../support/node/formats/crypto/cms/messages.ts';
+
+const file = (name: string): Buffer => readFileSync(`test/support/fixtures/post-quantum/${name}`);
+const TEXT = 'Content-Type: text/plain\r\n\r\nno machine will read this\r\n';
+const authority = readCertificate(file('ca.der'));
+
+describe('Bouncy Castle', () => {
+  it('signs with ML-DSA what is verified here', () => {
+    const report = read(file('signed.p7s'), Buffer.from(TEXT));
+    assert.equal(report.problem, null);
+    assert.deepEqual(report.signers[0]?.algorithms, ['SHA-512', 'ML-DSA-65']);
+    assert.equal(report.signers[0]?.certificate?.isSignedBy(authority), true);
+    assert.equal(read(file('signed.p7s'), Buffer.from(`${TEXT} `)).problem, 'bytes-altered');
+  });
+
+  it('signs with ML-DSA a list that counts here', () => {
+    const list = signedList(readCrl(file('list.crl')), authority) ?? assert.fail('not by the authority');
+    const atMs = Date.UTC(2027, 0, 1);
+    assert.equal(listVerdict([list], readCertificate(file('revoked.der')), atMs).kind, 'revoked');
+    assert.equal(listVerdict([list], readCertificate(file('recipient.der')), atMs).kind, 'good');
+  });
+
+  it('encrypts with ML-KEM what is opened here', async () => {
+    const { pkcs8 } = checkedPrivateKey(file('recipient.p8'));
+    const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
+    const pieces: Uint8Array[] = [];
+    const never = () => Promise.reject(new Error('not asked for'));
+    const report = await openEnvelope({
+      cms: () => [file('encrypted.p7m')],
+      keys: [{ keyId: 'one', certificate: readCertificate(file('recipient.der')) }],
+      port: {
+        unwrapRsa: never,
+        deriveSharedSecret: never,
+        decapsulate: async ({ ciphertext }) => decapsulateWith({ form: 'pkcs8', key }, ciphertext),
+      },
+      onContent: (piece) => void pieces.push(Buffer.from(piece)),
+      weakCiphers: [],
+    });
+    assert.deepEqual(report.algorithms, ['AES-256-GCM', 'ML-KEM-768, AES-256 key wrap']);
+    assert.equal(Buffer.concat(pieces).toString(), TEXT);
+  });
+});

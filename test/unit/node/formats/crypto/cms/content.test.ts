@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { measuredContent, wholeOf } from '#node/formats/crypto/cms/content.ts';
+
+for (const [pieces, walksWanted] of [
+  [128, 1],
+  [129, 3],
+] as const) {
+  test(`content of ${pieces} KiB in lent pieces is whole each time, and made ${walksWanted} time(s)`, () => {
+    let walks = 0;
+    const content = measuredContent(function* () {
+      walks += 1;
+      const lent = Buffer.alloc(1024);
+      for (let n = 0; n < pieces; n++) yield lent.fill(n);
+    });
+    const wanted = Buffer.concat(Array.from({ length: pieces }, (_, n) => Buffer.alloc(1024, n)));
+    assert.deepEqual([wholeOf(content), wholeOf(content)], [wanted, wanted]);
+    assert.equal(walks, walksWanted);
+  });
+}

@@ -1,0 +1,146 @@
+/** Keys and certificates as people copy, save and send them: found by their content, and damage is called damage. */
+import assert from 'node:assert/strict';
+import { generateKeyPairSync } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { encodeDer, explicit, integer, oid, sequence, set } from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';
+import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
+import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
+
+/** Begins like a certificate; long enough for several lines and padding at the end. */
+const der = encodeDer(sequence(sequence(integer(Buffer.alloc(140, 0x61)))));
+const p7b = encodeDer(sequence(oid(OID.signedData), explicit(0, sequence(integer(1), set()))));
+const pfx = encodeDer(sequence(integer(3), sequence(oid(OID.data))));
+const key = packet(TAG.publicKey, Buffer.alloc(140, 0x61));
+const armour = writeArmour('PUBLIC KEY BLOCK', key, true).toString('latin1').replaceAll('\r', '');
+
+const pem = (octets: Uint8Array, label = 'CERTIFICATE'): string => {
+  const lines = Buffer.from(octets).toString('base64').replace(/.{64}/g, '$&\n');
+  return `-----BEGIN ${label}-----\n${lines}\n-----END ${label}-----\n`;
+};
+const partsOf = (file: string | Uint8Array): readonly KeyFilePart[] =>
+  readKeyFile(typeof file === 'string' ? Buffer.from(file) : file);
+const lines = (text: string, change: (line: string) => string): string =>
+  text.split('\n').map(change).join('\n');
+
+/** The same text, as programs and people pass it on. */
+const WAYS: Readonly<Record<string, (text: string) => string | Uint8Array>> = {
+  'as it was': (text) => text,
+  'by Notepad, with a byte-order mark': (text) => `\ufeff${text.replaceAll('\n', '\r\n')}`,
+  'by PowerShell, in UTF-16': (text) => Buffer.from(`\ufeff${text}`, 'utf16le'),
+  'in UTF-16 without a mark': (text) => Buffer.from(text, 'utf16le'),
+  'in big-endian UTF-16': (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
+  'with line ends of an old Mac': (text) => text.replaceAll('\n', '\r'),
+  indented: (text) => lines(text, (line) => `    ${line}`),
+  'with non-breaking spaces': (text) => lines(text, (line) => `\u00a0${line}\u00a0`),
+  'quoted in an answer': (text) => lines(text, (line) => `> > ${line}`),
+  'out of a signed text': (text) =>
+    text.replaceAll('-----BEGIN', '- -----BEGIN').replace('-----END', '- -----END'),
+  'between letters of another code page': (text) =>
+    Buffer.from(`Schlüssel für Köln:\n${text}Grüße`, 'latin1'),
+  'with dashes of a word processor': (text) => text.replaceAll('-----', '\u2014\u2013'),
+  'with the first dash missed': (text) => text.slice(1),
+};
+
+describe('a certificate or key in text', () => {
+  for (const [way, change] of Object.entries(WAYS)) {
+    it(`is found ${way}`, () => {
+      assert.deepEqual(partsOf(change(pem(der))), [{ kind: 'certificates', octets: der }]);
+      assert.deepEqual(partsOf(change(armour)), [{ kind: 'openpgp', octets: key }]);
+    });
+  }
+
+  it('is found whatever the empty line of the armour is', () => {
+    for (const empty of ['', '\n', '\u00a0\n', ' \t\n', 'Version: x\n', 'Version: x\nComment: y: z\n \n']) {
+      const text = armour.replace('BLOCK-----\n\n', `BLOCK-----\n${empty}`);
+      assert.deepEqual(partsOf(text), [{ kind: 'openpgp', octets: key }], JSON.stringify(empty));
+    }
+  });
+
+  it('is found as bare base64, with or without lines', () => {
+    const base64 = der.toString('base64');
+    for (const text of [base64, base64.replace(/.{64}/g, '$&\r\n'), `\ufeff${base64}\n`]) {
+      assert.deepEqual(partsOf(text), [{ kind: 'certificates', octets: der }]);
+    }
+  });
+});
+
+describe('a file', () => {
+  it('is what its content is, not what its label says', () => {
+    assert.deepEqual(partsOf(pem(p7b)), [{ kind: 'certificates', octets: p7b }]);
+    assert.deepEqual(partsOf(pem(pfx, 'PKCS12')), [{ kind: 'pkcs12', octets: pfx }]);
+    assert.deepEqual(partsOf(pem(pfx)), [{ kind: 'pkcs12', octets: pfx }]);
+    assert.deepEqual(partsOf(pfx), [{ kind: 'pkcs12', octets: pfx }]);
+    const pkcs8 = generateKeyPairSync('ed25519').privateKey.export({ format: 'der', type: 'pkcs8' });
+    assert.deepEqual(partsOf(pkcs8), [{ kind: 'private-key', octets: pkcs8 }]);
+  });
+
+  it('may hold several, in text or one behind the other', () => {
+    const text = `subject=CN = x\n${pem(der)}Bag Attributes\n    localKeyID: 01\n${pem(p7b)}${armour}`;
+    const kinds = partsOf(text).map((part) => part.kind);
+    assert.deepEqual(kinds, ['certificates', 'certificates', 'openpgp']);
+    assert.deepEqual(partsOf(Buffer.concat([der, der, Buffer.from('\r\n')])), [
+      { kind: 'certificates', octets: der },
+      { kind: 'certificates', octets: der },
+    ]);
+  });
+
+  it('with nothing of that kind is empty', () => {
+    for (const none of ['', 'hello', '\ufeffhello', 'a'.repeat(300)]) assert.deepEqual(partsOf(none), []);
+  });
+});
+
+describe('damage', () => {
+  const damageOf = (text: string): string => {
+    const [part, ...others] = partsOf(text);
+    assert.equal(others.length, 0);
+    return part?.kind === 'unreadable' ? part.reason : (part?.kind ?? 'nothing');
+  };
+
+  it('by quoted-printable is named, never half read', () => {
+    const wrapped = (text: string): string => text.replace(/^(\S{50})(\S{14})$/m, '$1=\n$2');
+    for (const text of [armour, pem(der)]) {
+      assert.match(damageOf(text.replaceAll('=', '=3D')), /^damaged: "=" stands in it as "=3D"/);
+      assert.match(damageOf(wrapped(text)), /^damaged: "=" stands in it/);
+    }
+  });
+
+  it('by a cut, or by foreign characters, is named', () => {
+    assert.match(damageOf(armour.slice(0, 120)), /^damaged: its end is missing/);
+    assert.match(damageOf(pem(der).slice(0, 120)), /^damaged: its end is missing/);
+    assert.match(damageOf(pem(der).replace('YWFh', 'YW&amp;')), /^damaged: it holds "&"/);
+  });
+
+  it('does not hide the block behind it', () => {
+    const parts = partsOf(pem(der).slice(0, 120) + pem(p7b));
+    assert.deepEqual(
+      parts.map((part) => part.kind),
+      ['unreadable', 'certificates'],
+    );
+  });
+
+  it('is not what a request or a key for SSH has: they are named', () => {
+    assert.match(damageOf(pem(der, 'CERTIFICATE REQUEST')), /request for a certificate/);
+    assert.match(damageOf(pem(der, 'OPENSSH PRIVATE KEY')), /SSH/);
+  });
+});
+
+describe('a file that a program keeps its keys in', () => {
+  for (const [name, octets, reason] of [
+    ['Java keystore (JKS)', Buffer.from('feedfeed0000000200000001', 'hex'), /keytool -importkeystore/],
+    ['GnuPG keybox', Buffer.from('00000020010100024b425866', 'hex'), /gpg --export/],
+    ['serialized store of Windows (SST)', Buffer.from('\0\0\0\0CERT'), /PFX/],
+    ['private key of gpg-agent', Buffer.from('Key: (private-key (rsa'), /--export-secret-keys/],
+    ['ZIP archive', Buffer.from('PK\x03\x04..'), /unpack/],
+  ] as const) {
+    it(`is called what it is, with the way out: ${name}`, () => {
+      const [part, ...more] = partsOf(octets);
+      assert.deepEqual(
+        [part?.kind, part?.kind === 'unreadable' && part.name, more],
+        ['unreadable', name, []],
+      );
+      assert.match(part?.kind === 'unreadable' ? part.reason : '', reason);
+    });
+  }
+});

@@ -1,0 +1,59 @@
+/** The part of a key that is used: looked for once a minute, and never used past its end. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { setImmediate as settled } from 'node:timers/promises';
+import type { Key } from 'openpgp';
+import { oncePerMinute } from '#node/formats/crypto/openpgp/chosen-part.ts';
+
+const key = {} as Key;
+const at = (seconds: number): Date => new Date(seconds * 1000);
+
+/** A key whose first part ends at that second, and is followed by the next. */
+function parts(...endsAt: readonly number[]) {
+  const all = endsAt.map((end) => ({ end, part: {} as Key }));
+  let looks = 0;
+  const find = oncePerMinute(async (_key, date) => {
+    looks += 1;
+    const found = all.find(({ end }) => date < at(end));
+    if (!found) throw new Error('no valid part');
+    return found;
+  });
+  return { find: (seconds: number) => find(key, at(seconds)), looks: () => looks, all };
+}
+
+describe('the chosen part of a key', () => {
+  it('is looked for once a minute', async () => {
+    const { find, looks } = parts(1000);
+    const first = await find(0);
+    await settled();
+    const before = looks();
+    assert.equal(await find(59), first);
+    assert.equal(looks(), before);
+    await find(60);
+    assert.ok(looks() > before);
+  });
+
+  it('is not used past its end', async () => {
+    const { find, all } = parts(30, 1000);
+    assert.equal(await find(0), all[0]);
+    await settled();
+    assert.equal(await find(29), all[0]);
+    assert.equal(await find(30), all[1]);
+  });
+
+  it('is not there any more when the last one has ended', async () => {
+    const { find } = parts(30);
+    await find(0);
+    await settled();
+    await assert.rejects(find(31));
+  });
+
+  it('may have begun later than the time that is asked for', async () => {
+    const { find, looks } = parts(1000);
+    await find(100);
+    await settled();
+    const before = looks();
+    await find(99);
+    assert.ok(looks() > before);
+  });
+});

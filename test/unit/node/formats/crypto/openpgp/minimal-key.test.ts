@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { generateKey, readKey } from 'openpgp';
+import { minimalKey } from '#node/formats/crypto/openpgp/minimal-key.ts';
+
+const ADDRESS = 'alice@example.org';
+const MINUTE_MS = 60_000;
+
+async function newKey(options: { keyExpirationTime?: number } = {}): Promise<Uint8Array> {
+  const { publicKey } = await generateKey({ userIDs: [{ email: ADDRESS }], format: 'binary', ...options });
+  return publicKey;
+}
+
+describe('the smallest form of a key', () => {
+  it('is that of the key which the address has now, also right after another one', async () => {
+    const nowMs = Date.now();
+    for (const key of [await newKey(), await newKey()]) {
+      const minimal = await minimalKey(key, ADDRESS, nowMs);
+      assert.ok(minimal);
+      const [given, read] = await Promise.all([key, minimal].map((binaryKey) => readKey({ binaryKey })));
+      assert.equal(read?.getFingerprint(), given?.getFingerprint());
+    }
+  });
+
+  it('is none for another address, and none once the key has ended', async () => {
+    const nowMs = Date.now();
+    const key = await newKey({ keyExpirationTime: 3600 });
+    assert.ok(await minimalKey(key, ADDRESS, nowMs));
+    assert.equal(await minimalKey(key, 'bob@example.org', nowMs), null);
+    assert.equal(await minimalKey(key, ADDRESS, nowMs + 61 * MINUTE_MS), null);
+  });
+});

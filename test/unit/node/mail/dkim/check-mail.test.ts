@@ -1,0 +1,91 @@
+/** What is found out about a mail from outside, where DNS is silent, the peer is a server of the own network, or a stranger is odd. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import type { ReceivedMail } from '#domain/mail/line.ts';
+import { checkMail } from '#node/mail/dkim/check-mail.ts';
+import type { FetchPort, RecordsEnd } from '#node/platform/fetch/port.ts';
+
+const HOST = 'gateway.example.org';
+
+function received(
+  text: string,
+  peerAddress = '198.51.100.7',
+  sender: string | null = 'bob@partner.example',
+): ReceivedMail {
+  const octets = octetsOf(Buffer.from(text));
+  const session = { zone: 'outside', listener: 'outside', helo: 'mx.partner.example', peerAddress };
+  const header = { envelope: { sender, recipients: [] }, session } as unknown as ReceivedMail['header'];
+  return { header, octets };
+}
+
+const dns = (records: Readonly<Record<string, string>>): Pick<FetchPort, 'dnsRecords'> => ({
+  dnsRecords: async ({ name, type }): Promise<RecordsEnd> => {
+    const text = type === 'TXT' ? records[name] : undefined;
+    return text === undefined ? { kind: 'none', code: 'ENOTFOUND' } : { kind: 'ok', records: [[text]] };
+  },
+});
+const MAIL = 'From: <bob@partner.example>\r\nSubject: x\r\n\r\nHello.\r\n';
+const REJECTS = {
+  '_dmarc.partner.example': 'v=DMARC1; p=reject',
+  'partner.example': 'v=spf1 ip4:8.8.4.4 -all',
+};
+
+describe('the check of a mail from outside', () => {
+  it('fails a forgery', async () => {
+    const { words, results, chain } = await checkMail(received(MAIL, '8.8.8.8'), HOST, dns(REJECTS));
+    assert.deepEqual(words, { spf: 'fail', dkim: 'none', dmarc: 'fail', arc: 'none' });
+    assert.match(results, /^gateway\.example\.org;\r\n\t/);
+    assert.equal(chain, 'none');
+    const good = await checkMail(received(MAIL, '8.8.4.4'), HOST, dns(REJECTS));
+    assert.deepEqual([good.words.spf, good.words.dmarc], ['pass', 'pass']);
+  });
+
+  it('does not blame a sender whom only a server of the own network has seen', async () => {
+    const { words, results } = await checkMail(received(MAIL, '10.0.0.5'), HOST, dns(REJECTS));
+    assert.deepEqual([words.spf, words.dmarc], ['none', 'none']);
+    assert.doesNotMatch(results, /fail/);
+  });
+
+  it('goes on when DNS is silent, and seals nothing then', async () => {
+    const silent: Pick<FetchPort, 'dnsRecords'> = {
+      dnsRecords: async () => ({ kind: 'timeout', detail: 'no answer' }),
+    };
+    const signed = `DKIM-Signature: v=1; a=rsa-sha256; d=partner.example; s=s; h=from; bh=eA==; b=eA==\r\n${MAIL}`;
+    const { words, chain } = await checkMail(received(signed, '8.8.8.8'), HOST, silent);
+    assert.deepEqual([words.spf, words.dmarc], ['temperror', 'temperror']);
+    assert.equal(chain, null);
+  });
+
+  it('asks DNS a limited number of questions, however many signatures there are', async () => {
+    let asked = 0;
+    const counting: Pick<FetchPort, 'dnsRecords'> = {
+      async dnsRecords() {
+        asked += 1;
+        return { kind: 'none', code: 'ENOTFOUND' };
+      },
+    };
+    const fields = Array.from(
+      { length: 400 },
+      (_, n) => `DKIM-Signature: v=1; a=rsa-sha256; d=d${n}.example; s=s; h=from; bh=eA==; b=eA==\r\n`,
+    );
+    const { results } = await checkMail(received(fields.join('') + MAIL, '8.8.8.8'), HOST, counting);
+    assert.ok(asked <= 80, `${asked} questions`);
+    assert.ok(Math.max(...results.split('\r\n').map((line) => line.length)) <= 998);
+  });
+
+  it('writes no line that a stranger has broken, and never rejects', async () => {
+    const odd = [
+      'From: <a@x.example>, <b@y.example>\r\nFrom: c\r\n\r\n',
+      '\r\n',
+      '',
+      `From: "${'x'.repeat(2000)}" <a@partner.example>\r\nDKIM-Signature: d=a\u0000b; i=@(\r\n\r\n`,
+      `ARC-Seal: i=1; cv=none\r\nARC-Seal: i=99; cv=pass\r\n${MAIL}`,
+    ];
+    for (const text of odd) {
+      const mail = received(text, '8.8.8.8', '"a;b\r\nX-Evil: 1"@partner.example');
+      const { results } = await checkMail(mail, HOST, dns(REJECTS));
+      for (const line of results.split('\r\n').slice(1)) assert.match(line, /^\t[\x20-\x7e]{0,998}$/);
+    }
+  });
+});

@@ -1,0 +1,25 @@
+/** What a cloud would refuse for its size is not encrypted first. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { CopyGroup } from '#domain/mail/groups.ts';
+import type { Version } from '#domain/mail/line.ts';
+import { withinClouds } from '#node/mail/protect/pipeline/cloud-size.ts';
+import type { Protector } from '#node/mail/protect/pipeline/protector.ts';
+
+const MEGABYTE = 1024 * 1024;
+const done = { pieces: [], sevenBit: true };
+const protector: Protector = async () => done;
+const mailOf = (megabytes: number) => ({ octets: { sizeBytes: megabytes * MEGABYTE } }) as Version;
+const group = {
+  recipients: [{ address: 'bob@partner.example' }],
+  copy: { protection: { encrypt: 'smime' } },
+} as unknown as CopyGroup;
+
+it('a mail by way of a cloud may have a third less than the cloud takes', async () => {
+  const bounded = withinClouds(protector, { in: {}, out: 'contoso' });
+  assert.equal(await bounded(mailOf(80), group, []), done);
+  const refused = await bounded(mailOf(83), group, []);
+  assert.equal('failure' in refused && refused.failure, 'message-too-large');
+  const direct = withinClouds(protector, { in: { 'alice@contoso.example': 'contoso' }, out: null });
+  assert.equal(await direct(mailOf(83), group, []), done);
+});

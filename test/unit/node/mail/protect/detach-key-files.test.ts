@@ -1,0 +1,47 @@
+/** Which key files leave a mail: none that holds anything else, since that would be lost with it. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { detachKeyFiles } from '#node/mail/protect/pipeline/detach-key-files.ts';
+import type { Ask } from '#node/mail/protect/pipeline/facts.ts';
+import { entityOf } from '#node/mail/protect/pipeline/layer.ts';
+import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+
+const DAY = 86_400_000;
+const from = 'bob@partner.example';
+const { der } = make({
+  name: 'Bob',
+  mail: [from],
+  notBefore: Date.now() - DAY,
+  notAfter: Date.now() + DAY,
+}).certificate;
+const pem = `-----BEGIN CERTIFICATE-----\r\n${Buffer.from(der).toString('base64')}\r\n-----END CERTIFICATE-----\r\n`;
+
+/** Everything that is asked about is in the store. */
+const ask = (async () => true) as unknown as Ask;
+
+async function isTaken(file: Uint8Array | string): Promise<boolean> {
+  const mail = [
+    `From: ${from}\r\nContent-Type: multipart/mixed; boundary=x\r\n\r\n`,
+    '--x\r\n\r\nhello\r\n--x\r\nContent-Type: application/pkix-cert; name=bob.cer\r\n',
+    `Content-Transfer-Encoding: base64\r\n\r\n${Buffer.from(file).toString('base64')}\r\n--x--\r\n`,
+  ];
+  const made = entityOf(octetsOf(Buffer.from(mail.join('')))) ?? assert.fail();
+  const version = { ...made, verdict: NO_PROTECTION, opened: false };
+  return (await detachKeyFiles(version, from, ask)).takenOut !== undefined;
+}
+
+it('a certificate alone is taken out, as DER or PEM', async () => {
+  assert.deepEqual([await isTaken(der), await isTaken(pem), await isTaken(pem + pem)], [true, true, true]);
+});
+
+it('what somebody wrote beside it, or put behind it, stays with it', async () => {
+  assert.equal(await isTaken(`Call me to compare: 0123 456\r\n${pem}`), false);
+  assert.equal(await isTaken(`${pem}The contract is signed.`), false);
+  assert.equal(
+    await isTaken(`${pem}-----BEGIN PGP MESSAGE-----\r\n\r\nx\r\n-----END PGP MESSAGE-----`),
+    false,
+  );
+  assert.equal(await isTaken(Buffer.concat([der, Buffer.from('The contract is signed.')])), false);
+});

@@ -1,0 +1,101 @@
+/** What proves a customer of a cloud: all of it, once, on a connection from there. */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { BlockList } from 'node:net';
+import { describe, it } from 'node:test';
+import { recogniseCloud } from '#node/mail/receive/cloud/cloud-connection.ts';
+import { proveCloudMail } from '#node/mail/receive/cloud/cloud-proof.ts';
+import type { CloudPeer } from '#node/mail/receive/cloud/cloud-servers.ts';
+
+const listOf = (...addresses: string[]): BlockList => {
+  const list = new BlockList();
+  for (const address of addresses) list.addAddress(address);
+  return list;
+};
+const TENANT = 'a32d39e2-3702-4ff5-9628-31358774c091';
+const contoso: CloudPeer = {
+  name: 'contoso',
+  kind: 'exchange-online',
+  domains: new Set(['contoso.example']),
+  tenantId: TENANT,
+  proofs: [],
+  ranges: listOf('192.0.2.1'),
+  unverified: listOf(),
+};
+const school: CloudPeer = {
+  ...contoso,
+  name: 'school',
+  kind: 'google-workspace',
+  tenantId: null,
+  proofs: ['old', 'new'].map((word) => createHash('sha256').update(word).digest()),
+  ranges: listOf('192.0.2.2'),
+  unverified: listOf('192.0.2.3'),
+};
+const tls = { protocol: 'TLSv1.3', cipher: 'TLS_AES_256_GCM_SHA384' };
+const certificate = {
+  sha256: '00',
+  keySha256: '00',
+  isInTime: true,
+  names: ['mail.protection.outlook.com'],
+  issuer: 'CN=any',
+  authority: 'public',
+} as const;
+const exchange = { peerAddress: '192.0.2.1', tls, clientCertificate: certificate };
+
+describe('a connection from a cloud', () => {
+  const kindOf = (session: Parameters<typeof recogniseCloud>[1]): string =>
+    recogniseCloud([contoso, school], session).kind;
+
+  it('has the address and, from Exchange Online, the certificate of the cloud', () => {
+    assert.equal(kindOf(exchange), 'cloud');
+    assert.equal(kindOf({ ...exchange, peerAddress: '198.51.100.1' }), 'none');
+    assert.equal(kindOf({ ...exchange, tls: null }), 'doubtful');
+    assert.equal(kindOf({ ...exchange, clientCertificate: { ...certificate, authority: null } }), 'doubtful');
+    assert.equal(
+      kindOf({ ...exchange, clientCertificate: { ...certificate, names: ['a.example'] } }),
+      'doubtful',
+    );
+    assert.equal(kindOf({ peerAddress: '192.0.2.2', tls }), 'cloud');
+    assert.equal(recogniseCloud([], exchange).kind, 'none');
+  });
+});
+
+describe('a mail from a cloud', () => {
+  const proven = (peer: CloudPeer, lines: readonly string[], isUnverified = false) =>
+    proveCloudMail(
+      Buffer.from([...lines, 'Subject: x', ''].join('\r\n')),
+      { peers: [peer], isUnverified },
+      'gate.example',
+    );
+  const id = `X-MS-Exchange-CrossTenant-Id: ${TENANT.toUpperCase()}`;
+  const internal = 'X-MS-Exchange-CrossTenant-AuthAs: Internal';
+
+  it('is the tenant’s by its id, and by one of its people only where the cloud says so', () => {
+    assert.deepEqual(proven(contoso, [id, internal]).origin, { server: 'contoso', by: 'tenant' });
+    assert.equal(proven(contoso, [id]).origin?.by, 'stranger');
+    assert.equal(proven(contoso, [id, internal, internal]).origin?.by, 'stranger');
+    assert.equal(proven(contoso, [id, id, internal]).origin, null);
+    assert.equal(proven(contoso, [internal]).origin, null);
+    assert.equal(proven(contoso, [id.replace('A', 'B'), internal]).origin, null);
+  });
+
+  it('is the customer’s by a secret word that counts, and the word is taken out', () => {
+    for (const word of ['old', 'new']) {
+      const { origin, header } = proven(school, [`X-Sealgate-From-Inside: ${word}`]);
+      assert.deepEqual(origin, { server: 'school', by: 'tenant' });
+      assert.equal(header.toString(), 'Subject: x\r\n');
+    }
+    assert.equal(proven(school, ['X-Sealgate-From-Outside: new']).origin?.by, 'stranger');
+    assert.equal(proven(school, ['X-Sealgate-From-Inside: new'], true).origin?.by, 'stranger');
+    assert.equal(proven(school, ['X-Sealgate-From-Inside: other']).origin, null);
+    const both = ['X-Sealgate-From-Inside: new', 'X-Sealgate-From-Outside: new'];
+    assert.equal(proven(school, both).origin, null);
+    assert.equal(proven(school, both).header.toString(), 'Subject: x\r\n');
+  });
+
+  it('is in a loop when it has been here too often', () => {
+    const received = 'Received: from a.example (a.example)\r\n\tby gate.example with ESMTPS id 1; today';
+    assert.equal(proven(contoso, [id, ...Array(3).fill(received)]).isLoop, false);
+    assert.equal(proven(contoso, [id, ...Array(7).fill(received)]).isLoop, true);
+  });
+});

@@ -1,0 +1,91 @@
+/** Bare CR and LF become CRLF, wherever the input is cut. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { BodyReader } from '#node/mail/receive/body-reader.ts';
+import { LineEndRepair, type RepairScope } from '#node/mail/receive/line-end-repair.ts';
+import type { MessageSink } from '#node/mail/receive/message-sink.ts';
+import { chunkTaker, dataTaker, endChunks } from '#node/mail/receive/message-takers.ts';
+
+/** Returns null if the message is rejected. */
+function repaired(
+  text: string,
+  scope: RepairScope,
+  size: number,
+  by: 'BDAT' | 'DATA' = 'BDAT',
+): string | null {
+  const pieces: Uint8Array[] = [];
+  let isRejected = false;
+  const sink: MessageSink = {
+    push: (piece) => void pieces.push(piece),
+    refuse: () => {
+      isRejected = true;
+      return undefined;
+    },
+    finish: () => assert.fail(),
+    abort: () => assert.fail(),
+  };
+  const lines = { reader: new BodyReader(by === 'DATA'), repair: new LineEndRepair(scope) };
+  const ended = async (): Promise<void> => {};
+  const taker = by === 'DATA' ? dataTaker(sink, lines, ended) : chunkTaker(sink, lines, text.length, ended);
+  for (let at = 0; at < text.length; at += size) void taker.take(Buffer.from(text.slice(at, at + size)));
+  if (by === 'BDAT') endChunks(sink, lines);
+  return isRejected ? null : Buffer.concat(pieces).toString();
+}
+
+const HEADER = 'Subject: x\r\n\r\n';
+const bodies = fc.string({ unit: fc.constantFrom('\r', '\n', '\r\n', '.', 'a'), maxLength: 30 });
+const sizes = fc.integer({ min: 1, max: 50 });
+
+describe('the repair of line ends', () => {
+  it('changes nothing but line ends (property)', () => {
+    fc.assert(
+      fc.property(bodies, sizes, (body, size) => {
+        const wanted = body.replace(/\r*\n|\r+$|\r/g, '\r\n');
+        assert.equal(repaired(HEADER + body, 'body', size), HEADER + wanted);
+      }),
+      { seed: 1, numRuns: 2000 },
+    );
+  });
+
+  it('gives the same DATA message in any cut (property)', () => {
+    fc.assert(
+      fc.property(bodies, sizes, (body, size) => {
+        const whole = `${HEADER}${body}\r\n.\r\n`;
+        const text = whole.slice(0, whole.indexOf('\r\n.\r\n') + 5);
+        const result = repaired(text, 'unambiguous', size, 'DATA');
+        assert.equal(result, repaired(text, 'unambiguous', text.length, 'DATA'));
+        assert.doesNotMatch(result ?? '\n', /\r(?!\n)|(?<!\r)\n/);
+      }),
+      { seed: 1, numRuns: 2000 },
+    );
+  });
+
+  it('undoes dot-stuffing after a bare LF', () => {
+    assert.equal(
+      repaired('A: b\n\n..c\n.\nd\r\n.\r\n', 'unambiguous', 1, 'DATA'),
+      'A: b\r\n\r\n.c\r\n.\r\nd\r\n',
+    );
+  });
+
+  it('rejects what it could get wrong', () => {
+    const accepted: Record<string, readonly RepairScope[]> = {
+      'Subject: a\nTo: b\r\r\n\nc\r\n': ['all', 'unambiguous'],
+      'Subject: a\r\n\nTo: b\r\n\r\n': ['all', 'unambiguous'],
+      'Subject: a\r{secure}\r\n\r\n': ['all'],
+      'Content-Transfer-Encoding: Binary\r\n\r\nPNG\n\r\n': ['all'],
+      'Content-Transfer-Encoding: binary\r\n\r\ntext\r\n': ['all', 'unambiguous', 'body'],
+      [`${HEADER}${'\r'.repeat(2000)}a`]: [],
+    };
+    for (const [text, scopes] of Object.entries(accepted)) {
+      for (const size of [1, 7, 5000]) {
+        const all = ['all', 'unambiguous', 'body'] as const;
+        assert.deepEqual(
+          all.filter((scope) => repaired(text, scope, size) !== null),
+          scopes,
+          JSON.stringify(text),
+        );
+      }
+    }
+  });
+});

@@ -1,0 +1,43 @@
+/** Look-ups that take their time, and the limits that hold for all domains of a provider. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { hostAddresses } from '#node/mail/send/host-addresses.ts';
+import { providersBy } from '#node/mail/send/providers.ts';
+import { routesBy } from '#node/mail/send/routes.ts';
+
+describe('the addresses of a host in the mailer table', () => {
+  it('are asked for once by all connections, and known from before while DNS is silent', async () => {
+    let questions = 0;
+    let isSilent = false;
+    const addressesOf = hostAddresses(() => {
+      questions += 1;
+      return isSilent ? new Promise(() => {}) : Promise.resolve(['192.0.2.1']);
+    }, 50);
+    const all = await Promise.all(Array.from({ length: 20 }, () => addressesOf('relay.example')));
+    assert.equal(questions, 1);
+    assert.deepEqual(all[0], ['192.0.2.1']);
+    isSilent = true;
+    assert.deepEqual(await addressesOf('relay.example'), ['192.0.2.1']);
+    await assert.rejects(addressesOf('new.example'), { code: 'EAI_AGAIN' });
+  });
+});
+
+describe('a provider', () => {
+  it('has one limit for all domains whose mail its servers take', async () => {
+    const resolve = async (domain: string) => [
+      { exchange: domain === 'own.example' ? 'mx.own.example' : 'aspmx.l.google.com', priority: 1 },
+    ];
+    const rows = [{ mx: ['*.google.com'], mailsPerMinute: 60, connectionsMax: 3 }];
+    const providerOf = providersBy(rows, 20, resolve, () => 1_000_000);
+    const route = routesBy([]);
+    const [one, two, own] = await Promise.all(
+      ['a@one.example', 'a@two.example', 'a@own.example'].map((address) => providerOf(route(address, false))),
+    );
+    assert.ok(one);
+    assert.equal(one, two);
+    assert.equal(own, null);
+    assert.equal(one.connectionsMax, 3);
+    one.begins();
+    assert.equal(one.mayBegin(), false);
+  });
+});

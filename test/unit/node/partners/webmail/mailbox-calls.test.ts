@@ -1,0 +1,73 @@
+/** What the process of a session asks of the webmail server, and what the gateways hear of it, also after a fault in between. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { mailboxCalls } from '#node/partners/webmail/mailbox-calls.ts';
+import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import {
+  chosenLock,
+  MAILBOX,
+  mailNamed,
+  octets,
+  recordOf,
+  storeFolder,
+} from '../../../../support/node/partners/webmail/store-folder.ts';
+
+it('a letter is marked as read when its sender will hear of it, not before', async () => {
+  const folder = storeFolder();
+  const store = await folder.open();
+  const notes: Note[] = [];
+  let isFull = true;
+  const writeNote = (note: Note): void => {
+    if (isFull) throw new Error('no space left');
+    notes.push(note);
+  };
+  const session = { id: 'one', mailbox: MAILBOX, network: '' };
+  const calls = mailboxCalls(
+    { store, writeNote, taker: () => ({}) } as never,
+    session as never,
+    new Map(),
+    null as never,
+  );
+  try {
+    await store.keepMailbox(recordOf());
+    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('a letter'));
+    const read = { name: 'm.1', what: 'read' } as const;
+    await assert.rejects(calls.mark(read), /no space left/);
+    assert.equal((await store.item(MAILBOX, 'm.1'))?.readAtMs, undefined);
+    isFull = false;
+    assert.deepEqual(await Promise.all([calls.mark(read), calls.mark(read)]), [true, true]);
+    assert.deepEqual(
+      notes.map(({ note }) => note),
+      ['read'],
+    );
+    assert.ok((await store.item(MAILBOX, 'm.1'))?.readAtMs);
+  } finally {
+    await store.close();
+    folder.remove();
+  }
+});
+
+it('a password that was chosen is told again at the next sign-in, as the same choice', async () => {
+  const folder = storeFolder();
+  const store = await folder.open();
+  const notes: Note[] = [];
+  const session = { id: 'one', mailbox: MAILBOX, network: '' };
+  const parts = {
+    ...{ store, taker: () => ({}), failed: { succeeded: () => {} } },
+    writeNote: (note: Note) => void notes.push(note),
+  };
+  const calls = mailboxCalls(parts as never, session as never, new Map(), null as never);
+  try {
+    await store.keepMailbox(recordOf());
+    await calls.opened({ about: '' });
+    assert.equal(notes.length, 0, 'the password is still the one from inside');
+    await calls.choose({ lock: chosenLock });
+    await calls.opened({ about: '' });
+    const [first, again] = notes;
+    assert.equal(first?.note, 'password-chosen');
+    assert.deepEqual(again, first);
+  } finally {
+    await store.close();
+    folder.remove();
+  }
+});

@@ -1,0 +1,106 @@
+/** Two webmail servers come to the same, in whatever order they hear of changes, and however often. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import type { MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
+import {
+  type ItemRow,
+  type MailboxRow,
+  mergedItem,
+  mergedMailbox,
+} from '#node/partners/webmail/store/mailbox-rows.ts';
+import { NO_OWNER_ROW } from '#node/partners/webmail/store/owner-row.ts';
+
+const isKept = (
+  { afterRemoval }: { readonly afterRemoval: number },
+  { secondRemoved = 0 }: { readonly secondRemoved?: number },
+): boolean => afterRemoval >= secondRemoved;
+
+const time = fc.integer({ min: 1, max: 4 });
+const maybe = <T>(one: fc.Arbitrary<T>) => fc.option(one, { nil: undefined });
+const lockOf = (box: number) => ({
+  ...{ v: 1, salt: 'A'.repeat(22), memoryKib: 65_536, passes: 3, lanes: 1, isMade: true },
+  box: String(box).padStart(40, 'x'),
+});
+
+const items: fc.Arbitrary<ItemRow> = fc
+  .record({
+    version: time,
+    edition: maybe(fc.constantFrom('a', 'b')),
+    readAtMs: maybe(time),
+    answeredAtMs: maybe(time),
+    goneAtMs: maybe(time),
+    newAgain: maybe(fc.record({ is: fc.boolean(), atMs: time })),
+    sizeBytes: time,
+  })
+  .map((row) => JSON.parse(JSON.stringify({ name: 'd.1', atMs: 1, expiresAtMs: null, ...row })) as ItemRow);
+
+const mailboxes: fc.Arbitrary<MailboxRow> = fc
+  .record({
+    series: fc.integer({ min: 1, max: 2 }),
+    changes: time,
+    isOver: fc.boolean(),
+    language: fc.constantFrom('en' as const, 'de' as const),
+    chosen: fc.option(time.chain((atMs) => time.map((box) => ({ atMs, lock: lockOf(box) })))),
+    second: maybe(fc.record({ atMs: time, afterRemoval: fc.integer({ min: 0, max: 2 }) })),
+  })
+  .map(({ series, changes, isOver, language, chosen, second }): MailboxRow => {
+    const lock = isOver || chosen ? null : lockOf(series);
+    const about = { v: 1, mailbox: 'a'.repeat(32), publicKey: 'k'.repeat(43), isClosed: false };
+    // As an account has it: it never falls.
+    const secondRemoved = series === 2 ? 2 : changes > 2 ? 1 : undefined;
+    const record = { ...about, series, changes, lock, language, ...(secondRemoved && { secondRemoved }) };
+    const factor = second && { ...second, sealed: JSON.stringify(second), publicKey: record.publicKey };
+    const owner = { owner: { ...NO_OWNER_ROW, second: factor && isKept(factor, record) ? factor : null } };
+    return { record: record as MailboxRecord, chosen, ...(second && owner) } as MailboxRow;
+  });
+
+function convergesWith<Row>(merged: (one: Row, other: Row) => Row, rows: fc.Arbitrary<Row>): void {
+  fc.assert(
+    fc.property(rows, rows, rows, (a, b, c) => {
+      assert.deepEqual(merged(a, b), merged(b, a), 'in any order');
+      assert.deepEqual(merged(merged(a, b), c), merged(a, merged(b, c)), 'over any way');
+      const both = merged(a, b);
+      assert.equal(merged(both, b), both, 'as often as you like');
+    }),
+    { seed: 1, numRuns: 2000 },
+  );
+}
+
+describe('rows of two webmail servers', () => {
+  it('of mails, drafts and marks come to the same', () => convergesWith(mergedItem, items));
+  it('of mailboxes and passwords come to the same', () => convergesWith(mergedMailbox, mailboxes));
+
+  it('say by identity that nothing has changed, so that nothing is written', () => {
+    fc.assert(
+      fc.property(items, (row) => mergedItem(row, { ...row }) === row),
+      { seed: 1 },
+    );
+    fc.assert(
+      fc.property(mailboxes, (row) => mergedMailbox(row, structuredClone(row)) === row),
+      { seed: 1 },
+    );
+  });
+
+  it('drop a second step that was set up before its removal, whichever server has heard of that', () => {
+    fc.assert(
+      fc.property(mailboxes, mailboxes, (a, b) => {
+        const { owner, record } = mergedMailbox(a, b);
+        assert.ok(!owner?.second || isKept({ afterRemoval: 0, ...owner.second }, record));
+      }),
+      { seed: 1 },
+    );
+  });
+
+  it('keep a chosen password until there is a later one from inside', () => {
+    fc.assert(
+      fc.property(mailboxes, mailboxes, (a, b) => {
+        const both = mergedMailbox(a, b);
+        const latest = Math.max(a.record.series, b.record.series);
+        const hasChosen = [a, b].some((row) => row.record.series === latest && row.chosen !== null);
+        assert.equal(both.chosen !== null, hasChosen);
+      }),
+      { seed: 1 },
+    );
+  });
+});

@@ -1,0 +1,169 @@
+/** The store of a webmail server: what it has promised is there after any end, and what is over goes. */
+import assert from 'node:assert/strict';
+import {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
+import { RowsDamaged } from '#node/partners/webmail/store/row-book.ts';
+import { compareFiles, removeDue } from '#node/partners/webmail/store/sweep.ts';
+import {
+  chosenLock,
+  MAILBOX,
+  mailNamed,
+  octets,
+  recordOf,
+  type StoreFolder,
+  storeFolder,
+} from '../../../../support/node/partners/webmail/store-folder.ts';
+
+const DAY_MS = 86_400_000;
+let place: StoreFolder;
+let store: MailboxStore;
+
+beforeEach(async () => {
+  place = storeFolder();
+  store = await place.open();
+  await store.keepMailbox(recordOf());
+});
+afterEach(async () => {
+  await store.close().catch(() => {});
+  place.remove();
+});
+
+const textOf = async (name: string): Promise<string> => {
+  const row = (await store.item(MAILBOX, name)) ?? assert.fail(`no ${name}`);
+  return readFileSync(store.fileOf(MAILBOX, row), 'utf8');
+};
+const names = async (): Promise<string[]> => (await store.items(MAILBOX)).map(({ name }) => name).sort();
+
+describe('a mail in the store', () => {
+  it('is there after the next start, once, however often it came', async () => {
+    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sea', 'led'));
+    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('another try'));
+    const { id, last } = store;
+    await store.close();
+    store = await place.open();
+    assert.deepEqual(await names(), ['m.1']);
+    assert.equal(await textOf('m.1'), 'sealed');
+    assert.deepEqual([store.id, store.last], [id, last]);
+    assert.deepEqual(store.counts, { mailboxes: 1, items: 1, itemsBytes: 6 });
+  });
+
+  it('leaves nothing when its line breaks off', async () => {
+    const broken = async function* (): AsyncGenerator<Uint8Array> {
+      yield Buffer.from('half');
+      throw new Error('aborted');
+    };
+    await assert.rejects(store.keepItem(MAILBOX, mailNamed('m.1'), broken()), /aborted/);
+    assert.deepEqual(await names(), []);
+    assert.deepEqual(readdirSync(join(place.folder, 'incoming')), []);
+  });
+
+  it('is written by many at once', async () => {
+    const all = Array.from({ length: 100 }, (_, i) => `m.${i}`);
+    await Promise.all(all.map((name) => store.keepItem(MAILBOX, mailNamed(name), octets(name))));
+    assert.deepEqual(await names(), all.sort());
+    assert.equal(store.counts.items, 100);
+  });
+
+  it('goes with its file when its owner removes it, and does not come back', async () => {
+    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    const row = (await store.item(MAILBOX, 'm.1')) ?? assert.fail();
+    await store.mergeItem(MAILBOX, { ...row, goneAtMs: 5 });
+    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    assert.deepEqual(await names(), []);
+    assert.ok(!existsSync(store.fileOf(MAILBOX, row)));
+  });
+
+  it('goes when its time is over, and its row when no server can have it any more', async () => {
+    await store.keepItem(MAILBOX, mailNamed('m.1', { expiresAtMs: 5000 }), octets('sealed'));
+    await store.keepItem(MAILBOX, mailNamed('m.2', { expiresAtMs: 2 * DAY_MS }), octets('sealed'));
+    await removeDue(store, DAY_MS);
+    assert.deepEqual(await names(), ['m.2']);
+    assert.equal((await store.item(MAILBOX, 'm.1'))?.goneAtMs, 5000);
+    await removeDue(store, 42 * DAY_MS);
+    await removeDue(store, 42 * DAY_MS);
+    assert.equal(await store.item(MAILBOX, 'm.1'), null);
+    assert.deepEqual(readdirSync(store.folderOf(MAILBOX)), []);
+  });
+});
+
+describe('a draft in the store', () => {
+  it('is the last one that was written, in one file', async () => {
+    for (const version of [1, 2, 3])
+      await store.keepItem(MAILBOX, mailNamed('d.1', { version }), octets(`text ${version}`));
+    await store.keepItem(MAILBOX, mailNamed('d.1', { version: 2 }), octets('late'));
+    assert.equal(await textOf('d.1'), 'text 3');
+    assert.equal(readdirSync(store.folderOf(MAILBOX)).length, 1);
+  });
+});
+
+describe('a mailbox with another key', () => {
+  it('loses what nobody can read any more, and nothing else', async () => {
+    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('to the old key'));
+    await store.choose(MAILBOX, chosenLock, 7);
+    await store.keepMailbox(recordOf(MAILBOX, { publicKey: 'n'.repeat(43), series: 9, changes: 9 }));
+    await store.keepItem(MAILBOX, mailNamed('m.2'), octets('to the new one'));
+    assert.deepEqual(await names(), ['m.2']);
+    assert.equal((await store.mailbox(MAILBOX))?.chosen, null);
+  });
+});
+
+describe('a damaged disk', () => {
+  it('is told at the start when rows are missing', async () => {
+    for (const name of ['m.1', 'm.2', 'm.3'])
+      await store.keepItem(MAILBOX, mailNamed(name), octets('sealed'));
+    await store.close();
+    const rows = join(place.folder, 'rows');
+    const manifest = readdirSync(rows).find((file) => file.startsWith('MANIFEST')) ?? assert.fail();
+    truncateSync(join(rows, manifest), 10);
+    await assert.rejects(place.open(), RowsDamaged);
+  });
+
+  it('costs no mail when the rows are made anew: each file gets its own again', async () => {
+    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    const file = store.fileOf(MAILBOX, { name: 'm.1', version: 1 });
+    await store.close();
+    rmSync(join(place.folder, 'rows'), { recursive: true });
+    store = await place.open();
+    await store.keepMailbox(recordOf());
+    const old = new Date(Date.now() - DAY_MS);
+    utimesSync(file, old, old);
+    assert.deepEqual(await compareFiles(store, Date.now(), 90 * DAY_MS), []);
+    assert.deepEqual(await names(), ['m.1']);
+  });
+
+  it('names mails whose files are gone, and takes them again', async () => {
+    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    rmSync(store.fileOf(MAILBOX, { name: 'm.1', version: 1 }));
+    const [lost] = await compareFiles(store, Date.now(), DAY_MS);
+    assert.equal(lost?.row.name, 'm.1');
+    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    assert.equal(await textOf('m.1'), 'sealed');
+  });
+
+  it('removes files that a crash has left behind', async () => {
+    await store.keepItem(MAILBOX, mailNamed('d.1', { version: 2 }), octets('new'));
+    const left = store.fileOf(MAILBOX, { name: 'd.1', version: 1 });
+    writeFileSync(left, 'old');
+    utimesSync(left, 1, 1);
+    await compareFiles(store, Date.now(), DAY_MS);
+    assert.ok(!existsSync(left));
+    assert.equal(await textOf('d.1'), 'new');
+  });
+});
+
+describe('a store that is closed', () => {
+  it('refuses the write of a request that was still under way, and does not end the process', async () => {
+    await store.close();
+    await assert.rejects(store.keepMailbox(recordOf('b'.repeat(32))), /closed/);
+  });
+});

@@ -1,0 +1,50 @@
+/** Who may come to a webmail server: the gateways that a token has let in, of one owner. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, it } from 'node:test';
+import { newToken, openPairing, type Pairing } from '#node/partners/webmail/link/pairing.ts';
+import { readToken } from '#node/partners/webmail/protocol/pairing-token.ts';
+
+const DAY_MS = 86_400_000;
+const place = { host: '::1', port: 8446, fingerprint: 'a'.repeat(64) };
+let folder: string;
+let nowMs: number;
+let pairing: Pairing;
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'sealgate-pairing-'));
+  nowMs = 1000;
+  pairing = openPairing(folder, () => nowMs);
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+const secretOf = (forNewOwner = false): string =>
+  readToken(newToken(folder, place, { nowMs, forNewOwner }))?.secret ?? assert.fail();
+
+it('a token opens once, and within a day', () => {
+  const secret = secretOf();
+  assert.equal(pairing.pair('one', 'another', 'us'), 'no-token');
+  assert.equal(pairing.pair('one', secret, 'us'), 'paired');
+  assert.equal(pairing.pair('one', 'whatever', 'us'), 'known');
+  assert.equal(pairing.pair('two', secret, 'us'), 'no-token');
+  const late = secretOf();
+  nowMs += DAY_MS + 1;
+  assert.equal(pairing.pair('two', late, 'us'), 'no-token');
+});
+
+it('a new token works while the server runs, and the certificate before opens nothing any more', () => {
+  pairing.pair('old', secretOf(), 'us');
+  assert.equal(pairing.pair('new', secretOf(), 'us'), 'paired');
+  assert.deepEqual([pairing.isKnown('old'), pairing.isKnown('new')], [false, true]);
+  assert.ok(openPairing(folder, () => nowMs).isKnown('new'));
+});
+
+it('another cluster is let in only with a token that was made for it', () => {
+  pairing.pair('ours', secretOf(), 'us');
+  assert.equal(pairing.pair('theirs', secretOf(), 'them'), 'other-owner');
+  assert.ok(pairing.isKnown('ours'));
+  assert.equal(pairing.pair('theirs', secretOf(true), 'them'), 'paired');
+  assert.ok(!pairing.isKnown('ours'));
+});

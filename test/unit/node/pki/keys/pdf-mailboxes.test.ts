@@ -1,0 +1,34 @@
+/** The mailbox of a PDF's password: the same on each gateway, another one for each password, opened by that password alone. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { openWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { PdfMailboxes } from '#node/pki/keys/process/pdf-mailboxes.ts';
+import { boxPrivateKey, rawPublicKey } from '#node/storage/spool/sealed-box.ts';
+
+const STREAM = 'pdf-pair/alice@example.org/bob@partner.example';
+const gateway = (dataKey = 1): PdfMailboxes =>
+  new PdfMailboxes(
+    { open: async (_, version) => ({ password: `1234 ${version}`, made: true, subject: 'partner/bob' }) },
+    { existingDataKey: async () => Buffer.alloc(32, dataKey) },
+    { nameKey: async () => Buffer.alloc(32, 2) },
+  );
+
+describe('the mailbox of a PDF password', () => {
+  it('is the same on each gateway, and opens with the password', async () => {
+    const [one, other] = await Promise.all([gateway().mailbox(STREAM, 1), gateway().mailbox(STREAM, 1)]);
+    assert.equal(one.name, other.name);
+    assert.match(one.name, /^[0-9a-f]{32}$/);
+    assert.deepEqual(one.publicKey, other.publicKey);
+    const key = await openWithPassword('12341', one.lock);
+    assert.deepEqual(key && rawPublicKey(boxPrivateKey(key)), one.publicKey);
+    assert.equal(await openWithPassword('12342', one.lock), null);
+  });
+
+  it('is another one for the next password, and for a partner that was erased and came back', async () => {
+    const first = await gateway().mailbox(STREAM, 1);
+    const next = await gateway().mailbox(STREAM, 2);
+    assert.notEqual(next.name, first.name);
+    assert.notDeepEqual(next.publicKey, first.publicKey);
+    assert.notDeepEqual((await gateway(3).mailbox(STREAM, 1)).publicKey, first.publicKey);
+  });
+});

@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import { registerHooks } from 'node:module';
+import { it } from 'node:test';
+import { keyStream } from '#domain/pki/keys/key-record.ts';
+import { OpenedKeys } from '#node/pki/keys/process/opened-keys.ts';
+import type { VaultKeys } from '#node/pki/keys/process/vault-keys.ts';
+
+it('an OpenPGP key is not called malformed while the code that reads it is away', async () => {
+  const keys = new OpenedKeys({ readStream: async () => [] }, {} as VaultKeys);
+  const place = { stream: keyStream('new'), version: 1, kind: 'KeyImported' };
+  const seal = (): Promise<unknown> => keys.seal('openpgp', new Uint8Array(8), 'person/a@example.org', place);
+  const away = registerHooks({
+    resolve: (name, context, next) => next(name.replace('openpgp-make', 'replaced'), context),
+  });
+  await assert.rejects(seal(), { code: 'unavailable' });
+  away.deregister();
+  await assert.rejects(seal(), { code: 'malformed' });
+});

@@ -1,0 +1,47 @@
+/** A copy of a token that says the same of itself as the token, as one of SoftHSM's folder does. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import pino from 'pino';
+import { KEY_HOME_STREAM, keyHomeDecider, missingForTokens } from '#domain/cluster/key-home.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { KeyHomeChore, type KeyHomePorts } from '#node/pki/keys/process/key-home-chore.ts';
+import { OwnToken, type OwnTokenPorts } from '#node/pki/keys/process/own-token.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { memoryLedger } from '../../../../support/node/pki/keys/running-keys.ts';
+
+const token = { label: 'a', serial: '1', manufacturer: 'SoftHSM project', model: 'v2', firmware: '2.6' };
+const hsm: OwnTokenPorts['hsm'] = {
+  status: async () => ({ state: 'ready', token, lacks: [], sessions: { inUse: 0, max: 1 } }),
+  wrappingKey: async () => Buffer.from('the same'),
+  ignoredGuard: async () => null,
+  isTrusted: async () => false,
+};
+
+it('a gateway with such a copy says which trust is missing while it lacks the cluster key', async () => {
+  const ledger = memoryLedger();
+  const gateways = ['original', 'copy'];
+  const missing = async () =>
+    missingForTokens(foldStream(keyHomeDecider, await ledger.readStream(KEY_HOME_STREAM)), gateways);
+  let hasKey = false;
+  const chore = new KeyHomeChore({
+    ...{ node: 'copy', ledger, log: pino({ level: 'silent' }), leads: async () => false },
+    token: new OwnToken({ node: 'copy', ledger, hsm }),
+    clusterKey: { settle: async () => hasKey },
+  } as unknown as KeyHomePorts);
+  await new OwnToken({ node: 'original', ledger, hsm }).tell();
+  await chore.look();
+  assert.deepEqual(await missing(), []);
+  const meta = { requestId: 'move', actor: 'operator/admin', reason: 'a test', atMs: 1 };
+  const begin = { type: 'BeginKeyMove', to: 'token', gateways, at: 1 } as const;
+  await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, begin, meta);
+
+  for (let look = 0; look < 2; look++) await chore.look();
+  assert.deepEqual(await missing(), [
+    { node: 'original', missing: 'trust', of: 'copy' },
+    { node: 'copy', missing: 'trust', of: 'original' },
+  ]);
+  // Devices of a group copy it by themselves, a moment later.
+  hasKey = true;
+  for (let look = 0; look < 2; look++) await chore.look();
+  assert.deepEqual(await missing(), []);
+});

@@ -1,0 +1,176 @@
+/** The revocation status of one certificate while its CA's servers fail, lag or respond slowly. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { readOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
+import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
+import { writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
+import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
+import { fetchedIssuers } from '#node/pki/revocation/fetched-issuers.ts';
+import type { ListFolder, StoredList } from '#node/pki/revocation/list-folder.ts';
+import { responders } from '#node/pki/revocation/responders.ts';
+import type { ExchangeEnd, ExchangeRequest, FetchEnd } from '#node/platform/fetch/port.ts';
+import { DAY, NOW, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  type CrlShape,
+  distributionPoints,
+  makeCrl,
+} from '../../../../support/node/formats/crypto/x509/made-crl.ts';
+import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+import { statusPortsHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+
+const HOUR = 3_600_000;
+const CRL = 'http://ca.example/ca.crl';
+const CERTIFICATE_HOLD = 6;
+const ca = root();
+const access = accessTo({ ocsp: 'http://ca.example/ocsp', issuer: 'http://ca.example/ca.cer' });
+const { certificate } = person(ca, { more: [access, distributionPoints({ at: CRL })] });
+const GOOD = { kind: 'good' } as const;
+const REVOKED = { kind: 'revoked', atMs: NOW - HOUR, reason: 'keyCompromise' } as const;
+
+/** Without `ocsp.status` the responder is down. */
+function setUp(waitMs?: number) {
+  let nowMs = NOW;
+  const ocsp: { status?: OcspCertStatus | undefined; ageMs?: number; delay?: Promise<void> } = {};
+  const lists = new Map<string, Uint8Array>();
+  const files = new Map<string, StoredList>();
+  const folder: ListFolder = {
+    read: async (key) => files.get(key) ?? null,
+    write: async (key, octets) => void files.set(key, { octets, fetchedAtMs: nowMs }),
+  };
+  async function exchange({ body }: ExchangeRequest): Promise<ExchangeEnd> {
+    const { status, ageMs = 0, delay } = ocsp;
+    await delay;
+    if (!status) return { kind: 'failed', detail: 'down' };
+    const bytes = writeOcspResponse(
+      readOcspRequest(body!).ids.map((id) => ({ id, status })),
+      { key: ca.key, certificate: ca.certificate, chain: [] },
+      { thisUpdateMs: nowMs - ageMs, nextUpdateMs: nowMs + DAY, nonce: null },
+    );
+    return { kind: 'ok', status: 200, headers: {}, bytes };
+  }
+  const clock = (): number => nowMs;
+  const start = () => ({
+    ...statusPortsHere(lists, clock),
+    responders: responders({ exchange }, clock, folder, waitMs),
+  });
+  let ports = start();
+  return {
+    ocsp,
+    publish: (shape: CrlShape) =>
+      lists.set(CRL, makeCrl(ca, { thisUpdateMs: nowMs, nextUpdateMs: nowMs + DAY, ...shape })),
+    restart() {
+      ports = start();
+    },
+    async statusAfter(ms: number, patienceMs = 2000) {
+      nowMs += ms;
+      const question = { certificate, issuer: ca.certificate, anchor: ca.certificate, others: [] };
+      return (await certificateStatus(ports, question, patienceMs)).kind;
+    },
+  };
+}
+
+describe('a revocation by OCSP', () => {
+  it('stands while the responder is down, against an older CRL, and after a restart', async () => {
+    const { ocsp, publish, restart, statusAfter } = setUp();
+    publish({ thisUpdateMs: NOW - DAY });
+    ocsp.status = REVOKED;
+    assert.equal(await statusAfter(0), 'revoked');
+    ocsp.status = undefined;
+    assert.equal(await statusAfter(HOUR), 'revoked');
+    restart();
+    assert.equal(await statusAfter(100 * DAY), 'revoked');
+  });
+
+  it('is lifted by a newer response only', async () => {
+    const { ocsp, restart, statusAfter } = setUp();
+    ocsp.status = { ...REVOKED, reason: 'certificateHold' };
+    await statusAfter(0);
+    Object.assign(ocsp, { status: GOOD, ageMs: DAY });
+    assert.equal(await statusAfter(HOUR), 'revoked');
+    ocsp.ageMs = 0;
+    assert.equal(await statusAfter(HOUR), 'good');
+    ocsp.status = undefined;
+    restart();
+    assert.equal(await statusAfter(0), 'unknown');
+  });
+});
+
+it('a good OCSP response bridges an outage until its nextUpdate, unless a CRL contradicts it', async () => {
+  for (const isListed of [false, true]) {
+    const { ocsp, publish, statusAfter } = setUp();
+    ocsp.status = GOOD;
+    await statusAfter(0);
+    ocsp.status = undefined;
+    if (isListed) publish({ revoked: [certificate] });
+    assert.equal(await statusAfter(HOUR), isListed ? 'revoked' : 'good');
+    assert.equal(await statusAfter(DAY), isListed ? 'revoked' : 'unknown');
+  }
+});
+
+describe('a CRL', () => {
+  it('lifts a hold with its next edition', async () => {
+    const { publish, statusAfter } = setUp();
+    publish({ revoked: [certificate], reason: CERTIFICATE_HOLD, thisUpdateMs: NOW - HOUR });
+    assert.equal(await statusAfter(0), 'revoked');
+    publish({});
+    assert.equal(await statusAfter(HOUR), 'good');
+  });
+
+  it('is not replaced by an older edition', async () => {
+    const { publish, statusAfter } = setUp();
+    publish({});
+    await statusAfter(0);
+    publish({ thisUpdateMs: NOW - DAY, nextUpdateMs: NOW });
+    assert.equal(await statusAfter(HOUR), 'good');
+    publish({ revoked: [certificate] });
+    assert.equal(await statusAfter(HOUR), 'revoked');
+  });
+
+  it('is consulted within a short time limit while the responder is silent', {
+    timeout: 30_000,
+  }, async (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const { ocsp, publish, statusAfter } = setUp();
+    ocsp.delay = new Promise(() => {});
+    publish({ revoked: [certificate] });
+    const status = statusAfter(0, 1000);
+    for (const ms of [999, 1]) {
+      t.mock.timers.tick(ms);
+      await new Promise(setImmediate);
+    }
+    assert.equal(await status, 'revoked');
+  });
+});
+
+describe('a response that arrives after the wait', { timeout: 30_000 }, () => {
+  it('from an OCSP responder answers the next question', async () => {
+    const { ocsp, statusAfter } = setUp(1);
+    const slow = Promise.withResolvers<void>();
+    Object.assign(ocsp, { status: GOOD, delay: slow.promise });
+    assert.equal(await statusAfter(0, 60_000), 'unknown');
+    slow.resolve();
+    await new Promise(setImmediate);
+    assert.equal(await statusAfter(0), 'good');
+  });
+
+  it('with a CA certificate answers the next question', async () => {
+    const slow = Promise.withResolvers<FetchEnd>();
+    const issuersOf = fetchedIssuers({ get: () => slow.promise }, () => NOW, 1);
+    await assert.rejects(issuersOf(certificate.der), /no answer within/);
+    slow.resolve({ kind: 'ok', bytes: ca.certificate.der, mediaType: '' });
+    await new Promise(setImmediate);
+    assert.equal((await issuersOf(certificate.der)).length, 1);
+  });
+});
+
+it('a timeout of LDAP or a web firewall is not taken for a missing CA certificate', async () => {
+  for (const [issuer, end] of [
+    ['ldap://ca.example/cn=ca?cACertificate', { kind: 'timeout', detail: 'silent' }],
+    ['http://ca.example/ca.cer', { kind: 'failed', detail: 'status 202', status: 202 }],
+  ] as const) {
+    const { der } = person(ca, { more: [accessTo({ issuer })] }).certificate;
+    await assert.rejects(fetchedIssuers({ get: async () => end }, () => NOW)(der), {
+      code: 'issuer-unavailable',
+    });
+  }
+});

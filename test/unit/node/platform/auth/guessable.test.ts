@@ -1,0 +1,43 @@
+/** Chosen passwords that are long enough and soon guessed all the same. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { isGuessable } from '#node/platform/auth/guessable.ts';
+
+const people = ['alice.miller@example.org', 'bo@blumenhaus.example'];
+
+describe('a chosen password', () => {
+  it('is refused when it is common, a pattern, a date, or made of the addresses', async () => {
+    const common = [
+      'passwort1234',
+      '123456789012',
+      'P@ssw0rd1234',
+      'motdepasse123',
+      'welkom2026!!',
+      'Geheim123456',
+    ];
+    const patterns = [
+      'qwertzuiop12',
+      'azertyuiop123',
+      '1q2w3e4r5t6z',
+      'abcdefghijkl',
+      'hallohallo12',
+      '09.11.1989 09',
+    ];
+    const ofTheDay = ['Sommer2026!!', 'Dezember2026!', 'januari2026januari', 'Mercredi-2026'];
+    const ofThePair = ['Blumenhaus2026', 'blumenhaus-example'];
+    for (const password of [...common, ...patterns, ...ofTheDay, ...ofThePair]) {
+      assert.equal(await isGuessable(password, people), true, password);
+    }
+  });
+  it('is taken when it would last, in any language and however long it is', async () => {
+    const good = [
+      'Seven green boats 42',
+      'Über-den-Wölken-7',
+      'kaasbroodje fiets',
+      'vier kleine wörter hier',
+    ];
+    for (const password of [...good, 'правильный конь', `${'Wölken und Regen '.repeat(7)}x`]) {
+      assert.equal(await isGuessable(password, people), false, password);
+    }
+  });
+});

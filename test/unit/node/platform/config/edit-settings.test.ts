@@ -1,0 +1,159 @@
+import assert from 'node:assert/strict';
+import {
+  chmodSync,
+  lstatSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import { draftSettings, putBackSettings, writeSettings } from '#node/platform/config/edit-settings.ts';
+import { loadSettings } from '#node/platform/config/load-settings.ts';
+import { readYaml } from '#node/platform/config/read-yaml.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'sealgate-edit-'));
+after(() => rmSync(root, { recursive: true }));
+
+const WRITTEN = `# Ours.
+
+hostname: old.example.org # as in DNS
+send:
+  routes:
+    # The branch.
+    - { domain: a.example, host: mx.a.example }
+    # All others.
+    - domain: "*"
+      host: relay.example.org # the provider
+`;
+
+function given(text: string) {
+  const file = join(mkdtempSync(join(root, 'gw-')), 'sealgate.yaml');
+  writeFileSync(file, text);
+  return { file, settings: loadSettings(file, undefined), text: () => readFileSync(file, 'utf8') };
+}
+const entry = (name: string, value: unknown) => ({ path: name.split('.'), value });
+
+describe('numbers in sealgate.yaml', () => {
+  it('take units', () => {
+    const { settings } = given(
+      'receive: {sizeBytesMax: 50MB, idleTimeoutMs: 5 min, freeBytesMin: 1.5 GB}\n' +
+        'send: {lifetimeMs: 5d, retryAfterMs: [200ms, 1h 30m]}\nprotect: {workerMemoryMb: 1GB, tracesKeptDays: 2w}\n',
+    );
+    const { receive, send, protect } = settings;
+    assert.deepEqual(
+      [receive.sizeBytesMax, receive.idleTimeoutMs, receive.freeBytesMin],
+      [52_428_800, 300_000, 1_610_612_736],
+    );
+    assert.deepEqual([send.lifetimeMs, send.retryAfterMs], [432_000_000, [200, 5_400_000]]);
+    assert.deepEqual([protect.workerMemoryMb, protect.tracesKeptDays, settings.warnings], [1024, 14, []]);
+  });
+
+  it('are rejected with a unit of the wrong kind, or with separators', () => {
+    for (const value of ['5d', '50 parsec', '1.000MB', '"50,000"', '50.000.000'])
+      assert.throws(() => given(`receive:\n  sizeBytesMax: ${value}\n`), /:2: receive.sizeBytesMax/, value);
+  });
+
+  it('keep their meaning in an existing file, with a warning when they are implausible', () => {
+    const { settings } = given(
+      'receive:\n  sizeBytesMax: 50\n  recipientsMax: 1.000\n  idleTimeoutMs: 300.000\nsend:\n  lifetimeMs: 5\n',
+    );
+    assert.deepEqual([settings.receive.sizeBytesMax, settings.receive.recipientsMax], [50, 1]);
+    assert.deepEqual(
+      settings.warnings?.map(({ place }) => place.split(':').at(-1)),
+      ['2', '3', '4', '6'],
+    );
+    assert.equal(draftSettings(settings, [entry('send.mtaSts', false)]).settings.send.mtaSts, false);
+  });
+
+  it('cannot be set to an implausible value, unless it has a unit', () => {
+    const { settings } = given(WRITTEN);
+    assert.throws(() => draftSettings(settings, [entry('send.lifetimeMs', 5)]), /5 means 5 ms: add a unit/);
+    assert.throws(() => draftSettings(settings, [entry('send.lifetimeMs', 432_000)]), /add a unit/);
+    assert.equal(draftSettings(settings, [entry('send.lifetimeMs', '5ms')]).settings.send.lifetimeMs, 5);
+  });
+
+  it('cannot be set to a timeout that overflows the timer', () => {
+    const { settings } = given(WRITTEN);
+    for (const value of ['30d', 9_999_999_999])
+      assert.throws(() => draftSettings(settings, [entry('protect.mailTimeoutMs', value)]), /12d at most/);
+    assert.equal(given('send: {idleTimeoutMs: 2w, lifetimeMs: 30d}').settings.warnings?.length, 1);
+  });
+
+  it('may have a no-break space before the unit', () => {
+    assert.equal(given('receive:\n  sizeBytesMax: 50\u00a0MB\n').settings.receive.sizeBytesMax, 52_428_800);
+  });
+
+  it('are rejected in other YAML files when they are ambiguous', () => {
+    const message = '10.000 is ambiguous: write 10000 or 10';
+    assert.deepEqual(readYaml('when:\n  - sizeOver: 10.000\n'), {
+      problems: [{ line: 2, key: 'sizeOver', message }],
+    });
+  });
+});
+
+describe('changing sealgate.yaml', () => {
+  it('changes, adds and takes away entries, and leaves comments and all else as they are', () => {
+    const { settings, text } = given(`${WRITTEN}node: gw-1\n`);
+    const changes = [entry('hostname', 'new.example.org'), entry('web.port', 81), entry('node', undefined)];
+    writeSettings(draftSettings(settings, [...changes, entry('portal.port', undefined)]));
+    assert.equal(text(), `${WRITTEN.replace('old.', 'new.')}web:\n  port: 81\n`);
+  });
+
+  it('keeps the comment of a row with that row', () => {
+    const rows = [
+      { domain: 'b.example', host: 'b.example' },
+      { domain: 'a.example', host: 'mx.a.example' },
+      { domain: '*', host: 'relay.example.org' },
+    ];
+    const { after } = draftSettings(given(WRITTEN).settings, [entry('send.routes', rows)]);
+    assert.match(after, /# All others.\n +- domain: "\*"\n +host: relay.example.org # the provider/);
+  });
+
+  it('refuses what a start would refuse or pass over, and names the entry', () => {
+    const { settings } = given(WRITTEN);
+    assert.throws(() => draftSettings(settings, [entry('web.port', 'x')]), /sealgate.yaml:\d+: web.port: /);
+    assert.throws(() => draftSettings(settings, [entry('fetch.allowPrivate', ['x'])]), /no IP address/);
+  });
+
+  it('does not change other entries by way of an anchor', () => {
+    const { settings } = given('web:\n  trustedProxies: &own [10.0.0.0/8]\nfetch:\n  allowPrivate: *own\n');
+    const wider = ['0.0.0.0/1'];
+    const draft = draftSettings(settings, [entry('web.trustedProxies', wider)]);
+    assert.deepEqual(draft.settings.fetch.allowPrivate, ['10.0.0.0/8']);
+  });
+
+  it('keeps the version before, the rights of the file, and a link as a link', () => {
+    const { file, text } = given(WRITTEN);
+    chmodSync(file, 0o640);
+    const link = join(root, 'link.yaml');
+    symlinkSync(file, link);
+    const settings = loadSettings(link, undefined);
+    writeSettings(draftSettings(settings, [entry('node', 'b')]));
+    assert.match(text(), /node: b/);
+    assert.ok(putBackSettings(settings));
+    assert.equal(text(), WRITTEN);
+    assert.deepEqual([statSync(file).mode & 0o777, lstatSync(link).isSymbolicLink()], [0o640, true]);
+  });
+
+  it('does not write over what somebody has changed meanwhile', () => {
+    const { file, settings } = given(WRITTEN);
+    const draft = draftSettings(settings, [entry('node', 'b')]);
+    writeFileSync(file, 'node: c\n');
+    assert.throws(() => writeSettings(draft), /changed meanwhile/);
+  });
+
+  it('makes the first file of a try-out, which stays one and keeps its data folder', (t) => {
+    const from = process.cwd();
+    t.after(() => process.chdir(from));
+    process.chdir(mkdtempSync(join(root, 'new-')));
+    const before = loadSettings(undefined, join(root, 'elsewhere'));
+    writeSettings(draftSettings(before, [entry('hostname', 'gw.example.org')]));
+    const { tryOut, data, hostname } = loadSettings(undefined, undefined);
+    assert.deepEqual([tryOut, data, hostname], [true, before.data, 'gw.example.org']);
+  });
+});

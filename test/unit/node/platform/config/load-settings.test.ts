@@ -1,0 +1,269 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import { besideTryOut } from '#node/partners/webmail/beside-try-out.ts';
+import { loadSettings } from '#node/platform/config/load-settings.ts';
+import { NEVER_INSIDE_VARIABLE } from '#node/platform/config/never-inside.ts';
+import { SettingsError } from '#node/platform/config/settings-error.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-settings-'));
+after(() => rmSync(folder, { recursive: true }));
+
+function load(text: string | Uint8Array) {
+  const file = join(folder, 'sealgate.yaml');
+  writeFileSync(file, text);
+  return loadSettings(file, undefined);
+}
+const messageOf = (text: string | Uint8Array): string => {
+  try {
+    load(text);
+  } catch (error) {
+    assert.ok(error instanceof SettingsError);
+    return error.message;
+  }
+  throw new assert.AssertionError({ message: 'was taken' });
+};
+
+describe('sealgate.yaml', () => {
+  it('gives every key that is left out its default, and the data folder its place beside the file', () => {
+    const settings = load('node: gw-1\n');
+    assert.equal(settings.node, 'gw-1');
+    assert.equal(settings.receive.listeners.length, 2);
+    assert.equal(settings.tryOut, false);
+    assert.equal(settings.data, join(folder, 'data'));
+  });
+
+  it('takes no address for inside from which strangers can seem to come, behind a port mapping', (test) => {
+    const listener = (more: string): string =>
+      `receive:\n  listeners:\n    - {name: a, port: 25, address: 0.0.0.0, zone: outside}\n    - {name: b, port: 2525, ${more}}\n`;
+    const inside = (peers: string): string => listener(`address: 0.0.0.0, zone: inside, peers: [${peers}]`);
+    load(inside('172.16.0.0/12'));
+    process.env[NEVER_INSIDE_VARIABLE] = '172.18.0.1 fd00::1';
+    test.after(() => delete process.env[NEVER_INSIDE_VARIABLE]);
+    for (const peers of ['', '172.18.0.1', '192.0.2.25, 172.16.0.0/12', '"::ffff:172.18.0.1"', '"fd00::/8"'])
+      assert.match(
+        messageOf(inside(peers)),
+        /:4: receive.listeners.1.peers: \S+ would count as inside/,
+        peers,
+      );
+    load(inside('172.18.0.5, 192.0.2.0/24'));
+    load(listener('address: 127.0.0.1, zone: inside'));
+  });
+
+  it('makes a webmail server where its file says so, and beside a try-out, for this machine only', () => {
+    assert.equal(besideTryOut(load('node: gw-1\n')).webmail, undefined);
+    const { file: _, ...withoutFile } = load('tryOut: true\n');
+    assert.equal(withoutFile.webmail, undefined);
+    const { webmail } = besideTryOut(withoutFile);
+    assert.deepEqual([webmail?.address, webmail?.linkAddress], ['127.0.0.1', '127.0.0.1']);
+  });
+
+  it('names the line of an unknown key', () => {
+    const message = messageOf('node: gw-1\nreceive:\n  sizeBytesMax: 1000\n  sizeByteMax: 1000\n');
+    assert.match(message, /sealgate\.yaml:4: .*unknown key 'sizeByteMax'/);
+  });
+
+  it('names the line of a wrong value', () => {
+    assert.match(messageOf('node: gw-1\nweb:\n  port: 99999\n'), /sealgate\.yaml:3: web\.port:/);
+    assert.match(messageOf('node: GW\n'), /sealgate\.yaml:1: node: lower-case/);
+  });
+
+  it('wants the certificate and its key together', () => {
+    const alone = 'receive:\n  tlsCertificate: tls.pem\n';
+    assert.match(messageOf(alone), /sealgate\.yaml:2: receive\.tlsCertificate: needs tlsKey/);
+    assert.match(messageOf('web:\n  tlsKey: tls.key\n'), /web\.tlsCertificate: needs tlsKey/);
+  });
+
+  it('says which key of a security module is missing, and which is too much', () => {
+    assert.match(messageOf('hsm:\n  module: /m.so\n'), /hsm\.token: is missing/);
+    const both = 'hsm:\n  module: m.so\n  token: t\n  pin: {file: a, credential: b}\n';
+    assert.match(messageOf(both), /sealgate\.yaml:4: hsm\.pin: needs one of credential and file/);
+    assert.match(messageOf(both.replace('pin', 'pim')), /sealgate\.yaml:4: .*unknown key 'pim'/);
+  });
+
+  it('names the line of broken YAML and of a key that stands twice', () => {
+    assert.match(messageOf('node: gw-1\nweb: {port: 1\n'), /sealgate\.yaml:\d+: /);
+    assert.match(messageOf('node: a\nnode: b\n'), /sealgate\.yaml:2: .*unique/);
+  });
+
+  it('names the slip, not the rule of the grammar', () => {
+    const route = (domain: string): string =>
+      `send:\n  routes:\n    - domain: ${domain}\n      host: relay.example\n`;
+    for (const [text, line, cause] of [
+      [route('*'), 3, /must stand in quotes: "\*"/],
+      [route('*.example.org'), 3, /must stand in quotes: "\*\.example\.org"/],
+      [route('@example.org'), 3, /must stand in quotes: "@example\.org"/],
+      ['node: a\nweb\n  port: 1\n', 2, /colon and a space are missing/],
+      ['web:\n  port 8080\n  address: x\n', 2, /colon and a space are missing/],
+      ['node: a\nweb:\n  port 8080\n', 2, /colon and a space are missing \(`port: 8080`\)/],
+      ['port:8080\n', 1, /colon and a space are missing \(`port: 8080`\)/],
+      ['web:\n\tport: 1\n', 2, /use spaces/],
+      ['web:\n  port: 1\n    address: x\n', 2, /below is indented too far/],
+      ['web: port: 1\n', 1, /two colons in one line/],
+      ['node: 7\n', 1, /put it in quotes/],
+      ['web:\n  port: "8080"\n', 2, /a number is expected, not '8080'/],
+      ['send:\n  lifetimeMs: 5MB\n', 2, /a duration such as 30s, 5m, 4h or 5d is expected, not '5MB'/],
+      ['send:\n  retryAfterMs: [soon]\n', 2, /a duration such as .* is expected, not 'soon'/],
+      ['receive:\n  sizeBytesMax: 5 megs\n', 2, /a size such as 500KB or 50MB is expected/],
+      ['protect:\n  lookupWaitMs: 2d\n', 2, /must be at most 1d$/],
+      ['protect:\n  tracesKeptDays: 0\n', 2, /must be at least 1d$/],
+      ['web:\n  port: 80800\n', 2, /must be at most 65535$/],
+    ] as const) {
+      const message = messageOf(text);
+      assert.match(message, new RegExp(`^[^\n]*sealgate\\.yaml:${line}: `), text);
+      assert.match(message, cause, text);
+    }
+    assert.equal(load('web:\n\u00a0\u00a0port:\u00a01\n').web.port, 1); // Copied from a web page.
+    assert.equal(load('node: a\rweb:\r  port: 1\r').web.port, 1);
+  });
+
+  it('reads domains of routes and ranges of addresses as people write them', () => {
+    const rows = ['@Example.org', '"*.example.net, bücher.example"', 'Jo@b.example, mail-*.b.example', '"*"'];
+    const routes = rows.map(
+      (domain) => `    - {domain: '${domain.replaceAll('"', '')}', host: relay.example}`,
+    );
+    const settings = load(
+      `send:\n  routes:\n${routes.join('\n')}\nfetch: {allowPrivate: "10.0.0.0/8, 192.0.2.1"}\n`,
+    );
+    assert.deepEqual(
+      settings.send.routes.map((row) => row.domain),
+      ['example.org', '.example.net', 'xn--bcher-kva.example', 'jo@b.example', 'mail-*.b.example', '*'],
+    );
+    assert.deepEqual(settings.fetch.allowPrivate, ['10.0.0.0/8', '192.0.2.1']);
+    assert.deepEqual(load('web: {trustedProxies: [loopback, 10.0.0.1]}').web.trustedProxies, [
+      'loopback',
+      '10.0.0.1',
+    ]);
+  });
+
+  it('takes what has a clear meaning: a host with its port, in brackets, as an address of the web', () => {
+    for (const [host, port, read] of [
+      ['relay.example:2525', '', 'relay.example 2525'],
+      ['relay.example:2525', ', port: 2525', 'relay.example 2525'],
+      ['[192.0.2.1]', ', port: 26', '192.0.2.1 26'],
+      ['[2001:db8::1]:2525', '', '2001:db8::1 2525'],
+      ['2001:db8::1', '', '2001:db8::1 25'],
+      ['smtp://relay.example', '', 'relay.example 25'],
+      ['smtp:[relay.example]:587', '', 'relay.example 587'],
+      ['mx:Example.net', '', 'mx:example.net 25'],
+      ['mx:*', '', 'mx:* 25'],
+      ['mx:example.net:2525', '', 'mx:example.net 2525'],
+      ['mx:2525', '', 'mx 2525'],
+    ]) {
+      const { send, ignored } = load(`send: {routes: [{domain: '*', host: '${host}'${port}}]}`);
+      assert.equal(`${send.routes[0]?.host} ${send.routes[0]?.port}`, read);
+      assert.deepEqual(ignored, []);
+    }
+  });
+
+  it('starts with entries that have no effect, and tells each with its line', () => {
+    const toldOf = (text: string | Uint8Array): string =>
+      (load(text).ignored ?? []).map(({ place, problem }) => `${place}: ${problem}`).join('\n');
+    const route = (fields: string): string => toldOf(`send:\n  routes:\n    - {${fields}}\n`);
+    for (const domain of [
+      '*jo@example.org',
+      'exa mple.org',
+      'mail_*.example.org',
+      'a.example, *jo@b.example',
+    ])
+      assert.match(
+        route(`domain: '${domain}', host: a`),
+        /yaml:3: send\.routes\.0\.domain: '.*' can never match/,
+      );
+    for (const host of ['a.example, b.example', 'smtps://relay.example', 'jo@relay.example', 'a:99999'])
+      assert.match(route(`domain: '*', host: '${host}'`), /yaml:3: send\.routes\.0\.host: .* waits$/);
+    assert.match(route("domain: '*', host: 'a:26', port: 27"), /names another port than `port`, 27/);
+    assert.match(
+      toldOf('web:\n  trustedProxies:\n    - 10.0.0.0/8\n    - proxy.example\n'),
+      /yaml:4: web\.trustedProxies\.1: 'proxy\.example' is no IP/,
+    );
+    assert.match(
+      toldOf('portal:\n  tlsCertificate: a.pem\n'),
+      /yaml:2: portal\.tlsCertificate: needs tlsKey/,
+    );
+    assert.match(toldOf('fetch: {allowPrivate: 10.0.0/8}\n'), /yaml:1: fetch\.allowPrivate: '10\.0\.0\/8'/);
+  });
+
+  it('leaves out what is no host among several, and tells it', () => {
+    const { send, ignored } = load(
+      "send:\n  routes:\n    - domain: '*'\n      host: a.example\n      otherHosts: ['b.example:26', 'x y', '[2001:db8::1]']\n",
+    );
+    assert.deepEqual(send.routes[0]?.otherHosts, ['b.example:26', '[2001:db8::1]']);
+    assert.match(ignored?.[0]?.problem ?? '', /'x y' is no host name/);
+  });
+
+  it('goes on as it was meant to beside them: other entries count, and no mail takes another way', () => {
+    const { send, web, portal, fetch } = load(`
+send:
+  routes:
+    - {domain: 'a.example, jo@b.example', host: relay.example, tls: verified}
+    - {domain: c.example, host: 'x, y', tls: verified}
+web: {trustedProxies: ['0.0.0.0/0', 10.0.0.0/255.0.0.0, 10.0.0.0/255.0.255.0, loopback]}
+portal: {tlsKey: a.key}
+fetch: {allowPrivate: [intranet, 10.0.0.0/8]}
+`);
+    assert.deepEqual(
+      send.routes.map(({ domain, host }) => `${domain} ${host}`),
+      ['a.example relay.example', 'jo@b.example relay.example', 'c.example x, y'],
+    );
+    assert.deepEqual(web.trustedProxies, ['10.0.0.0/255.0.0.0', 'loopback']);
+    assert.equal(portal?.tlsKey, undefined);
+    assert.deepEqual(fetch.allowPrivate, ['10.0.0.0/8']);
+  });
+
+  it('is read in the encoding that it was saved in', () => {
+    const text = 'node: gw-1\r\nca:\r\n  organization: Müller & Söhne\r\n';
+    for (const bytes of [
+      `\ufeff${text}`,
+      Buffer.from(`\ufeff${text}`, 'utf16le'),
+      Buffer.from(text, 'utf16le'),
+    ])
+      assert.equal(load(bytes).ca.organization, 'Müller & Söhne');
+    const ansi = load(Buffer.from(text, 'latin1'));
+    assert.deepEqual(
+      ansi.ignored?.map(({ place }) => place.replace(/.*\//, '')),
+      ['sealgate.yaml:3'],
+    );
+    assert.match(ansi.ignored?.[0]?.problem ?? '', /save it as UTF-8/);
+    assert.deepEqual(load(Buffer.from('# für Müller\nnode: gw-1\n', 'latin1')).ignored, []);
+  });
+
+  it('is where every relative path in it begins', () => {
+    const settings = load(`
+data: data
+receive: {tlsCertificate: a.pem, tlsKey: sub/a.key}
+web: {tlsCertificate: b.pem, tlsKey: /etc/b.key}
+portal: {tlsCertificate: c.pem, tlsKey: c.key}
+render: {program: ./chromium/chrome}
+send:
+  tlsCaFile: ca.pem
+  routes: [{domain: '*', host: relay.example, user: gw, passwordFile: relay.password}]
+cluster:
+  etcd: {binary: etcd}
+  external: {endpoints: ['a:1'], ca: e.pem, clientCertificate: f.pem, key: f.key, prefix: /s/}
+`);
+    const beside = (name: string): string => join(folder, name);
+    const { receive, web, portal, send, cluster } = settings;
+    assert.deepEqual([receive.tlsCertificate, receive.tlsKey], [beside('a.pem'), beside('sub/a.key')]);
+    assert.deepEqual([web.tlsCertificate, web.tlsKey], [beside('b.pem'), '/etc/b.key']);
+    assert.deepEqual([portal?.tlsCertificate, portal?.tlsKey], [beside('c.pem'), beside('c.key')]);
+    assert.deepEqual(
+      [send.tlsCaFile, send.routes[0]?.passwordFile],
+      [beside('ca.pem'), beside('relay.password')],
+    );
+    const { ca, clientCertificate, key } = cluster.external!;
+    assert.deepEqual([ca, clientCertificate, key], [beside('e.pem'), beside('f.pem'), beside('f.key')]);
+    assert.equal(settings.render?.program, beside('chromium/chrome'));
+    assert.equal(cluster.etcd.binary, 'etcd'); // A name for the search path.
+  });
+
+  it('without a name for the data folder has it beside itself', () => {
+    assert.equal(load("data: ''\n").data, folder);
+  });
+
+  it('must be there when it was named', () => {
+    assert.throws(() => loadSettings(join(folder, 'absent.yaml'), undefined), /there is no such file/);
+  });
+});

@@ -1,0 +1,29 @@
+/** Nothing but `node/platform/fetch/http-client.ts` sends HTTP to the outside: a second client would miss the guard and the proxy. */
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { it } from 'node:test';
+
+const CLIENTS = [
+  'node/admin/cli/admin-client.ts', // The admin API, on its Unix socket.
+  'node/cluster/membership/join/ask-to-join.ts', // Other gateways.
+  'node/cluster/peer/link/peer-client.ts', // Other gateways.
+  'node/mail/send/webmail-link.ts', // The gateway's own webmail server.
+  'node/mail/send/webmail/server-line.ts',
+  'node/partners/webmail/front-end/pass-on.ts', // A session process, on its Unix socket.
+  'node/platform/fetch/forward-proxy.ts',
+  'node/platform/fetch/http-client.ts',
+];
+
+const SIGNS = [
+  /import (?!type )(?:\w|\*|\{[^}]*\b(?:request|get|connect|Agent)\b)[^;]*from '(?:node:)?http[s2]?'/,
+  /import\('(?:node:)?http[s2]?'\)|'undici'|\bAwsClient\b|\bglobalThis\.fetch\b/,
+  /(?:await|return|=>?|void) fetch\(/,
+];
+
+it('no other file makes HTTP requests', () => {
+  const files = globSync('node/**/*.ts').filter((file) => {
+    const source = readFileSync(file, 'utf8');
+    return SIGNS.some((sign) => sign.test(source));
+  });
+  assert.deepEqual(files.sort(), CLIENTS);
+});

@@ -1,0 +1,54 @@
+/** A folder that lies still is not read again, and no change of it is missed. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { whileUnchanged } from '#node/platform/files/while-unchanged.ts';
+
+function watched(t: TestContext) {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-still-'));
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const counts = { nowMs: 0, readings: 0 };
+  t.mock.method(performance, 'now', () => counts.nowMs);
+  const texts = whileUnchanged(
+    (at) => {
+      counts.readings += 1;
+      return readdirSync(at).map((name) => readFileSync(join(at, name), 'utf8'));
+    },
+    (found) => !found.includes('torn'),
+  );
+  return {
+    counts,
+    /** Until the file system's clock has made a step. */
+    put(text: string): void {
+      const changed = (): bigint => statSync(folder, { bigint: true }).ctimeNs;
+      for (const before = changed(); changed() === before; ) {
+        writeFileSync(join(folder, 'draft'), text);
+        renameSync(join(folder, 'draft'), join(folder, 'file'));
+      }
+    },
+    lookAfter(ms: number): string[] {
+      counts.nowMs += ms;
+      return texts(folder);
+    },
+  };
+}
+
+describe('what was read of a folder', () => {
+  it('is kept once the folder has lain still for longer than a step of its clock, until a file is replaced', (t) => {
+    const { counts, put, lookAfter } = watched(t);
+    put('first');
+    for (const ms of [0, 1000, 1000, 1000, 1000, 1000]) assert.deepEqual(lookAfter(ms), ['first']);
+    assert.equal(counts.readings, 4);
+    put('second');
+    assert.deepEqual(lookAfter(0), ['second']);
+  });
+
+  it('is not kept when something could not be read', (t) => {
+    const { counts, put, lookAfter } = watched(t);
+    put('torn');
+    for (const ms of [0, 5000, 5000]) lookAfter(ms);
+    assert.equal(counts.readings, 3);
+  });
+});

@@ -1,0 +1,33 @@
+/** Two at once, whoever comes: what a lock with Argon2 asks of the memory of `keys`. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { fewAtOnce } from '#node/platform/runtime/few-at-once.ts';
+
+describe('work that takes turns', () => {
+  it('never runs more often at once, begins in order, and goes on after a failure', async () => {
+    const inTurn = fewAtOnce(2);
+    const begun: number[] = [];
+    let running = 0;
+    let most = 0;
+    const ends = await Promise.allSettled(
+      Array.from({ length: 50 }, (_, i) =>
+        inTurn(async () => {
+          begun.push(i);
+          running += 1;
+          most = Math.max(most, running);
+          await new Promise(setImmediate);
+          running -= 1;
+          if (i % 3 === 0) throw new Error('failed');
+          return i;
+        }),
+      ),
+    );
+    assert.equal(most, 2);
+    assert.deepEqual(
+      begun,
+      [...begun].sort((a, b) => a - b),
+    );
+    assert.equal(ends.filter(({ status }) => status === 'fulfilled').length, 33);
+    assert.equal(await inTurn(async () => 'free again'), 'free again');
+  });
+});

@@ -1,0 +1,117 @@
+import assert from 'node:assert/strict';
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, beforeEach, describe, it } from 'node:test';
+import { linesOfRecords, recordFilesIn } from '#node/storage/decisions/record-file.ts';
+import { type RecordWriter, recordWriter } from '#node/storage/decisions/record-writer.ts';
+import {
+  boxPrivateKey,
+  newBoxKey,
+  openWithPrivateKey,
+  rawPublicKey,
+} from '#node/storage/spool/sealed-box.ts';
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const key = boxPrivateKey(newBoxKey().privateKey);
+const openBox = async (box: Uint8Array): Promise<Uint8Array> => openWithPrivateKey(key, box);
+
+const root = mkdtempSync(join(tmpdir(), 'sealgate-records-'));
+after(() => rmSync(root, { recursive: true }));
+
+let folder: string;
+let nowMs: number;
+let errors: string[];
+beforeEach(() => {
+  folder = join(mkdtempSync(join(root, 'one-')), 'records');
+  nowMs = 1_900_000_000_000;
+  errors = [];
+  writeFileSync(join(root, 'decisions.pub'), rawPublicKey(key));
+});
+
+const writer = (
+  options: { allBytesMax?: number; fileBytesMax?: number; publicKey?: string } = {},
+): RecordWriter =>
+  recordWriter({
+    folder,
+    publicKey: join(root, 'decisions.pub'),
+    keptMs: 2 * DAY_MS,
+    nowMs: () => nowMs,
+    onError: (error) => errors.push(error.message),
+    ...options,
+  });
+
+async function written(...lines: string[]): Promise<void> {
+  const records = writer();
+  for (const line of lines) records.write(line);
+  await records.close();
+}
+
+async function all(): Promise<string[]> {
+  const files = recordFilesIn(folder).map(({ path }) => linesOfRecords(path, openBox));
+  return (await Promise.all(files)).flat();
+}
+
+describe('records of decisions', () => {
+  it('are read back in order by whoever holds the key, and by nobody else', async () => {
+    await written('first: Grüße', 'second');
+    await written('third');
+    assert.deepEqual((await all()).sort(), ['first: Grüße', 'second', 'third']);
+    const [file] = recordFilesIn(folder);
+    assert.ok(!readFileSync(file!.path).includes('first'));
+    const other = boxPrivateKey(newBoxKey().privateKey);
+    await assert.rejects(linesOfRecords(file!.path, async (box) => openWithPrivateKey(other, box)));
+    assert.deepEqual(errors, []);
+  });
+
+  it('are read up to what a crash has cut off, and not at all when somebody changed them', async () => {
+    await written('whole');
+    const [file] = recordFilesIn(folder);
+    appendFileSync(file!.path, Buffer.from([0, 0, 1, 0, 7, 7]));
+    assert.deepEqual(await all(), ['whole']);
+    const octets = readFileSync(file!.path);
+    writeFileSync(file!.path, Buffer.concat([octets.subarray(0, -6), Buffer.alloc(64)]));
+    assert.deepEqual(await all(), ['whole']);
+    octets[octets.length - 1]! ^= 1; // Behind the last piece.
+    writeFileSync(file!.path, octets);
+    assert.deepEqual(await all(), ['whole']);
+    octets[octets.length - 24]! ^= 1;
+    writeFileSync(file!.path, octets);
+    await assert.rejects(all());
+  });
+
+  it('are gone when they have reached the age that is set', async () => {
+    await written('old');
+    nowMs += DAY_MS;
+    await written('young');
+    nowMs += DAY_MS - 1;
+    await written();
+    assert.deepEqual(await all(), ['old', 'young']);
+    nowMs += 2;
+    await written();
+    assert.deepEqual(await all(), ['young']);
+  });
+
+  it('are gone, the oldest first, when there are too many', async () => {
+    const long = Array.from({ length: 2000 }, (_, i) => String(Math.sin(i))).join('');
+    for (const name of ['one', 'two', 'three']) {
+      await written(`${name} ${long}`);
+      nowMs += 1000;
+    }
+    const bytes = readFileSync(recordFilesIn(folder)[0]!.path).length;
+    await writer({ allBytesMax: bytes * 2.5 }).close();
+    assert.deepEqual(
+      (await all()).map((line) => line.slice(0, 3)),
+      ['two', 'thr'],
+    );
+  });
+
+  it('never stop who writes them: without a key they are dropped, and told once', async () => {
+    const records = writer({ publicKey: join(root, 'none.pub') });
+    records.write('lost');
+    await records.close();
+    assert.equal(errors.length, 1);
+    assert.deepEqual(readdirSync(root).includes('none.pub'), false);
+  });
+});

@@ -1,0 +1,91 @@
+/** What gateways learn about each other: that two machines run with one identity, and which version each one runs. */
+import assert from 'node:assert/strict';
+import { hostname } from 'node:os';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import type { LogStatus } from '#consensus/event-log.ts';
+import { LOG_FORMAT } from '#domain/kernel/log-format.ts';
+import { type MemberCluster, memberCluster } from '#node/cluster/membership/member/member-cluster.ts';
+import type { GatewaysProjection } from '#projections/gateways.ts';
+import { FakeQuorum } from '../../../../support/consensus/fake-quorum.ts';
+import { until } from '../../../../support/gateway/until.ts';
+
+const WITHIN_MS = 60_000;
+const LEASE_MS = 2000;
+let quorum: FakeQuorum;
+const members = ['gw-1', 'gw-2'].map((node) => ({
+  node,
+  name: node,
+  role: 'voter',
+  site: '',
+  peerAddress: '',
+}));
+const gateways = {
+  cluster: { status: 'formed', removed: [] },
+  members,
+  member: (asked: string) => members.find(({ node }) => node === asked) ?? null,
+} as unknown as GatewaysProjection;
+const status = { mode: 'voter', generation: 1, writable: true, reason: '' } as unknown as LogStatus;
+const running: MemberCluster[] = [];
+
+async function runs(node: string, client = quorum.client()): Promise<MemberCluster> {
+  const options = { quorum: client, gateways, clusterId: 'c', node, leaseTtlMs: LEASE_MS };
+  const cluster = await memberCluster({ ...options, status: () => status });
+  running.push(cluster);
+  return cluster;
+}
+const seenBy = async (cluster: MemberCluster, of = 'gw-1') =>
+  (await cluster.view()).members.find(({ node }) => node === of)!;
+
+beforeEach(() => {
+  quorum = new FakeQuorum();
+});
+afterEach(async () => {
+  for (const cluster of running.splice(0)) await cluster.close();
+});
+
+describe('two machines that run as one gateway', () => {
+  it('are told to all, and when the copy is gone the other one is still there', async () => {
+    const original = await runs('gw-1');
+    const other = await runs('gw-2');
+    const copy = await runs('gw-1');
+    for (const cluster of [original, other, copy]) {
+      await until(
+        async () => (await seenBy(cluster)).twinHosts.length === 2,
+        WITHIN_MS,
+        () => 'nobody tells of the copy',
+      );
+      assert.deepEqual((await seenBy(cluster)).twinHosts, [hostname(), hostname()]);
+      assert.deepEqual((await seenBy(cluster, 'gw-2')).twinHosts, []);
+    }
+    await copy.close(); // Its lease runs out.
+    await until(
+      async () => (await seenBy(other)).twinHosts.length === 0 && (await seenBy(other)).alive,
+      WITHIN_MS,
+      () => 'the original is taken for dead, or still for two',
+    );
+  });
+});
+
+describe('an upgraded gateway that starts without a quorum', () => {
+  it('announces its new version when the quorum is back', async () => {
+    const other = await runs('gw-2');
+    const isSeenToRead = (format: number) =>
+      until(
+        async () => (await seenBy(other)).reads === format,
+        WITHIN_MS,
+        () => `gw-1 is not known to read format ${format}`,
+      );
+    process.env.SEALGATE_TEST_READS_FORMAT = '2';
+    try {
+      const older = await runs('gw-1');
+      await isSeenToRead(2);
+      await older.close();
+    } finally {
+      delete process.env.SEALGATE_TEST_READS_FORMAT;
+    }
+    const client = Object.assign(quorum.client(), { reachable: false });
+    await runs('gw-1', client);
+    client.reachable = true;
+    await isSeenToRead(LOG_FORMAT);
+  });
+});

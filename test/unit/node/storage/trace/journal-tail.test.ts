@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { newLines } from '#node/storage/trace/journal-tail.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-tail-'));
+after(() => rmSync(folder, { recursive: true }));
+
+test('a journal is read in small pieces, and from the checkpoint of each the rest follows exactly', () => {
+  const lines = Array.from({ length: 1500 }, (_, n) => `${n} ${'ä'.repeat(n === 700 ? 700_000 : n % 900)}`);
+  writeFileSync(join(folder, 'x.jsonl'), `${lines.join('\n')}\ncut off`);
+  let taken = 0;
+  for (const piece of newLines(folder, 'x', null)) {
+    assert.ok(piece.lines.length <= 256);
+    assert.deepEqual(piece.lines, lines.slice(taken, taken + piece.lines.length));
+    taken += piece.lines.length;
+    const rest = [...newLines(folder, 'x', piece.checkpoint)].flatMap((next) => next.lines);
+    assert.deepEqual(rest, lines.slice(taken));
+  }
+  assert.equal(taken, lines.length);
+});
