@@ -2,9 +2,10 @@
  * What somebody has to see to about our own authorities before it is too late: a list that ends, one that lacks revocations
  * because the key is in a safe, an authority that ends.
  */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { ActiveAuthority, AuthoritiesProjection } from './authorities.ts';
 
-const DAY_MS = 86_400_000;
 const SAFE_NOTICE_MS = 30 * DAY_MS; // Somebody has to fetch the key from a safe.
 const LIST_NOTICE_MS = 2 * DAY_MS; // Renewed four days before the end: then something is wrong.
 const AUTHORITY_NOTICE_MS = 365 * DAY_MS; // Its certificates have been getting shorter for a year.

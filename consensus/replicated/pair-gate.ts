@@ -7,7 +7,7 @@ import type { Position } from '../event-log.ts';
 import { type KeyValueQuorum, QuorumError, type Watch } from '../key-value-quorum.ts';
 import { ackKey, decodeAck } from './quorum-keys.ts';
 
-const LOOK_MS = 500; // While appends wait: what a lost watch could hold them up.
+const POLL_MS = 500; // While appends wait: what a lost watch could hold them up.
 
 export interface PairAck {
   /** Node id of the standby. */
@@ -86,7 +86,7 @@ export class PairGate {
       if (!(error instanceof QuorumError)) throw error;
     }
     if (this.#waiting.length > 0 && !this.#closed) {
-      this.#cancel = clock.after(LOOK_MS, () => void this.#look());
+      this.#cancel = clock.after(POLL_MS, () => void this.#look());
     }
   }
 

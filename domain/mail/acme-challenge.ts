@@ -3,10 +3,10 @@
  * §3.2). Whether it is expected, and who signed it, is for the caller to find out.
  */
 import { Buffer } from 'node:buffer';
+import { dateText } from '#domain/formats/mime/date-text.ts';
 import { addressField, firstValue, type Header, structuredField } from '#domain/formats/mime/header.ts';
 import { subjectOf } from '#domain/formats/mime/subject.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
-import { dateText } from './date-text.ts';
 import { referenceFields } from './dsn.ts';
 
 const TOKEN_CHARACTERS_MIN = 22; // 128 bits.

@@ -2,12 +2,12 @@
  * Whether the HTML of a mail says the same as its plain text: white space and looks aside, letter by letter.
  */
 
+import { textOfHtml } from '#domain/formats/html/html-tokens.ts';
 import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { textOfHtml } from './html-tokens.ts';
 
 /** A letter of some pages in armour, and its HTML. */
 const OCTETS_MAX = 4 * 1024 * 1024;

@@ -4,11 +4,12 @@
  * It stands in the plain text and in the HTML, above or below what the author wrote. A mail that is signed or encrypted for
  * the reader's own program stays as it is: that program tells the result itself.
  */
+
+import { endOfTag } from '#domain/formats/html/html-tokens.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { inOwnWords, type NoticeText } from '#domain/partners/notices/notice-template.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
-import { endOfTag } from './html-tokens.ts';
 import { firstTexts, isHtml, type Replacement, textInstead, textOfPart, withReplaced } from './text-parts.ts';
 
 /** Around the report. */

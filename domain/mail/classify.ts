@@ -11,13 +11,13 @@ import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import type { PdfFacts } from '#domain/partners/pdf/pdf-facts.ts';
 import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
+import type { MailForm } from '#domain/pki/partners/partner.ts';
 import { commandsGiven } from '#domain/policy/commands-given.ts';
 import type {
   ClientFacts,
   DeputyFacts,
   FailedLookup,
   MailFacts,
-  MailForm,
   PersonFacts,
   RecipientFacts,
 } from '#domain/policy/facts.ts';

@@ -1,7 +1,8 @@
 /** What the gateway's conversions could not carry over, and how the reader is told. The originals are attached to the message. */
 import { cleanLine } from '#domain/formats/mime/subject.ts';
+import type { OutlookOnly } from '#domain/formats/tnef/unpack-mail.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { withoutSteering } from '#domain/kernel/text/direction.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import { STATUS_TEXTS } from './status-texts.ts';
 
 export interface Conversions {
@@ -11,11 +12,6 @@ export interface Conversions {
   readonly signatureRemoved?: true;
   /** A `winmail.dat` was unpacked, and has features that only Outlook shows. */
   readonly outlookOnly?: OutlookOnly;
-}
-
-export interface OutlookOnly {
-  readonly votingOptions: readonly string[];
-  readonly votes: readonly string[];
 }
 
 const LABELS_MAX = 30;

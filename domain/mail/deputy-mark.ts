@@ -2,7 +2,7 @@
 import { textField } from '#domain/formats/mime/header.ts';
 import { cleanLine, subjectOf } from '#domain/formats/mime/subject.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { type HeaderEdit, replaceNamed } from './rewrite.ts';
 
 const FOR: Readonly<Record<Language, string>> = { en: 'for', de: 'für', nl: 'voor', fr: 'pour' };

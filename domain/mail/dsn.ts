@@ -7,6 +7,7 @@
  */
 import { Buffer } from 'node:buffer';
 import { multipart } from '#domain/formats/mime/compose.ts';
+import { dateText } from '#domain/formats/mime/date-text.ts';
 import {
   addressField,
   firstValue,
@@ -20,9 +21,8 @@ import { entityPieces } from '#domain/formats/mime/split-header.ts';
 import { subjectOf } from '#domain/formats/mime/subject.ts';
 import { asciiBytes, isAscii, latin1Text, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { tidyField } from '#domain/formats/mime/tidy-field.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { inOwnWords, type NoticeText } from '#domain/partners/notices/notice-template.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
-import { dateText } from './date-text.ts';
 import { REPORT_TEXTS, type ReportKind, reportLanguages } from './report-texts.ts';
 
 export interface DsnRecipient {

@@ -2,8 +2,9 @@
  * Why a mail could not go on, for people who read a delivery report. They name no host, policy, key or setting, because a
  * report may go to a stranger.
  */
+
+import type { Language } from '#domain/kernel/language.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 
 export const FAILURE_TEXTS: Record<FailureName, Record<Language, string>> = {
   'recipient-key-missing': {

@@ -1,5 +1,5 @@
 /** The daily mail to operators about what is held. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { HeldKind } from './held-kind.ts';
 
 interface DigestTexts {

@@ -5,9 +5,10 @@
  * Formatting and embedded images stay. Link targets become text in a form that clients do not turn back into links.
  * Disarming the result again changes nothing.
  */
+
+import { attributesOf, decodeReferences, htmlTokens, REFERENCE } from '#domain/formats/html/html-tokens.ts';
 import { withoutSteering } from '#domain/kernel/text/direction.ts';
 import { isSafeValue, SafeStyles } from './html-style.ts';
-import { attributesOf, decodeReferences, htmlTokens, REFERENCE } from './html-tokens.ts';
 
 const names = (list: string): ReadonlySet<string> => new Set(list.split(' '));
 /** Closed at the end if they are still open, so that their style does not reach the next part of the message. */

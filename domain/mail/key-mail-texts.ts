@@ -1,5 +1,5 @@
 /** The mail that brings a partner the keys of one of our people, where they cannot go along with a mail. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 interface KeyMailTexts {
   readonly subject: (owner: string) => string;

@@ -6,13 +6,13 @@
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { EnvelopeRecipient, RuleNotice, SpoolHeader, Zone } from '#domain/formats/smtp/envelope.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
 import type { CloudWays } from '#domain/mail/cloud/cloud-ways.ts';
 import type { NoticeTemplate } from '#domain/partners/notices/notice-template.ts';
 import type { MailFacts, Method, RecipientFacts } from '#domain/policy/facts.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { Stranger } from './author.ts';
 import type { Conversions } from './conversions.ts';
 import type { Verdict } from './verdict.ts';

@@ -4,6 +4,7 @@
  * RFC 3834: a notice says that a program wrote it, goes out from the null sender, and never answers a program.
  */
 import { Buffer } from 'node:buffer';
+import { dateText } from '#domain/formats/mime/date-text.ts';
 import {
   addressField,
   firstValue,
@@ -15,7 +16,6 @@ import {
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { entityPieces } from '#domain/formats/mime/split-header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
-import { dateText } from './date-text.ts';
 import { referenceFields } from './dsn.ts';
 
 /** Removed from whatever strangers send, like all fields of this name. */

@@ -2,7 +2,7 @@
  * Texts for people in delivery reports. They name no host, policy, key or setting.
  */
 
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 export type ReportKind = 'failed' | 'delayed' | 'relayed';
 

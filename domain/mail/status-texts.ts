@@ -1,6 +1,6 @@
 /** What the reader is told about a mail's protection, in one report. One table, so that its languages stand side by side. */
 
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { LeftClosed, SignatureProblem, TimeStampReport } from './verdict.ts';
 import type { WrittenIn } from './written-in.ts';
 

@@ -15,7 +15,7 @@ import { fieldsNamed, type Header, structuredField, textField } from '#domain/fo
 import { cleanLine, subjectOf } from '#domain/formats/mime/subject.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { type Conversions, conversionNotices, conversionWords } from './conversions.ts';
 import { type HeaderEdit, replaceNamed } from './rewrite.ts';
 import { STATUS_TEXTS, type StatusTexts } from './status-texts.ts';

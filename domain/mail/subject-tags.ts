@@ -1,5 +1,5 @@
 /** The words in front of a subject that tell of a mail's protection. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 /** What a tag in front of the subject is put together from. */
 interface TagPhrases {

@@ -1,11 +1,11 @@
 /** Conditions about the mail itself and how it came in. */
 import { z } from 'zod';
+import { compilePart } from '#domain/formats/patterns/pattern.ts';
 import { attachment } from './attachment-condition.ts';
 import { type ConditionRow, choice, type Says, text, yesNo } from './condition-row.ts';
 import { KEY_COMMAND_WORDS } from './key-commands.ts';
 import { label } from './label-condition.ts';
 import { askedOf, askedProblems, compileAsked, quoteDoubts } from './named-lists.ts';
-import { compilePart } from './pattern.ts';
 import { time } from './time-condition.ts';
 import { listener, submittedBy } from './way-in-conditions.ts';
 

@@ -1,5 +1,6 @@
 /** Conditions about who writes, who reads, and what is known of them. */
 import { z } from 'zod';
+import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import {
   type ConditionRow,
   choice,
@@ -12,7 +13,6 @@ import {
 } from './condition-row.ts';
 import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
 import { addressDoubts, askedProblems, compileAsked } from './named-lists.ts';
-import type { Matcher } from './pattern.ts';
 
 interface Addresses {
   test(matches: Matcher): Test;

@@ -2,6 +2,7 @@
  * What a rule may ask about a mail and about one of its recipients, taken from one snapshot at one log position.
  */
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
+import type { MailForm } from '#domain/pki/partners/partner.ts';
 import type { CheckResults } from './mail-authentication.ts';
 
 export type Direction = 'outgoing' | 'incoming' | 'internal' | 'relay';
@@ -105,13 +106,6 @@ export interface MailFacts {
   /** Commands of the rule book that the subject gives and the sender may give. */
   readonly commands: ReadonlySet<string>;
   header(name: string): readonly string[];
-}
-
-/** Form of mail that the partner's program needs; what is absent is up to the rules. */
-export interface MailForm {
-  readonly signForm?: 'clear' | 'opaque' | undefined;
-  /** The subject is never readable outside the encryption (RFC 9788), whatever the rule says. */
-  readonly headers?: 'hidden' | undefined;
 }
 
 export interface ClientFacts {

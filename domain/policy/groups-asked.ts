@@ -1,7 +1,8 @@
 /** The groups of people that a rule book asks about, wherever in its conditions. */
+
+import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import type { Condition } from './condition.ts';
 import { compileAsked, namedLists } from './named-lists.ts';
-import type { Matcher } from './pattern.ts';
 import type { RuleBook } from './rule-book.ts';
 
 export function groupsAsked({ rules, lists }: RuleBook): Matcher {

@@ -1,9 +1,10 @@
 /** What a condition answers when only some facts of a mail are known. Pure. */
+
+import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import type { Condition } from './condition.ts';
 import type { Answer } from './condition-row.ts';
 import type { Direction } from './facts.ts';
 import { compileAsked, type NamedLists } from './named-lists.ts';
-import type { Matcher } from './pattern.ts';
 
 /** What is absent may be anything. */
 export interface KnownFacts {

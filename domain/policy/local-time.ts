@@ -1,12 +1,11 @@
 /** An instant as the clock on the wall of a time zone shows it. Pure: the rules of the zones come with the program. */
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 interface LocalTime {
   /** `2026-12-24` */
   readonly date: string;
   readonly minuteOfDay: number;
 }
-
-const DAY_MS = 24 * 60 * 60 * 1000;
 
 export function isTimeZone(zone: string): boolean {
   try {

@@ -5,9 +5,9 @@
  * only where the book has lists.
  */
 import { z } from 'zod';
-import { addressPatternProblems } from './address-pattern.ts';
-import { compileParts, compilePatterns, type Matcher } from './pattern.ts';
-import { isRegExp, regExpProblem, regExpProblems } from './regexp-pattern.ts';
+import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
+import { compileParts, compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
+import { isRegExp, regExpProblem, regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
 
 const ENTRIES_MAX = 50_000; // Short addresses that fit into a book.
 const NAME = /^[a-z][a-z0-9_-]{0,59}$/;

@@ -5,10 +5,10 @@
  * Found by the form of a rule, not by a decision: too many are named rather than too few.
  */
 
+import { compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import { isMoved } from './actions.ts';
 import type { Condition } from './condition.ts';
 import { namedLists, patternsAsked } from './named-lists.ts';
-import { compilePatterns, type Matcher } from './pattern.ts';
 import type { Rule } from './rule.ts';
 import type { RuleBook } from './rule-book.ts';
 

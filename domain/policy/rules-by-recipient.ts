@@ -1,8 +1,8 @@
 /** The rules that can hold for an address, without a look at those that name only others. A book may have thousands of these. Pure. */
-import { addressPatterns } from './address-pattern.ts';
+import { addressPatterns } from '#domain/formats/patterns/address-pattern.ts';
+import { isWholeAddress } from '#domain/formats/patterns/pattern.ts';
 import type { Condition } from './condition.ts';
 import { askedOf, type NamedLists } from './named-lists.ts';
-import { isWholeAddress } from './pattern.ts';
 import type { Rule } from './rule.ts';
 
 /** Places in the book, in order; some of these rules may not hold after all. `address` is in lower case. */

@@ -1,6 +1,7 @@
 /** Conditions about how a mail came in. */
+
+import { compilePatterns } from '#domain/formats/patterns/pattern.ts';
 import { type ConditionRow, text } from './condition-row.ts';
-import { compilePatterns } from './pattern.ts';
 
 export const listener: ConditionRow<string> = {
   since: 1,

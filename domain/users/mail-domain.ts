@@ -4,11 +4,10 @@
  * Stream `mail-domain/<domain>`; the domain is in its canonical form, lower-case A-labels.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { FIRST_ORGANISATION } from './organisation.ts';
 
 export const mailDomainStream = (domain: string): string => `mail-domain/${domain}`;
-
-export type Language = 'en' | 'de' | 'nl' | 'fr';
 
 export interface MailDomainSettings {
   /** People of the domain are enrolled at their first need, without an operator. */

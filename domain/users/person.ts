@@ -8,7 +8,7 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
-import type { Language } from './mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 /** One stream for all spellings that reach the same person. */
 export const personStream = (address: string): string => `person/${addressKey(address)}`;

@@ -11,7 +11,7 @@ import { beginTrip } from './provider-trip.ts';
 import { useFactors } from './use-factors.ts';
 import { useSession } from './use-session.ts';
 
-const LOOK_EVERY_MS = 1_000;
+const POLL_MS = 1_000;
 
 export default function ConfirmDialog({ onAnswer }: { onAnswer(isConfirmed: boolean): void }) {
   const { t } = useTranslation();
@@ -47,7 +47,7 @@ function AtProvider({ onProven }: { onProven(): void }) {
     queryFn: async () => (await api.session.current.query())?.isRecent ?? false,
     enabled: isAway,
     gcTime: 0,
-    refetchInterval: LOOK_EVERY_MS,
+    refetchInterval: POLL_MS,
     refetchIntervalInBackground: true,
   });
   useEffect(() => {

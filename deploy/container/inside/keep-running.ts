@@ -23,7 +23,7 @@ import { mappedAddresses } from './mapped-addresses.ts';
 import { ContainerError, hasSettings, joinsAs, ownEntries, ownLayout, VOLUME } from './volume.ts';
 import { witnessIn } from './witness.ts';
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 
 function takeVolume(): void {
   try {
@@ -56,7 +56,7 @@ function forgetEngine({ etcd }: Layout): void {
 
 /** It is refused while processes of a gateway that was stopped in its start are still ending. */
 async function stopEngine(): Promise<boolean> {
-  for (const endMs = performance.now() + STOP_WAIT_MS; performance.now() < endMs; await wait(LOOK_MS))
+  for (const endMs = performance.now() + STOP_WAIT_MS; performance.now() < endMs; await wait(POLL_MS))
     if (spawnSync('sealgate', ['cluster', 'stop-engine'], { stdio: ['ignore', 1, 1] }).status === 0)
       return true;
   return false;
@@ -73,7 +73,7 @@ export async function keepRunning(): Promise<number> {
   forgetEngine(ownLayout());
   while (!hasSettings()) {
     if (stopping.signal.aborted) return 0;
-    await wait(LOOK_MS);
+    await wait(POLL_MS);
   }
   if (stopping.signal.aborted) return 0;
   if (process.env.SEALGATE_HOST_IS_INSIDE !== 'yes')

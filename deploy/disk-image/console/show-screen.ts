@@ -8,7 +8,7 @@ import { screenText } from './screen-text.ts';
 import { readSituation } from './situation.ts';
 import { atTerminal, type Terminal } from './terminal.ts';
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 /** Screen and scrollback: a password that was shown is gone. */
 const CLEAR = '\x1b[H\x1b[2J\x1b[3J';
 
@@ -21,7 +21,7 @@ async function asLongAs<T>(
   talk: (terminal: Terminal) => Promise<T>,
 ): Promise<T | null> {
   const ending = new AbortController();
-  const timer = setInterval(() => holds() || ending.abort(), LOOK_MS);
+  const timer = setInterval(() => holds() || ending.abort(), POLL_MS);
   try {
     return await atTerminal(talk, ending.signal);
   } finally {

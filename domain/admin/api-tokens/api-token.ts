@@ -4,12 +4,12 @@
  * Stream `api-token/<id>`. The log holds the SHA-256 of the token, never the token: it has 256 random bits, so nobody can try it out.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 export const apiTokenStream = (tokenId: string): string => `api-token/${tokenId}`;
 
 /** A token that somebody forgot ends within a year. */
 export const TOKEN_DAYS_MAX = 366;
-const DAY_MS = 86_400_000;
 
 export interface ApiTokenFacts {
   /** The name that its maker gave it, and some random digits. */

@@ -1,9 +1,8 @@
 /** When a gateway makes its next backup, when its last one is too old, and which ones it removes. */
 import type { Instant } from '#domain/kernel/decider.ts';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { PlannedBackups } from './backup-plan.ts';
 
-const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
 const SUNDAY_MS = 3 * DAY_MS; // The first one after 1970 began: weekly backups are made on Sundays.
 const AGAIN_MS = HOUR_MS; // After a failure: a store that was away for a moment costs no whole day.
 const LATE_MS = 2 * HOUR_MS; // Time for a large backup, and for one more attempt.

@@ -4,6 +4,7 @@
 import { Buffer } from 'node:buffer';
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { multipart } from '#domain/formats/mime/compose.ts';
+import { dateText } from '#domain/formats/mime/date-text.ts';
 import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { namedAddressField, structuredField, textField } from '#domain/formats/mime/header.ts';
 import { formatParameter, formatParameterised, parseParameterised } from '#domain/formats/mime/parameters.ts';
@@ -11,7 +12,6 @@ import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts'
 import { entityPieces } from '#domain/formats/mime/split-header.ts';
 import { cleanLine } from '#domain/formats/mime/subject.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
-import { dateText } from '#domain/mail/date-text.ts';
 import { type MailPeople, meetingOf } from './meeting.ts';
 import type { OutlookFile, OutlookMessage, OutlookPerson } from './outlook-message.ts';
 

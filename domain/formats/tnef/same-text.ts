@@ -3,13 +3,13 @@
  * written something of their own.
  */
 
+import { textOfHtml } from '#domain/formats/html/html-tokens.ts';
 import { dispositionOf } from '#domain/formats/mime/attachment.ts';
 import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { textOfHtml } from '#domain/mail/html-tokens.ts';
 import type { OutlookMessage } from './outlook-message.ts';
 
 /** A letter of some pages; longer ones are taken for others. */

@@ -21,7 +21,6 @@ import { messageFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
-import type { OutlookOnly } from '#domain/mail/conversions.ts';
 import type { MailPeople } from './meeting.ts';
 import { outlookOnlyFeatures, voteOf, votingOptions } from './outlook-features.ts';
 import type { OutlookMessage } from './outlook-message.ts';
@@ -283,4 +282,10 @@ function peopleOf(header: Header): MailPeople {
       return list.ok ? list.mailboxes.map(({ address }) => address.text) : [];
     });
   return { author: addresses('from')[0] ?? '', to: addresses('to'), cc: addresses('cc') };
+}
+
+/** Features of a message that only Outlook shows. */
+export interface OutlookOnly {
+  readonly votingOptions: readonly string[];
+  readonly votes: readonly string[];
 }

@@ -8,9 +8,9 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import { firstValue, type Header } from '#domain/formats/mime/header.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { CloudPlace } from './cloud-ways.ts';
 
-const DAY_MS = 86_400_000;
 const LASTS_MS = 10 * DAY_MS; // Twice what mail servers try.
 const MAC_CHARACTERS = 27; // 160 bits.
 

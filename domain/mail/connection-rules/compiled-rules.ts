@@ -1,7 +1,7 @@
 /**
  * Connection rules made ready to be asked: which one fits a connection, and what it says at each step. Pure.
  */
-import { compileParts, compilePatterns, type Matcher } from '#domain/policy/pattern.ts';
+import { compileParts, compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import { type ConnectionRule, type Dispensable, REPORTS } from './connection-rule.ts';
 import { DOOR_REFUSALS, type Refusal } from './refusals.ts';
 

@@ -4,9 +4,9 @@
  * This schema is the form in which rules are written, the storage format of `ConnectionRulesSet`, and what `receive` is told.
  */
 import { z } from 'zod';
+import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
+import { regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
 import { valueProblem } from '#domain/kernel/text/value-problem.ts';
-import { addressPatternProblems } from '#domain/policy/address-pattern.ts';
-import { regExpProblems } from '#domain/policy/regexp-pattern.ts';
 import { dnsChecksSchema } from './dns-checks.ts';
 
 const RULES_MAX = 500;

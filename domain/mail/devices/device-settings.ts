@@ -1,6 +1,6 @@
 /** What an operator says of a device: whose mail it may bring, from where, how much and how long. */
 import { z } from 'zod';
-import { addressPatternProblems } from '#domain/policy/address-pattern.ts';
+import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
 
 const SENDERS_MAX = 200;
 const PEERS_MAX = 100;

@@ -1,5 +1,5 @@
 /** Texts of the notice to those whom a rule alerts, in four languages. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 interface AlertTexts {
   readonly subject: string;

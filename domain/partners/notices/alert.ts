@@ -1,5 +1,5 @@
 /** What somebody reads whom a rule alerts: people, rules, time and trace id of a mail; never a word of the mail itself. Pure. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { ALERT_TEXTS } from './alert-texts.ts';
 import { inOwnWords, type NoticeText } from './notice-template.ts';
 

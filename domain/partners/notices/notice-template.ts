@@ -6,8 +6,8 @@
  */
 import { z } from 'zod';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { fillWords, prose, wordsIn } from '#domain/kernel/text/own-texts.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 
 /** The template of domains that have none. */
 export const ALL_DOMAINS = '*';

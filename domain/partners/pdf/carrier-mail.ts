@@ -12,7 +12,7 @@ import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts'
 import { entityPieces } from '#domain/formats/mime/split-header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import { endedField } from '#domain/formats/mime/tidy-field.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { CARRIER_TEXTS } from './carrier-texts.ts';
 
 /** Trace, people, threads, and how urgent it is. */

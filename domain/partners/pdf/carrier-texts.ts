@@ -2,7 +2,7 @@
  * Texts that a partner reads around an encrypted PDF: the carrier mail, and the invitation to choose a password.
  * They name the sender's address and nothing of the content.
  */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 interface CarrierTexts {
   /** Around the copy of an answer that the partner wrote in the portal. */

@@ -1,6 +1,8 @@
 /**
  * A mail's Date field in the reader's words, on the sender's clock.
  */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { PdfLanguage } from './template.ts';
 
 /** Date and time with the offset from UTC; the field as it stands when it is none (RFC 5322 §3.3). */
@@ -71,8 +73,6 @@ export function rangeInWords(
     ' ',
   );
 }
-
-const DAY_MS = 86_400_000;
 
 /** A size in octets as people write it. */
 export function sizeInWords(sizeBytes: number, language: PdfLanguage): string {

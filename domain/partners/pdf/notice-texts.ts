@@ -1,5 +1,5 @@
 /** Texts of the notices to senders about PDF mails, in four languages; they name no host, policy or setting. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { PasswordProblem } from './password-form.ts';
 
 interface NoticeTexts {

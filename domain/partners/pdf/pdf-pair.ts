@@ -9,8 +9,8 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 
 /** Who writes: an address, or `*` for all of our people; `*@<organisation>` for all of another than the first one. */

@@ -3,8 +3,9 @@
  *
  * Goes to the sender's inside address only. Of the mail it names subject and date, as the sender knows them.
  */
+
+import type { Language } from '#domain/kernel/language.ts';
 import { inOwnWords, type NoticeText } from '#domain/partners/notices/notice-template.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import { dayInWords } from './date-words.ts';
 import { NOTICE_TEXTS } from './notice-texts.ts';
 import { type PasswordProblem, spokenDigits } from './password-form.ts';

@@ -1,6 +1,6 @@
 /** How a sender takes a letter back: by an answer to the notice that told how it left, which begins with these words,
  * perhaps after a greeting or a "please". Pure. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 /** Stands in the notice in place of its last sentence, which asks for no answer. */
 export const TAKE_BACK_TEXTS: Readonly<Record<Language, string>> = {

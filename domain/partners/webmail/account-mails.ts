@@ -2,8 +2,9 @@
  * Mails to a partner about the webmail account itself: asked to choose a password, reminded of it, told of a new one, or
  * that the second step of signing in was removed. They name who wrote, and nothing of what was written.
  */
+
+import type { Language } from '#domain/kernel/language.ts';
 import { dayInWords } from '#domain/partners/pdf/date-words.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { KnownPassword } from './announcement.ts';
 
 export interface AccountMail {

@@ -1,5 +1,5 @@
 /** The mail that tells a partner of a new one in the mailbox: who wrote, and where it is; nothing of what it says. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 /** `own`: the partner knows it; `separately`: from a messenger or an operator; else who tells it. */
 export type KnownPassword = 'own' | 'separately' | { readonly toldBy: string };

@@ -1,5 +1,5 @@
 /** The mail with the code that a partner enters behind the password of the webmail. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 interface CodeTexts {
   readonly subject: string;

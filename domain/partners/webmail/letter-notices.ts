@@ -1,6 +1,7 @@
 /** What the sender of a letter in a mailbox is told of it later, in the sender's language. Pure. */
+
+import type { Language } from '#domain/kernel/language.ts';
 import { dayInWords, inWords } from '#domain/partners/pdf/date-words.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 
 /** `ended`: never read, and gone now. The others answer a recall. */
 export type LetterNews = 'read' | 'ended' | 'taken-back' | 'was-read' | 'was-gone';

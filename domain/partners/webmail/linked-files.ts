@@ -1,8 +1,8 @@
 /** What stands in a mail in place of files that travel by webmail: what they are, where they are, until when. */
 
+import type { Language } from '#domain/kernel/language.ts';
 import { isolated } from '#domain/kernel/text/direction.ts';
 import { dayInWords, sizeInWords } from '#domain/partners/pdf/date-words.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 
 interface LinkedFiles {
   readonly files: readonly { readonly name: string; readonly sizeBytes: number }[];

@@ -1,6 +1,7 @@
 /** Mails to a partner about the mailbox that belong to no single letter: several wait, or unread ones will go. Nothing of their content. */
+
+import type { Language } from '#domain/kernel/language.ts';
 import { dayInWords } from '#domain/partners/pdf/date-words.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 
 interface ReminderFacts {
   /** Who wrote the letter, or the first of them. */

@@ -1,5 +1,5 @@
 /** The mail that tells a partner that a certificate or key was uploaded in her name: who had her password can have done it. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 interface KeyNoticeTexts {
   readonly subject: string;

@@ -9,8 +9,8 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { PasswordLock } from './password-lock.ts';
 
 export const webmailAccountStream = (address: string): string => `webmail-account/${addressKey(address)}`;

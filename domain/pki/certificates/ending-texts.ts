@@ -1,5 +1,5 @@
 /** The mails about certificates and keys that end soon: to who looks after the gateway, and to their owners. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 interface EndingTexts {
   readonly subject: (count: number) => string;

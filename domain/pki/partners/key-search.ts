@@ -5,9 +5,9 @@
  * Stream `key-search`; changed as a whole. Until it is set, nobody is asked.
  */
 import { z } from 'zod';
+import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
+import { compilePatterns } from '#domain/formats/patterns/pattern.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
-import { addressPatternProblems } from '#domain/policy/address-pattern.ts';
-import { compilePatterns } from '#domain/policy/pattern.ts';
 
 export const KEY_SEARCH_STREAM = 'key-search';
 

@@ -9,7 +9,6 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
-import type { MailForm } from '#domain/policy/facts.ts';
 
 /** One stream for all spellings that reach the same person; a whole domain has one of its own, without `@`. */
 export const partnerStream = (target: string): string => `partner/${addressKey(target)}`;
@@ -202,4 +201,11 @@ function evolve(partner: Partner, event: PartnerEvent): Partner {
       };
     }
   }
+}
+
+/** Form of mail that the partner's program needs; what is absent is up to the rules. */
+export interface MailForm {
+  readonly signForm?: 'clear' | 'opaque' | undefined;
+  /** The subject is never readable outside the encryption (RFC 9788), whatever the rule says. */
+  readonly headers?: 'hidden' | undefined;
 }

@@ -24,7 +24,7 @@ import {
 } from './command.ts';
 import { DEFAULT_REGION, isStoreAddress, proofText, restoreCommand } from './restore-command.ts';
 
-const LOOK_MS = 300;
+const POLL_MS = 300;
 const RUNS_SHOWN = 10;
 const FIRST_PLAN = { everyHours: 24, atHourUtc: 2, keepDays: 30 };
 
@@ -166,7 +166,7 @@ const backupNow: Command = {
         context.print(run, [`${name}: ${endText(run)}`]);
         return run.end.outcome === 'tested';
       }
-      await wait(LOOK_MS);
+      await wait(POLL_MS);
     }
   },
 };

@@ -11,7 +11,7 @@ import { type Command, type CommandContext, outFile, printable, UsageError } fro
 import { isConfirmed } from './is-confirmed.ts';
 
 const PART_BYTES = 4 * 1024 * 1024;
-const LOOK_MS = 500;
+const POLL_MS = 500;
 const QUESTION = "Partners' certificates and keys are trusted as soon as they are imported. Import these?";
 
 export const certsImportMany: Command = {
@@ -63,7 +63,7 @@ function jobsOf({ admin, options }: CommandContext, file: string) {
         .receivedBytes;
     }
     await admin.change('imports.start', { id, ...order, look });
-    for (let told = -1; ; await wait(LOOK_MS)) {
+    for (let told = -1; ; await wait(POLL_MS)) {
       const job = await stateOf(admin, id, 0);
       if (job.state === 'done') return { id, job };
       if (job.files !== told && process.stderr.isTTY) process.stderr.write(`\r${job.files} files`);

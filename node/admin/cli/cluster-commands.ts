@@ -4,7 +4,7 @@ import { votes } from '#domain/cluster/gateway-role.ts';
 import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-port.ts';
 import { joinCluster } from '#node/cluster/membership/join/join-cluster.ts';
 import { answers } from '#node/platform/ipc/answers.ts';
-import { patiently } from '#node/platform/ipc/patiently.ts';
+import { retryFor } from '#node/platform/ipc/retry.ts';
 import { startCommandOf } from '#node/platform/runtime/unit.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, counted, needed, table, timeText, UsageError } from './command.ts';
@@ -112,7 +112,7 @@ export const clusterToken: Command = {
     const role = String(options.role ?? 'auto');
     if (!ROLES.includes(role)) throw new UsageError(`--role is one of ${ROLES.join(', ')}`);
     const reason = String(options.reason ?? '');
-    const made = await patiently(
+    const made = await retryFor(
       () =>
         admin.change<{ token: string; expiresAtMs: number; address: string }>('cluster.token', {
           role,

@@ -6,10 +6,10 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import type { ClusterStatus, DepartureRow } from '#node/admin/features/system/cluster/cluster-port.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
-import { patiently } from '#node/platform/ipc/patiently.ts';
+import { retryFor } from '#node/platform/ipc/retry.ts';
 import { type AdminClient, CommandFailed } from './admin-client.ts';
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 const PATIENCE_MS = 30_000; // The ledger opens its log anew when the voters change, and when it was removed.
 
 interface Followed {
@@ -31,7 +31,7 @@ const silentText = (name: string): string =>
   `${name} does not answer: it goes on when it is back; when it is lost for good: sealgate cluster remove ${name}`;
 
 /** Asked again while the gateway does not answer; it must be good to be asked twice. */
-export const askPatiently = <T>(ask: () => Promise<T>): Promise<T> => patiently(ask, PATIENCE_MS, () => true);
+export const askPatiently = <T>(ask: () => Promise<T>): Promise<T> => retryFor(ask, PATIENCE_MS, () => true);
 
 /** Resolves when it is out, or empty when it is to stay. Rejects with the reason when it goes on as before. */
 export async function followDeparture(admin: AdminClient, gateway: Followed): Promise<void> {
@@ -51,7 +51,7 @@ export async function followDeparture(admin: AdminClient, gateway: Followed): Pr
     if (text !== told) console.error(text);
     told = text;
     if (departure.aim === 'empty' && state?.draining && state.left === 0) return;
-    await wait(LOOK_MS);
+    await wait(POLL_MS);
   }
 }
 

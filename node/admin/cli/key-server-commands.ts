@@ -1,4 +1,6 @@
 /** `sealgate key-servers …` and `sealgate certs find`: where keys of partners are looked for, and a search by hand. */
+
+import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import type { KeySearch, KeySource } from '#domain/pki/partners/key-search.ts';
 import type { ImportEntry, ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
 import type { KeySearchState, SourceFindings } from '#node/admin/features/pki/key-search/key-search-port.ts';
@@ -7,7 +9,6 @@ import { CommandFailed } from './admin-client.ts';
 import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';
 
 const KINDS: readonly KeySource['kind'][] = ['wkd', 'ldap', 'dane', 'vks', 'hkp'];
-const SECOND_MS = 1000;
 
 const listOf = (text: string | boolean | undefined): string[] =>
   String(text ?? '')

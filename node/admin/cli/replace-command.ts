@@ -16,7 +16,7 @@ import { type Command, needed, UsageError } from './command.ts';
 import { askPatiently, checkGoesOn, drainOf, drainText } from './follow-departure.ts';
 import { uncopiedWarnings } from './uncopied-warnings.ts';
 
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 
 export const clusterReplace: Command = {
   usage: 'cluster replace MEMBER --reason TEXT [--without-drain | --cancel] [--dry-run]',
@@ -94,7 +94,7 @@ async function followed(admin: AdminClient, reason: string): Promise<void> {
     const text = now.stage === 'remove' ? await leaving(admin, status, replacement) : waitsFor(now);
     if (text !== said && text !== '') console.error(text);
     said = text;
-    await wait(LOOK_MS);
+    await wait(POLL_MS);
   }
 }
 

@@ -11,7 +11,7 @@ import { readWrittenText } from '#node/platform/config/written-text.ts';
 import { type AdminClient, CommandFailed } from './admin-client.ts';
 import { type Command, type CommandContext, needed, UsageError } from './command.ts';
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 const RESTART_MS_MAX = 300_000; // A minute to start, twice, and the time to stop.
 
 const marked = (mark: string, text: string): string[] =>
@@ -23,7 +23,7 @@ export const differenceLines = (difference: readonly ChangedEntry[]): string[] =
 /** Waits for the restart of the process that answers here. */
 export async function ended(admin: AdminClient, outcome: SettingsOutcome): Promise<SettingsOutcome> {
   if (outcome.kind !== 'restarting') return outcome;
-  for (const untilMs = performance.now() + RESTART_MS_MAX; performance.now() < untilMs; await wait(LOOK_MS)) {
+  for (const untilMs = performance.now() + RESTART_MS_MAX; performance.now() < untilMs; await wait(POLL_MS)) {
     const state = await admin.query<SettingsState>('settings.state').catch(() => null);
     if (state === null || state.isRestarting) continue;
     const problem = state.last?.problem ?? '';

@@ -9,7 +9,7 @@ import type {
   UpgradeRow,
   UpgradeStatus,
 } from '#node/admin/features/system/upgrade/upgrade-port.ts';
-import { patiently } from '#node/platform/ipc/patiently.ts';
+import { retryFor } from '#node/platform/ipc/retry.ts';
 import { CommandFailed } from './admin-client.ts';
 import {
   type Command,
@@ -22,7 +22,7 @@ import {
   UsageError,
 } from './command.ts';
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 const RESTART_MS = 10 * 60_000; // Twice what the others wait for a gateway, unless they are told otherwise.
 const MODES = ['dry-run', 'follow', 'go-on', 'cancel'];
 
@@ -159,8 +159,8 @@ async function followed(context: CommandContext): Promise<boolean> {
     );
   while (status.upgrade?.state === 'running') {
     say(rowText(status.upgrade));
-    await wait(LOOK_MS);
-    status = await patiently(ask, RESTART_MS, () =>
+    await wait(POLL_MS);
+    status = await retryFor(ask, RESTART_MS, () =>
       say('this gateway does not answer now; it restarts in its turn'),
     );
   }

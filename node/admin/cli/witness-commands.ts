@@ -12,7 +12,7 @@ import { givenToken } from './given-token.ts';
 import { refuseForeignProgram } from './guard-root.ts';
 import { refusedPlainly } from './plain-refusal.ts';
 
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 const STOP_MS = 10_000; // Then by force.
 const ENDS_SOON_MS = 60 * 86_400_000;
 
@@ -60,7 +60,7 @@ export const witnessStart: Command = {
         print({ pid }, [`etcd runs, process ${pid}`]);
       }
       if (options.once) return true;
-      await wait(LOOK_MS);
+      await wait(POLL_MS);
     }
   },
 };

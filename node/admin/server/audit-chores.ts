@@ -5,10 +5,10 @@ import { keepFinishingErasures } from '#node/admin/features/users/erasure/erasur
 import { certificateJudge } from '#node/mail/protect/answers/certificate-judge.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-settings.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
 import type { PortSources } from './admin-ports.ts';
 
-const WAITING_LOOK_MS = 10_000;
+const WAITING_POLL_MS = 10_000;
 
 /** Gives the function that stops them. */
 export function startAuditChores(parts: PortSources): () => Promise<void> {
@@ -18,8 +18,8 @@ export function startAuditChores(parts: PortSources): () => Promise<void> {
   const stops = [
     keepStamping({ ...parts, judge }, () => cluster.leads('checkpoint-stamps')),
     keepFinishingErasures({ ...parts, authority }, () => cluster.leads('erasures')),
-    keepLooking(
-      WAITING_LOOK_MS,
+    poll(
+      WAITING_POLL_MS,
       () => recordWaitingDisclosures(parts),
       (error) => log.warn({ error: error.message }, 'an export is not recorded yet'),
     ),

@@ -7,9 +7,9 @@ import {
   renewDue,
 } from '#node/admin/features/system/server-certificates/renew-by-acme.ts';
 import type { Upgrades } from '#node/admin/features/system/upgrade/upgrade-adapter.ts';
-import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
 
-const LOOK_MS = 2000; // An operator who has ordered a certificate waits for it; a look costs a few small reads.
+const POLL_MS = 2000; // An operator who has ordered a certificate waits for it; a look costs a few small reads.
 
 /** Gives the function that stops them. It does not wait for the log or an authority: what is cut off is done after the next start. */
 export function keepMachineChores(parts: RenewalParts, upgrades: Pick<Upgrades, 'look'>): () => void {
@@ -19,10 +19,10 @@ export function keepMachineChores(parts: RenewalParts, upgrades: Pick<Upgrades, 
     told = message;
   };
   const stops = [
-    keepLooking(LOOK_MS, () => recordNotedActs(parts), onError),
-    keepLooking(LOOK_MS, undoneRecorder(parts, applianceKeeper()), onError),
-    keepLooking(LOOK_MS, (stopped) => renewDue(parts, stopped), onError),
-    keepLooking(LOOK_MS, upgrades.look, onError),
+    poll(POLL_MS, () => recordNotedActs(parts), onError),
+    poll(POLL_MS, undoneRecorder(parts, applianceKeeper()), onError),
+    poll(POLL_MS, (stopped) => renewDue(parts, stopped), onError),
+    poll(POLL_MS, upgrades.look, onError),
   ];
   return () => {
     for (const stop of stops) void stop();

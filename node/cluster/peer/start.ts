@@ -28,7 +28,7 @@ import { askResidentKey, gatewaysToAsk, residentKeyRoute } from './resident-key-
 import { askTrace, traceQuestions } from './trace-routes.ts';
 import { askWaiting, waitingQuestions } from './waiting-routes.ts';
 
-const RENEWED_LOOK_MS = 2000; // As often as `ledger` looks whether its certificates are to be renewed.
+const RENEWED_POLL_MS = 2000; // As often as `ledger` looks whether its certificates are to be renewed.
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   if (!readClusterFile(layout)) throw new Error('this gateway is not a member of a cluster');
@@ -87,7 +87,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     used = tls;
     client.redial();
     server.endDistrusted();
-  }, RENEWED_LOOK_MS);
+  }, RENEWED_POLL_MS);
   return {
     async stop() {
       clearInterval(renewing);

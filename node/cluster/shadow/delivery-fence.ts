@@ -11,8 +11,8 @@ import { bootId, type Extension, readFence, type WrittenFence } from './fence-fi
 import type { Verdict } from './local-wire.ts';
 import type { NewsClient } from './news-client.ts';
 
-const LOOK_MS = 500; // An open fence is looked at so often: it names its own end, which nothing makes come earlier.
-const LOOK_CLOSED_MS = 100;
+const POLL_MS = 500; // An open fence is looked at so often: it names its own end, which nothing makes come earlier.
+const CLOSED_POLL_MS = 100;
 const STEP_MS_MAX = 1000; // A process that was stopped for a minute has not waited for a minute.
 const ASKED_AGAIN_MS = 1000;
 const GO_MS = 2000; // Then the mail can have been taken over. Less than the margin before the end of a lease.
@@ -70,7 +70,7 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
 
   function look(): void {
     const nowMs = performance.now();
-    if (nowMs - lookedMs < (isInTime() ? LOOK_MS : LOOK_CLOSED_MS)) return;
+    if (nowMs - lookedMs < (isInTime() ? POLL_MS : CLOSED_POLL_MS)) return;
     lookedMs = nowMs;
     try {
       fence = readFence(path, boot);

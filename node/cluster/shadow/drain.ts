@@ -28,7 +28,7 @@ import { type MailPlaces, mailPlaces } from './own-mails.ts';
 import { cannotBeCopied } from './uncopied.ts';
 import { addressesOnHold, quarantinedParts, waitingMails } from './waiting-mails.ts';
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 const SETTLE_MS = 1000; // `receive` looks at its policy several times within it (spool-policy.ts).
 /** Queued mails have so long for a first attempt: what a next server takes at once needs no other gateway. */
 const FIRST_ATTEMPT_MS = 5000;
@@ -151,7 +151,7 @@ export class Drain {
 
   /** Now and then. Rejects with errors of the file system. */
   async tick(): Promise<void> {
-    if (performance.now() - this.#lookedMs < LOOK_MS) return;
+    if (performance.now() - this.#lookedMs < POLL_MS) return;
     if (this.#handing !== null) await this.#settle(this.#handing);
     if (!this.#draining) this.#holds.release((queueId) => !this.isHanding(spoolIdIn(queueId) ?? ''));
     else if (this.#handing === null) await this.#look();

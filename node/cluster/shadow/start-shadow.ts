@@ -8,7 +8,7 @@
 import { mkdirSync } from 'node:fs';
 import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { copyReach } from './copy-reach.ts';
 import { type ShadowCounts, writeCounts } from './counts-file.ts';
@@ -128,7 +128,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     void reconcile.copyAgain();
     tellCounts();
   };
-  const stopTicks = keepLooking(TICK_MS, tick, (error) =>
+  const stopTicks = poll(TICK_MS, tick, (error) =>
     log.error({ error: error.message }, 'copies of mails were not looked after'),
   );
 

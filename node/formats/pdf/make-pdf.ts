@@ -4,6 +4,7 @@
  */
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { withoutSteering } from '#domain/kernel/text/direction.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { dateInWords, dayInWords } from '#domain/partners/pdf/date-words.ts';
 import { type MailContent, mailContent } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
@@ -27,7 +28,6 @@ import { PdfFile } from './write/pdf-file.ts';
 import type { PdfRef } from './write/values.ts';
 
 /** Until the end of a day that is whole. */
-const DAY_MS = 86_400_000;
 /** Typefaces stay open from mail to mail. */
 const shelf = new TypefaceShelf();
 

@@ -23,7 +23,7 @@ export interface ChromiumSettings {
   readonly memoryMb: number;
 }
 
-const LOOK_MS = 200;
+const POLL_MS = 200;
 /** No port, no call home, nothing on disk but the profile, no name that resolves. */
 const ARGUMENTS = [
   '--headless',
@@ -109,7 +109,7 @@ function watchBudget(
     if (child.pid !== undefined && memoryOf(child.pid) > memoryMb * 1024 * 1024) {
       end(`the browser needed more than ${memoryMb} MB`);
     }
-  }, LOOK_MS);
+  }, POLL_MS);
   return {
     exceeded: () => exceeded,
     stop() {

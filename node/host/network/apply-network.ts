@@ -11,7 +11,7 @@ import type { LinkSettings, NetworkChange } from './network-change.ts';
 import { linkFile, networkFiles, RESOLV_CONF } from './network-files.ts';
 import { ipLinks, type LinkState, networkFileOf, readNetwork, runProgram } from './read-network.ts';
 
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const LOOKS_MAX = 150; // systemd-networkd sets an address within a second; half a minute on a machine that is very busy.
 
 /** The machine as it is to be. */
@@ -151,6 +151,6 @@ export async function tookEffect(root: string, { interfaces = [] }: NetworkChang
     if (!behind) return;
     if (looks === LOOKS_MAX)
       throw new Error(`${behind.name} has not got its addresses: see journalctl -u systemd-networkd`);
-    await wait(LOOK_MS);
+    await wait(POLL_MS);
   }
 }

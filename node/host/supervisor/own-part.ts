@@ -8,7 +8,7 @@ import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { type Holder, isLocked, lastHolder, takeLock } from './process-lock.ts';
 
 const START = 'start';
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 /** The data folder has another owner; the message names it. */
 export class OwnedError extends Error {}
@@ -41,7 +41,7 @@ export async function ownPart(
   for (let told = false; !takeLock(root, name, supervised); told = true) {
     if (!supervised) throw runsAlready(root, `The process ${name}`, name);
     if (!told) log.warn({ pid: lastHolder(root, name)?.pid }, 'waits for the end of the process before');
-    await wait(LOOK_MS);
+    await wait(POLL_MS);
   }
 }
 

@@ -19,7 +19,7 @@ import { ownFolder } from './own-part.ts';
 import { isWanted, PROCESS_NAMES } from './process-table.ts';
 import { serveRestarts } from './serve-restarts.ts';
 
-const MEMBER_LOOK_MS = 500; // After `sealgate cluster init`.
+const MEMBER_POLL_MS = 500; // After `sealgate cluster init`.
 
 const MAIN = fileURLToPath(new URL('../../main.ts', import.meta.url));
 
@@ -50,7 +50,7 @@ export async function superviseGateway(
     clearInterval(watching);
     const peer = processes.get('peer');
     if (peer && !peer.isKept()) void peer.start(true);
-  }, MEMBER_LOOK_MS).unref();
+  }, MEMBER_POLL_MS).unref();
 
   // All at once: whoever needs another waits for its socket or file, and two cores are busy instead of one.
   const started = Promise.all(wanted.map(([, kept]) => kept.start(true, settings)));

@@ -9,7 +9,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
-import { describeKey } from '#node/formats/crypto/openpgp/keys-at-need.ts';
+import { describeKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
@@ -19,7 +19,7 @@ import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const WAIT_MS = 10_000; // Making an RSA key takes a second on a slow machine.
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 /** False when the mailbox has not made them in time. Idempotent. */
 export async function importDemoPartner(
@@ -31,7 +31,7 @@ export async function importDemoPartner(
   const until = performance.now() + waitMs;
   while (!existsSync(demoCertificateFile(layout))) {
     if (performance.now() > until) return false;
-    await wait(LOOK_MS);
+    await wait(POLL_MS);
   }
   const certificate = readCertificate(readFileSync(demoCertificateFile(layout)));
   const facts = factsOfCertificate(certificate, null);

@@ -11,11 +11,11 @@ import {
   pkcs7Mime,
   pkcs7SignaturePart,
 } from '#domain/formats/mime/compose.ts';
+import { dateText } from '#domain/formats/mime/date-text.ts';
 import { structuredField, textField } from '#domain/formats/mime/header.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { entityPieces } from '#domain/formats/mime/split-header.ts';
 import { gather, utf8Bytes } from '#domain/formats/mime/text.ts';
-import { dateText } from '#domain/mail/date-text.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { chooseScheme, chooseSending } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';

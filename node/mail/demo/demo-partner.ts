@@ -10,6 +10,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { PrivateKey } from 'openpgp';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issueRoot } from '#node/formats/crypto/x509/issue-authority.ts';
 import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
@@ -28,7 +29,6 @@ import {
 
 const VALIDITY_DAYS = 730;
 const AUTHORITY_DAYS = 3653; // The profile of authorities wants 8 to 25 years.
-const DAY_MS = 86_400_000;
 const RENEW_BEFORE_MS = 30 * DAY_MS;
 const RSA_BITS = 2048; // What most partners have.
 

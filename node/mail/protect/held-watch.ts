@@ -23,7 +23,7 @@ import {
   releaseWish,
 } from '#node/storage/spool/hold-folder.ts';
 
-const LOOK_MS = 500; // An operator who asks for a mail sees it move.
+const POLL_MS = 500; // An operator who asks for a mail sees it move.
 const RECHECK_MS = 5 * 60_000;
 
 export interface HeldWatchPorts {
@@ -76,7 +76,7 @@ export function watchHeld(ports: HeldWatchPorts): () => Promise<void> {
       .finally(() => {
         busy = false;
       });
-  }, LOOK_MS);
+  }, POLL_MS);
   return async () => {
     clearInterval(timer);
     await running;

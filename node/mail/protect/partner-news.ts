@@ -12,7 +12,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 import type { PartnerKeySearch } from './answers/key-search.ts';
 
 const ROUND_MS = 4 * 3_600_000;
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 const PER_LOOK_MAX = 15; // Three a second; keys.openpgp.org allows five.
 
 export interface PartnerNewsPorts {
@@ -37,14 +37,14 @@ export function watchPartnerNews(ports: PartnerNewsPorts): () => Promise<void> {
     if (models.keySearch.search.sources.length === 0 || !(await leads())) return;
     if (round.length === 0) {
       round = keysInUse(models);
-      perLook = Math.min(Math.ceil((round.length * LOOK_MS) / ROUND_MS), PER_LOOK_MAX);
+      perLook = Math.min(Math.ceil((round.length * POLL_MS) / ROUND_MS), PER_LOOK_MAX);
     }
     for (const key of round.splice(0, perLook)) if (!signal.aborted) await refresh(key, ports, signal);
   }
 
   async function run(): Promise<void> {
     while (!signal.aborted) {
-      await sleep(LOOK_MS, undefined, { signal }).catch(() => {});
+      await sleep(POLL_MS, undefined, { signal }).catch(() => {});
       if (signal.aborted) return;
       await look().catch((error: Error) => log.warn({ error: error.message }, 'no news of partners’ keys'));
     }

@@ -14,7 +14,7 @@ import { serveWord } from '#node/platform/ipc/told-word.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 const LASTS_MS = 5000; // Some looks; a restart takes about as long.
 
 /** Gives the function that stops it; from then on nothing is refused for good. */
@@ -41,7 +41,7 @@ export async function tellPolicyUntil(
   void look().catch(complain);
   const respond = (): Promise<string> => refreshPolicy().then(() => String(untilMs));
   const socket = await serveWord(policyUntilSocket, respond, complain);
-  const timer = setInterval(() => void look().catch(complain), LOOK_MS);
+  const timer = setInterval(() => void look().catch(complain), POLL_MS);
   return () => {
     stopped = true;
     clearInterval(timer);

@@ -13,7 +13,7 @@ import { isReport } from '#node/storage/queue/reports-to-sign.ts';
 import { openSealedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import type { FinishOwnMail } from './answers/own-mails.ts';
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 interface Ports {
   readonly layout: Layout;
@@ -63,7 +63,7 @@ export function signReports({ layout, keys, finish, log }: Ports): () => Promise
       .finally(() => {
         running = null;
       });
-  }, LOOK_MS);
+  }, POLL_MS);
   return async () => {
     clearInterval(timer);
     await running;

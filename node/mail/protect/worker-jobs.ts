@@ -1,14 +1,14 @@
 /** A worker thread's side of `worker-pool.ts`: takes jobs, asks the main thread, tells how each job ended. */
 import { parentPort, receiveMessageOnPort } from 'node:worker_threads';
 import type { Ask } from '#node/mail/protect/pipeline/facts.ts';
-import { inTurns } from '#node/platform/runtime/in-turns.ts';
+import { batchPerTick } from '#node/platform/runtime/batch.ts';
 import { faultOf, mayBeForEver, waitReason } from './fault.ts';
 import type { FromWorker, ToWorker } from './worker-pool.ts';
 
 export function serveJobs<Job>(begin: (ask: Ask) => (job: Job) => Promise<unknown>): void {
   const port = parentPort;
   if (!port) throw new Error('jobs are served in a worker thread');
-  const post = inTurns<FromWorker>((messages) => port.postMessage(messages));
+  const post = batchPerTick<FromWorker>((messages) => port.postMessage(messages));
 
   let nextAsk = 1;
   const asked = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();

@@ -2,7 +2,7 @@
  * Which worker a mail goes to. Pure.
  *
  * Small mails stay together in a worker that gets through them quickly: there they take each step together, which costs each far less
- * (node/platform/runtime/in-turns.ts). All others go where there is least to do. A small mail can be much work, too, as one to many recipients
+ * (node/platform/runtime/batch.ts). All others go where there is least to do. A small mail can be much work, too, as one to many recipients
  * of a PDF is, and the time of a mail runs while it shares its worker.
  */
 

@@ -6,7 +6,7 @@
  * Errors: `run` never rejects.
  */
 import { Worker } from 'node:worker_threads';
-import { inTurns } from '#node/platform/runtime/in-turns.ts';
+import { batchPerTick } from '#node/platform/runtime/batch.ts';
 import { isProgramAway } from './fault.ts';
 import { choosePlace, QUICK_MS_MAX, type WorkerLoad } from './worker-places.ts';
 
@@ -85,7 +85,7 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
       workerData: options.workerData,
       resourceLimits: { maxOldGenerationSizeMb: options.memoryMb },
     });
-    const post = inTurns<ToWorker>((messages) => worker.postMessage(messages));
+    const post = batchPerTick<ToWorker>((messages) => worker.postMessage(messages));
     const slot: Slot = {
       worker,
       post,

@@ -2,8 +2,8 @@
  * Whose mail is taken from outside, as `protect` last told it in a file. Without the file nobody can be judged yet.
  */
 import { z } from 'zod';
+import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import { isRewrittenSender } from '#domain/mail/author.ts';
-import type { Matcher } from '#domain/policy/pattern.ts';
 import { ruledRecipientMatcher } from '#domain/policy/ruled-recipients.ts';
 import { DEFAULT_RECIPIENT_CHECK, RECIPIENT_CHECKS, type RecipientCheck } from '#domain/users/mail-domain.ts';
 import type { Layout } from '#node/platform/config/layout.ts';

@@ -20,7 +20,7 @@ import type { OpenBox } from './queue-key.ts';
 import { type DestinationSpec, domainOf, type RouteOf } from './routes.ts';
 import { MODERN } from './tls/tls-levels.ts';
 
-const LOOK_MS = 250; // As `receive` does: what came in is not sent by an older way.
+const POLL_MS = 250; // As `receive` does: what came in is not sent by an older way.
 const START_TRIES = 40; // `protect` may still be sealing it to a new key.
 
 export interface CloudRoutes {
@@ -75,12 +75,12 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
       break;
     } catch (error) {
       if (tries === START_TRIES) throw error;
-      await wait(LOOK_MS);
+      await wait(POLL_MS);
     }
   }
   const timer = setInterval(() => {
     look().catch((error: Error) => log.error({ error: error.message }, 'ways to clouds not read'));
-  }, LOOK_MS);
+  }, POLL_MS);
 
   function wayOf(address: string, { cloud }: QueueHeader): { way: CloudWay; direction: Direction } | null {
     const domain = domainOf(address);

@@ -12,7 +12,7 @@ import type { TlsTally } from './tls/tls-tally.ts';
 
 const POLICY_MS_MAX = 30_000; // RFC 8461 §3.3 leaves the time to the sender; the first mail waits for it.
 const POLICY_BYTES_MAX = 64 * 1024; // RFC 8461 §3.3
-const RENEW_LOOK_MS = 3_600_000;
+const RENEW_POLL_MS = 3_600_000;
 
 export function internet(
   { settings, layout, log }: ProcessContext,
@@ -34,7 +34,7 @@ export function internet(
   const policies = settings.send.mtaSts
     ? stsPolicies({ txt, get, path, now, log, onFault: tally.noPolicy })
     : null;
-  const timer = setInterval(() => void policies?.renew(), RENEW_LOOK_MS);
+  const timer = setInterval(() => void policies?.renew(), RENEW_POLL_MS);
   return {
     dial: dialWays(
       dialBy(

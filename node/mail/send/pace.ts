@@ -5,10 +5,11 @@
  * when it takes mail. A reply about one recipient, sender or message is no such request, nor is greylisting. Keeps time by a rule of
  * constant gaps, so no minute sees many more mails than are allowed.
  */
+
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { Answer } from './answer.ts';
 import type { HopLimits } from './routes.ts';
 
-const MINUTE_MS = 60_000;
 const GRAIN_MS = 250; // Destinations are looked at so often (start.ts): mails whose time came between two looks go together.
 const SLOW_FIRST_MS = 1000;
 const SLOW_MAX_MS = 60_000;

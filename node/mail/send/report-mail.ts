@@ -6,10 +6,10 @@
  */
 import { createHash } from 'node:crypto';
 import { parseHeader } from '#domain/formats/mime/header.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { buildDsn, type DsnRecipient } from '#domain/mail/dsn.ts';
 import { reportLanguages } from '#domain/mail/report-texts.ts';
 import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { ComposeReport, Report, ReportedRecipient } from './reports.ts';
 
 const GENERAL_TEXTS: Record<Report['kind'], Record<Language, string>> = {

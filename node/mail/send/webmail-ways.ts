@@ -9,7 +9,7 @@ import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import type { OpenBox } from './queue-key.ts';
 import type { DestinationSpec, RouteOf } from './routes.ts';
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 const KEY = 'webmail/';
 
 export interface WebmailWays {
@@ -42,7 +42,7 @@ export async function openWebmailWays(path: string, openBox: OpenBox, log: Log):
   const turn = (): Promise<void> =>
     look().catch((error: Error) => log.error({ error: error.message }, 'webmail servers not read'));
   await turn();
-  const timer = setInterval(() => void turn(), LOOK_MS);
+  const timer = setInterval(() => void turn(), POLL_MS);
 
   /** The mails of one that was removed go to another, which may have them already: the same mail lies there once. */
   function wayFor(server: string): WebmailWay | undefined {

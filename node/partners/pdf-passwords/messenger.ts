@@ -5,7 +5,7 @@
  * so that a repeated order is known) and `Sealgate-Signature`, Ed25519 over `timestamp.order.body`, base64url. Only a
  * 2xx answer counts. docs/pdfmail.md is the messenger's side.
  */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 

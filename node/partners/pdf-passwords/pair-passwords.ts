@@ -8,6 +8,7 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type PasswordProblem, problemOfChosen } from '#domain/partners/pdf/password-form.ts';
 import {
   PDF_PASSWORD_EVENT,
@@ -33,8 +34,6 @@ import {
   RETRIES_MAX,
 } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-
-const DAY_MS = 86_400_000;
 
 export interface PairPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;

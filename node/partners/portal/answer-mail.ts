@@ -6,11 +6,11 @@
  */
 
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
+import { dateText } from '#domain/formats/mime/date-text.ts';
 import { structuredField, textField, utf8Field } from '#domain/formats/mime/header.ts';
 import { formatParameter } from '#domain/formats/mime/parameters.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { asciiBytes, utf8Bytes } from '#domain/formats/mime/text.ts';
-import { dateText } from '#domain/mail/date-text.ts';
 
 const LINE_OCTETS = 57; // Of base64: pieces of whole lines join to one encoding.
 const NAME_CHARS_MAX = 200; // Longer than any real file name; keeps the field short.

@@ -5,7 +5,7 @@
  * its address, and the letter names the cookie. So signing in for one never changes whom another one's form writes to.
  */
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { isLanguage } from './texts/languages.ts';
 
 const LANGUAGE_COOKIE = 'sealgate-portal-language';

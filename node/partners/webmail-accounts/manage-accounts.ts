@@ -5,13 +5,13 @@
  * `address`: as an operator has typed it, canonical. `by.reason` is not empty. All reject with the errors of the log and of `keys`.
  */
 
+import type { Language } from '#domain/kernel/language.ts';
 import {
   type WebmailAccount,
   type WebmailAccountCommand,
   webmailAccountDecider,
   webmailAccountStream,
 } from '#domain/partners/webmail/webmail-account.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

@@ -13,7 +13,7 @@ import type { DoorCalls } from './front-end/door-calls.ts';
 
 const PROGRAM = fileURLToPath(new URL('./front-end/door-process.ts', import.meta.url));
 const AGAIN_MS = 1_000;
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 /** Nobody has been signed in, or looked at a page, for so long. */
 const QUIET_MS = 15_000;
 /** On a server that is never quiet. */
@@ -107,7 +107,7 @@ export async function keepDoor(
     const now = performance.now();
     if (!isQuiet()) quietSinceMs = now;
     if (isUsed && (now - quietSinceMs > QUIET_MS || now - startedAtMs > OLDEST_MS)) openAgain();
-  }, LOOK_MS);
+  }, POLL_MS);
 
   await open();
   return {

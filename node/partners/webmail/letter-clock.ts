@@ -7,9 +7,11 @@
  * soon, and reads all rows once a day to find the next ones. A note is written before its mark: after a crash it is said twice, and a
  * gateway knows that.
  */
-import { allInTurn } from '#node/platform/runtime/all-in-turn.ts';
-import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
+import { runAll } from '#node/platform/runtime/run-all.ts';
 import {
   type ItemRow,
   isClosedByOwner,
@@ -21,9 +23,8 @@ import type { MailboxStore } from './store/mailbox-store.ts';
 import { neverRead, type WriteNote } from './write-note.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 const CHANGES_MAX = 500;
-const DAY_MS = 86_400_000;
 /** How long before its end a reader is told that a letter goes; a third of its time where that is less. */
 const ENDING_MS = 7 * DAY_MS;
 /** Those that go soon after are told of in the same mail. */
@@ -146,7 +147,7 @@ export function letterClock(store: Store, writeNote: WriteNote): LetterClock {
       if (nowMs < nextMs) return;
       const due = [...letters].filter(([, { dueAtMs }]) => dueAtMs <= nowMs);
       const mailboxes = [...new Set(due.map(([, known]) => known.mailbox))];
-      await allInTurn([
+      await runAll([
         ...mailboxes.map((mailbox) => () => serve(mailbox, nowMs)),
         ...due.map(
           ([key, { mailbox }]) =>
@@ -169,8 +170,8 @@ export function keepLetterClock(
   log: Log,
 ): () => Promise<void> {
   const clock = letterClock(store, writeNote);
-  return keepLooking(
-    LOOK_MS,
+  return poll(
+    POLL_MS,
     async () => {
       const nowMs = now();
       if (nowMs !== null) await clock.look(nowMs);

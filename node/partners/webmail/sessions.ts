@@ -18,10 +18,10 @@ import { secondFactorOf } from './store/owner-row.ts';
 /** Passwords that are looked at, each with a third of a second of a core and 64 MB (node/formats/crypto/password-lock.ts). */
 const CHECKS_MAX = 6;
 const CHECK_WAIT_MS = 8_000;
-const CHECK_LOOK_MS = 50;
+const CHECK_POLL_MS = 50;
 /** Of one partner: the oldest gives way. */
 const OF_ONE_MAX = 8;
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 
 export interface Sessions extends Pick<DoorCalls, 'begin' | 'session' | 'entered' | 'language'> {
   /** Nobody is signed in, or about to be. */
@@ -55,9 +55,9 @@ export function sessionsOf(parts: SessionParts): Sessions {
 
   async function isTurn(): Promise<boolean> {
     const checks = (): number => [...sessions.values()].filter(({ state }) => state === 'checking').length;
-    for (let waitedMs = 0; waitedMs < CHECK_WAIT_MS; waitedMs += CHECK_LOOK_MS) {
+    for (let waitedMs = 0; waitedMs < CHECK_WAIT_MS; waitedMs += CHECK_POLL_MS) {
       if (checks() < CHECKS_MAX) return true;
-      await pause(CHECK_LOOK_MS);
+      await pause(CHECK_POLL_MS);
     }
     return false;
   }
@@ -77,7 +77,7 @@ export function sessionsOf(parts: SessionParts): Sessions {
   }
   const timer = setInterval(() => {
     look().catch((error: Error) => log.error({ error: error.message }, 'sessions not looked at'));
-  }, LOOK_MS);
+  }, POLL_MS);
 
   return {
     async begin({ mailbox, network }) {

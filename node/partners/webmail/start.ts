@@ -4,6 +4,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
@@ -28,7 +29,6 @@ import { neverRead, noteWriter } from './write-note.ts';
 import { writtenTaker } from './writing/take-written.ts';
 
 const GATEWAY_NEAR_MS = 15_000;
-const DAY_MS = 86_400_000;
 const KEEP_DAYS = 90; // Before the gateways have said another number.
 
 export const start: StartProcess = async (given) => {

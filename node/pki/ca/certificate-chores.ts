@@ -15,7 +15,7 @@ import { renewOpenPgpKeys } from './renew-openpgp-keys.ts';
 import { reissueStep } from './run-reissue.ts';
 
 const RENEW_MS = 3_600_000; // Lists are renewed days before their end; an hour more or less does not matter.
-const LOOK_MS = 2_000; // Whoever begins a re-issue sees it move.
+const POLL_MS = 2_000; // Whoever begins a re-issue sees it move.
 
 export interface ChoresOptions {
   readonly ports: { readonly ledger: LedgerPort; readonly keys: KeysPort };
@@ -67,7 +67,7 @@ export function keepCertificates(options: ChoresOptions): () => Promise<void> {
   };
   const running = [
     repeat(renew, RENEW_MS, 'certificates, keys and lists not renewed'),
-    repeat(reissue, LOOK_MS, 'certificates not issued anew'),
+    repeat(reissue, POLL_MS, 'certificates not issued anew'),
   ];
   return async () => {
     stopped.abort();

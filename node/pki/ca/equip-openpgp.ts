@@ -12,7 +12,7 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { isImported, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { type PersonEvent, type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
-import { certifiedKey } from '#node/formats/crypto/openpgp/keys-at-need.ts';
+import { certifiedKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import {
   appendSurely,
   type CommandMeta,

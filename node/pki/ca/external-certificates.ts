@@ -15,7 +15,7 @@ import { askIssuer, type IssuerPorts } from './ask-issuer.ts';
 import type { CaSettings } from './ca-ports.ts';
 import { RENEW_BEFORE_MS } from './equipment.ts';
 
-const LOOK_MS = 10_000; // Whoever signs the first mail by our own authority has the other certificate for the next one.
+const POLL_MS = 10_000; // Whoever signs the first mail by our own authority has the other certificate for the next one.
 const REFUSED_AGAIN_MS = 86_400_000; // Somebody may have entered the person in a directory meanwhile.
 
 export interface ExternalCertificatesOptions {
@@ -39,7 +39,7 @@ export function keepExternalCertificates(options: ExternalCertificatesOptions): 
   const { signal } = stopped;
   const run = async (): Promise<void> => {
     while (!signal.aborted) {
-      await sleep(LOOK_MS, undefined, { signal }).catch(() => {});
+      await sleep(POLL_MS, undefined, { signal }).catch(() => {});
       if (!signal.aborted) await askForAll(options, signal);
     }
   };

@@ -13,6 +13,7 @@ import {
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
+import type { Signer } from '#node/formats/crypto/private-key-operations.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
@@ -21,7 +22,7 @@ import {
   issueRoot,
   issueSubordinate,
 } from '#node/formats/crypto/x509/issue-authority.ts';
-import type { KeyAlgorithm, Signer } from '#node/pki/keys/port.ts';
+import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { generateKey } from './generate-key.ts';

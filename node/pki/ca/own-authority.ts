@@ -12,8 +12,8 @@ import {
   ROOT_AUTHORITY_ID,
 } from '#domain/pki/certificates/authority.ts';
 import { ISSUING_STREAM, type IssuingAuthorities, issuingDecider } from '#domain/pki/certificates/issuing.ts';
+import type { Signer } from '#node/formats/crypto/private-key-operations.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import type { Signer } from '#node/pki/keys/port.ts';
 import type { CaPorts } from './ca-ports.ts';
 import { certificateAddress } from './published-addresses.ts';
 

@@ -2,6 +2,7 @@
  * Issues the CRLs of our own authorities when they are due: after a revocation, and before the last one ends.
  */
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
   authorityDecider,
   authorityStream,
@@ -20,7 +21,6 @@ import {
 import type { CaPorts } from './ca-ports.ts';
 import { authoritySigner, readAuthority, readIssuing } from './own-authority.ts';
 
-const DAY_MS = 86_400_000;
 /** A week: S/MIME BR §4.9.7 allows ten days. */
 const CRL_VALIDITY_MS = 7 * DAY_MS;
 /** Of a root whose key is in a safe: S/MIME BR §4.9.7 allows twelve months for what only authorities stand below. */

@@ -25,7 +25,7 @@ import {
   describeKey,
   keyWithSubkey,
   prolongedKey,
-} from '#node/formats/crypto/openpgp/keys-at-need.ts';
+} from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import {
   appendSurely,
   type CommandMeta,

@@ -8,6 +8,7 @@
 
 import { createPublicKey, X509Certificate as NodeCertificate } from 'node:crypto';
 import { rmSync } from 'node:fs';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
@@ -24,9 +25,8 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
 
-const DAY_MS = 86_400_000;
 const ISSUED_PER_DAY_MAX = 5;
-const LOOK_MS = 1_000; // A new gateway offers STARTTLS a second after its authority is there.
+const POLL_MS = 1_000; // A new gateway offers STARTTLS a second after its authority is there.
 
 export interface RequestedCertificate {
   readonly folder: string;
@@ -86,7 +86,7 @@ export function answerRequests(ports: RequestPorts, requested: readonly Requeste
       .finally(() => {
         busy = false;
       });
-  }, LOOK_MS);
+  }, POLL_MS);
   return () => {
     clearInterval(timer);
     void running;

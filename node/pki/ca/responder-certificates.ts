@@ -2,11 +2,12 @@
  * Certificates with which this gateway answers OCSP in the name of our authorities: one of each, all for the same key, since
  * an answer counts only from somebody whom the issuer of the certificate has certified himself (RFC 6960 §4.2.2.2).
  */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { issueResponderCertificate } from '#node/formats/crypto/x509/issue-responder-certificate.ts';
 import { authoritySigner, readAuthority } from './own-authority.ts';
 import { answerRequests, type RequestPorts } from './requested-certificates.ts';
 
-const DAY_MS = 86_400_000;
 const VALIDITY_DAYS = 30;
 const RENEW_BEFORE_MS = 15 * DAY_MS; // As long as no changes may be possible without anybody noticing.
 

@@ -8,7 +8,9 @@
  * Names: `id` is the caller's own (letters, digits, `-`, `_`, `.`, `/`; up to 64). Keys of one kind with the same `id` are the same
  * key: a `make…`, `take…` or `generate` that is called again answers with what is there.
  */
-import type { KeyAlgorithm, KeyTransport, SignatureScheme } from '#node/pki/keys/port.ts';
+
+import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 
 export type HsmErrorCode =
   /** The token has no such key: removed, never made here, or the URI names another token. */

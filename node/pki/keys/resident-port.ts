@@ -5,7 +5,9 @@
  * `peer` of the gateway that is asked calls this port, on a socket of its own. No key that is sealed in the log is used for it, and
  * nothing is passed on to a third gateway.
  */
-import type { KeyAlgorithm, KeyTransport, MadeInHsm, SignatureScheme } from './port.ts';
+
+import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { KeyAlgorithm, MadeInHsm } from './port.ts';
 
 /** As the methods of KeysPort with these names. */
 export type ResidentOperation =

@@ -11,7 +11,7 @@ import { pause } from '#node/storage/ledger/repeated-call.ts';
 import type { ValidatePort } from './port.ts';
 
 const RESTART_WAIT_MS = 10_000; // The supervisor's first back-offs and the start of the process fit into it.
-const LOOK_MS = 100;
+const POLL_MS = 100;
 const ANSWER_MS = 30_000; // Twice what silent servers cost there: whoever needs longer hangs.
 
 export interface ValidateClient extends ValidatePort {
@@ -40,7 +40,7 @@ export function validateClient(
         awaySinceMs = performance.now();
         revision += 1;
       }
-      await pause(LOOK_MS, closed.signal);
+      await pause(POLL_MS, closed.signal);
     }
   }
   void follow();
@@ -49,14 +49,14 @@ export function validateClient(
     for (;;) {
       while (awaySinceMs !== null) {
         if (closed.signal.aborted || performance.now() - awaySinceMs > restartWaitMs) throw unavailable();
-        await pause(LOOK_MS, closed.signal);
+        await pause(POLL_MS, closed.signal);
       }
       const hangs = setTimeout(() => ipc.close(), ANSWER_MS);
       try {
         return await ipc.call<T>(method, question);
       } catch (error) {
         if ((error as { code?: unknown }).code !== 'disconnected') throw error;
-        await pause(LOOK_MS, closed.signal); // `follow` sees it, too.
+        await pause(POLL_MS, closed.signal); // `follow` sees it, too.
       } finally {
         clearTimeout(hangs);
       }

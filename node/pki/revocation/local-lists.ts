@@ -9,7 +9,7 @@ import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { dersIn } from './published-octets.ts';
 
-const LOOK_MS = 10_000; // A list that was replaced counts after so long.
+const POLL_MS = 10_000; // A list that was replaced counts after so long.
 
 interface ListFile {
   /** Time and size: another one, another list. */
@@ -28,7 +28,7 @@ export function localLists(folder: string | null, log: Log, nowMs: () => number)
   let lookedAtMs = Number.NEGATIVE_INFINITY;
 
   function look(from: string): void {
-    if (nowMs() - lookedAtMs < LOOK_MS) return;
+    if (nowMs() - lookedAtMs < POLL_MS) return;
     lookedAtMs = nowMs();
     try {
       const found = readdirSync(from, { withFileTypes: true }).filter((entry) => !entry.isDirectory());

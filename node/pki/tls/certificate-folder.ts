@@ -14,7 +14,7 @@ import { FILE_MODE, FOLDER_MODE, SHOWN_MODE } from '#node/platform/files/modes.t
 import { readIfThere } from '#node/platform/files/read-if-there.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const LOOK_MS = 500; // At the first start the certificate is there a moment after the authority; later it never hurries.
+const POLL_MS = 500; // At the first start the certificate is there a moment after the authority; later it never hurries.
 
 export const keyPath = (folder: string): string => join(folder, 'key.pem');
 export const publicKeyPath = (folder: string): string => join(folder, 'public.pem');
@@ -79,6 +79,6 @@ export function followCertificate(
     }
   };
   look();
-  const timer = setInterval(look, LOOK_MS);
+  const timer = setInterval(look, POLL_MS);
   return () => clearInterval(timer);
 }

@@ -18,16 +18,16 @@ export interface ListenerCertificate {
 type Part = Parameters<typeof givenCertificate>[1];
 
 const CERTIFICATE_WAIT_MS = 30_000; // For the authority at the first start; then the supervisor tries again.
-const LOOK_MS = 3000; // Whoever has uploaded a certificate looks at once whether it is shown.
+const POLL_MS = 3000; // Whoever has uploaded a certificate looks at once whether it is shown.
 
 /** Rejects when the own authority gave none in time, or with the setting whose file is not what it should be. */
 export async function listenerCertificate(
   { settings, layout, log }: { settings: Settings; layout: Layout; log: Log },
   part: Part,
-  lookMs: number = LOOK_MS,
+  pollMs: number = POLL_MS,
 ): Promise<ListenerCertificate> {
   const given = givenCertificate(settings, part);
-  if (given) return ofFiles(given, (known) => givenCertificate(settings, part, known), log, lookMs);
+  if (given) return ofFiles(given, (known) => givenCertificate(settings, part, known), log, pollMs);
   // `receive` does not wait for the own authority: mail is accepted without STARTTLS meanwhile.
   if ((part === 'web' || part === 'publish') && settings[part]?.tls === 'own-ca')
     return ofOwnAuthority({ web: layout.webTls, publish: layout.publishTls }[part], log);
@@ -38,7 +38,7 @@ function ofFiles(
   first: ServerCertificate,
   read: (known: ServerCertificate) => ServerCertificate | null,
   log: Log,
-  lookMs: number,
+  pollMs: number,
 ): ListenerCertificate {
   let known = first;
   let told = '';
@@ -57,7 +57,7 @@ function ofFiles(
       told = message;
     }
   };
-  const timer = setInterval(look, lookMs);
+  const timer = setInterval(look, pollMs);
   return {
     first,
     onNew: (renew) => {

@@ -3,11 +3,11 @@
  * interest, and nobody has to renew it.
  */
 import { generateKeyPairSync, type KeyObject, sign, X509Certificate } from 'node:crypto';
+import type { Signer } from '#node/formats/crypto/private-key-operations.ts';
 import {
   issueNodeAuthority,
   issueNodeCertificate,
 } from '#node/formats/crypto/x509/issue-node-certificate.ts';
-import type { Signer } from '#node/pki/keys/port.ts';
 
 const VALIDITY_DAYS = 36_500;
 

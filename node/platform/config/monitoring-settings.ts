@@ -1,9 +1,8 @@
 /** Where this machine's log messages go beside standard error, and how patient it is with alarms. */
 import { z } from 'zod';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { filePath } from './setting-schemas.ts';
 import { syslogAddress } from './syslog-address.ts';
-
-const MINUTE_MS = 60_000;
 
 export const logSettings = z.strictObject({
   /** Absent: nowhere else. */

@@ -2,7 +2,7 @@
  * A Unix socket that stays this process's own.
  *
  * A live socket is never taken: `SocketInUse`. A stale one is replaced. One that was lost (its file removed or put over)
- * is there again within LOOK_MS, and connections under way go on. The socket is bound under a draft name and renamed,
+ * is there again within POLL_MS, and connections under way go on. The socket is bound under a draft name and renamed,
  * because Node removes the name that it has bound when it closes, whoever's file that is by then.
  */
 
@@ -23,7 +23,7 @@ import { dirname, join } from 'node:path';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 const OPEN_MODE = 0o666;
 const PATH_BYTES_MAX = 108; // sun_path, unix(7).
 
@@ -113,7 +113,7 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
       .finally(() => {
         mending = null;
       });
-  }, LOOK_MS).unref();
+  }, POLL_MS).unref();
 
   return {
     async close() {

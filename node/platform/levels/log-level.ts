@@ -7,7 +7,7 @@ import { toldFile } from '#node/platform/files/told-file.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 
@@ -42,5 +42,5 @@ export function followLogLevel({ layout, log }: Pick<ProcessContext, 'layout' | 
     log.info({ to: level }, 'log level changed');
   };
   look();
-  setInterval(look, LOOK_MS).unref();
+  setInterval(look, POLL_MS).unref();
 }

@@ -10,7 +10,7 @@ import { shrinkHeap } from './collect-garbage.ts';
 
 /** Two looks, since the chores of a start may fill the first. No code is optimised yet. */
 export const AFTER_START_MS = [2000, 2000];
-const LOOK_MS = 30_000; // A shorter lull is part of the work.
+const POLL_MS = 30_000; // A shorter lull is part of the work.
 const PAUSE_MS = 300_000; // A trickle of mails looks like rest; this keeps the cost below a thousandth of the time.
 const RESTING_SHARE_MAX = 0.02; // Of a core. The timers of `web` take 0.007.
 /** Less is not worth it; and a large heap takes long. */
@@ -46,7 +46,7 @@ export function giveBackAtRest(earlyMs: readonly number[], thread: RestingThread
     thread.heldBytes() - keptBytes > Math.max(GROWN_BYTES_MIN, keptBytes * GROWN_SHARE_MIN);
 
   function look([earlyForMs, ...nextMs]: readonly number[]): void {
-    const forMs = earlyForMs ?? LOOK_MS;
+    const forMs = earlyForMs ?? POLL_MS;
     const beforeMs = thread.usedMs();
     setTimeout(() => {
       const rests = thread.usedMs() - beforeMs < forMs * RESTING_SHARE_MAX;

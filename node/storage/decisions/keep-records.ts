@@ -1,11 +1,10 @@
 /** The records of this gateway's decisions, for as long as `protect.decisionsKeptDays` says; null: none are kept, nor old ones. */
 import { rmSync } from 'node:fs';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type RecordWriter, recordWriter } from './record-writer.ts';
-
-const DAY_MS = 86_400_000;
 
 export function keepRecords(
   { protect }: Pick<Settings, 'protect'>,

@@ -5,8 +5,8 @@
  */
 import { hash } from 'node:crypto';
 import type { Envelope, Zone } from '#domain/formats/smtp/envelope.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 
 /**
  * `dsn` and `notice` never lead to another report (RFC 3461 §6, RFC 3834 §2). `copy`: beside the one that the recipient gets;

@@ -12,7 +12,7 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
 const DOMAIN_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
 const ANSWER_MS_MAX = 3000; // The client waits for it. With 100,000 waiting mails it takes a tenth of a second.
-const LOOK_MS = 25;
+const POLL_MS = 25;
 
 export const QUESTION_SUFFIX = '.asked';
 const ANSWER_SUFFIX = '.answer';
@@ -33,7 +33,7 @@ export async function askQueue(folder: string, domain: string): Promise<number |
   const name = `${randomBytes(8).toString('hex')}${QUESTION_SUFFIX}`;
   const answer = join(folder, `${name}${ANSWER_SUFFIX}`);
   put(join(folder, name), questionSchema.parse({ domain }));
-  for (const untilMs = performance.now() + ANSWER_MS_MAX; performance.now() < untilMs; await wait(LOOK_MS)) {
+  for (const untilMs = performance.now() + ANSWER_MS_MAX; performance.now() < untilMs; await wait(POLL_MS)) {
     try {
       const { waiting } = answerSchema.parse(JSON.parse(readFileSync(answer, 'utf8')));
       rmSync(answer, { force: true });

@@ -5,6 +5,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readIfThere } from '#node/platform/files/read-if-there.ts';
 
@@ -39,8 +40,6 @@ export type TlsFaultRow = z.infer<typeof faultSchema>;
 export type PolicyResults = z.infer<typeof policyResultsSchema>;
 /** By the domain that the mails were for. */
 export type DayResults = z.infer<typeof daySchema>;
-
-const DAY_MS = 86_400_000;
 
 export const tlsResultsFolder = (layout: Layout): string => join(layout.queueState, 'tls');
 

@@ -12,7 +12,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
 import type { WrittenHeader } from '#domain/partners/webmail/written.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
-import { endOfTurn } from '#node/platform/runtime/in-turns.ts';
+import { endOfTick } from '#node/platform/runtime/batch.ts';
 import type { FolderSync } from './folder-sync.ts';
 import { Sealer } from './sealed-file.ts';
 import type { SpareFiles } from './spare-files.ts';
@@ -110,7 +110,7 @@ export class IncomingMail {
   async #writeSmall(header: SealedHeader, beside: WhileSpooling | null): Promise<void> {
     const held = this.#held;
     this.#held = [];
-    await endOfTurn();
+    await endOfTick();
     const whole = Buffer.concat(this.#sealer.whole(header, held));
     const writing = writeSynced(this.#path, whole, this.#folders.spares);
     await (beside === null ? writing : both(writing, beside(whole.length, whole)));

@@ -7,7 +7,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 
 const WAIT_MS = 60_000; // `keys` writes it at its first start; afterwards the supervisor tries again.
 const RETRY_MS = 50;
-const LOOK_AGAIN_MS = 1000;
+const POLL_MS = 1000;
 const KEY_BYTES = 32;
 
 /** Gives the key as it is now. */
@@ -24,7 +24,7 @@ export async function spoolPublicKey(path: string): Promise<SpoolPublicKey> {
   let known = key;
   let lookedMs = performance.now();
   return () => {
-    if (performance.now() - lookedMs < LOOK_AGAIN_MS) return known;
+    if (performance.now() - lookedMs < POLL_MS) return known;
     lookedMs = performance.now();
     known = keyIn(path) ?? known;
     return known;

@@ -1,7 +1,7 @@
 /** One soak: a gateway under mixed load for a time, then at rest. */
 import { readdirSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
-import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
 import { comesToRest } from '../../support/gateway/disk-changes.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -65,7 +65,7 @@ async function underLoad(
   const { forMs, perSecond, fault } = plan;
   await furnish(gateway, RULES);
   const kinds = await mailKinds(gateway);
-  const stopOperator = keepLooking(TURN_MS, operator.turn, (error) => fault(`admin page: ${error.message}`));
+  const stopOperator = poll(TURN_MS, operator.turn, (error) => fault(`admin page: ${error.message}`));
   const end = new AbortController();
   const sending = account.send(gateway, kinds, perSecond, end.signal);
   const samples: Sample[] = [];
@@ -106,6 +106,6 @@ async function atRest({ layout }: Gateway, operator: Operator, restMs: number): 
     () => `files of mails are left: ${left().join(' ')}`,
   );
   const failed = Promise.withResolvers<never>();
-  const stop = keepLooking(TURN_MS, operator.glance, failed.reject);
+  const stop = poll(TURN_MS, operator.glance, failed.reject);
   await Promise.race([comesToRest(layout, restMs, SETTLE_MS + 2 * restMs), failed.promise]).finally(stop);
 }

@@ -15,7 +15,7 @@ import type { ClusterStage } from './cluster-stage.ts';
 const BATCH = 100;
 const BATCHES_AT_ONCE = 4;
 const AGAIN_MS = 200;
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 const CATCHES_UP_MS = 600_000; // Of a million events on two busy cores.
 
 export interface CaughtUp {
@@ -67,7 +67,7 @@ export async function replaceLost(stage: ClusterStage, survivor: Gateway): Promi
     if (at > 0) shown.add(at);
     return at;
   };
-  const looking = setInterval(() => void seen().catch(() => {}), LOOK_MS);
+  const looking = setInterval(() => void seen().catch(() => {}), POLL_MS);
   const beganMs = performance.now();
   try {
     const joined = await stage.cluster.join('auto', survivor);

@@ -13,7 +13,7 @@ import { useCloudChanged } from './use-cloud.ts';
 
 type TestMail = 'out' | 'in';
 
-const LOOK_MS = 3_000;
+const POLL_MS = 3_000;
 const SENT_BEFORE_MS = 10 * 60_000; // Somebody sends it first, and comes here then.
 
 const TONES = {
@@ -86,7 +86,7 @@ function Found({ name, test, address, sinceMs, isRecorded }: FoundProps) {
   const query = useQuery({
     queryKey: ['test-mail', name, test, address, sinceMs],
     queryFn: () => api.cloudGuide.find.query({ name, test, address, sinceMs }),
-    refetchInterval: ({ state }) => (IS_OPEN.has(state.data?.state ?? 'nothing') ? LOOK_MS : false),
+    refetchInterval: ({ state }) => (IS_OPEN.has(state.data?.state ?? 'nothing') ? POLL_MS : false),
   });
   const { mutate: record, error } = useMutation({
     mutationFn: () => api.cloud.checkArrival.mutate({ name }),

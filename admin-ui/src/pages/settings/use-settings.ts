@@ -6,13 +6,13 @@ export type SettingsState = Awaited<ReturnType<typeof api.settings.state.query>>
 export type SettingsEntry = SettingsState['entries'][number];
 
 const SETTINGS_KEY = ['settings'];
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 
 export function useSettings() {
   return useQuery({
     queryKey: SETTINGS_KEY,
     queryFn: () => api.settings.state.query(),
-    refetchInterval: ({ state }) => (state.data?.isRestarting || state.error ? LOOK_MS : false),
+    refetchInterval: ({ state }) => (state.data?.isRestarting || state.error ? POLL_MS : false),
   });
 }
 

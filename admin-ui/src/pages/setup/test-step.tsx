@@ -13,7 +13,7 @@ import { Findings } from './findings.tsx';
 import type { StepProps } from './use-setup.ts';
 import '../mails/mail.css';
 
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 const route = getRouteApi('/system/setup');
 const TONES = { protected: 'good', kept: 'calm', going: 'calm', clear: 'warn', stopped: 'bad' } as const;
 
@@ -36,7 +36,7 @@ function Way({ from, to, sinceMs, tryOut }: { from: string; to: string; sinceMs:
       const [row] = (await api.mails.list.query({ from, to, sinceMs, limit: 1 })).rows;
       return row ? (await api.mails.get.query({ spoolId: row.spoolId })).mail : null;
     },
-    refetchInterval: LOOK_MS,
+    refetchInterval: POLL_MS,
   });
   if (error) return <ErrorNotice error={error} />;
   if (!mail) return <Notice tone="calm">{t('setup.test.waiting', { from, to })}</Notice>;

@@ -7,14 +7,14 @@ import { Waiting } from '../../parts/waiting.tsx';
 import { MachineCard } from './machine-card.tsx';
 import { SystemTabs } from './system-tabs.tsx';
 
-const LOOK_MS = 3000; // Who drains a gateway watches its mails go.
+const POLL_MS = 3000; // Who drains a gateway watches its mails go.
 
 export function MachinesPage() {
   const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['machines'],
     queryFn: () => api.system.machines.query(),
-    refetchInterval: LOOK_MS,
+    refetchInterval: POLL_MS,
   });
   return (
     <>

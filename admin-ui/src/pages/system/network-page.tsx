@@ -14,7 +14,7 @@ import { useMay } from '../../session/use-session.ts';
 import { type LinkState, NetworkDialog, type NetworkView } from './network-dialog.tsx';
 import { SystemTabs } from './system-tabs.tsx';
 
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 
 export function NetworkPage() {
   const { t, i18n } = useTranslation();
@@ -23,7 +23,7 @@ export function NetworkPage() {
   const query = useQuery({
     queryKey: ['network'],
     queryFn: () => api.network.view.query(),
-    refetchInterval: LOOK_MS,
+    refetchInterval: POLL_MS,
   });
   const changed = (): void => void query.refetch();
   const { readOnly, trial, last } = query.data ?? {};

@@ -14,7 +14,7 @@ import { useMay } from '../../session/use-session.ts';
 import { ServerCertificateDialog, type ServerRow, type Way } from './server-certificate-dialog.tsx';
 import { SystemTabs } from './system-tabs.tsx';
 
-const LOOK_MS = 3000; // An order by ACME takes seconds.
+const POLL_MS = 3000; // An order by ACME takes seconds.
 const SOON_MS = 14 * 86_400_000; // As the alarm.
 
 export function ServerCertificatesPage() {
@@ -24,7 +24,7 @@ export function ServerCertificatesPage() {
   const query = useQuery({
     queryKey: ['server-certificates'],
     queryFn: () => api.serverCertificates.list.query(),
-    refetchInterval: LOOK_MS,
+    refetchInterval: POLL_MS,
   });
   return (
     <>

@@ -12,12 +12,13 @@ import {
 } from '#node/cluster/membership/certificate-names.ts';
 import type { MemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import { nodeUri } from '#node/cluster/peer/link/peer-identity.ts';
+import type { Signer } from '#node/formats/crypto/private-key-operations.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import {
   issueNodeAuthority,
   issueNodeCertificate,
 } from '#node/formats/crypto/x509/issue-node-certificate.ts';
-import type { KeysPort, NodeAuthorityName, Signer } from '#node/pki/keys/port.ts';
+import type { KeysPort, NodeAuthorityName } from '#node/pki/keys/port.ts';
 
 const AUTHORITY_DAYS = 3652; // Ten years; renewed with a generation or by command.
 const CERTIFICATE_DAYS = 730; // Renewed by the gateway itself two months before.

@@ -14,12 +14,12 @@ import {
 } from '#node/cluster/membership/join-protocol.ts';
 import { exchange, PeerError, splitAddress } from '#node/cluster/peer/link/peer-client.ts';
 import { nodeOf } from '#node/cluster/peer/link/peer-identity.ts';
-import { patiently } from '#node/platform/ipc/patiently.ts';
+import { retryFor } from '#node/platform/ipc/retry.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { ClusterError, refusedBecause } from '#node/storage/ledger/cluster-error.ts';
 import type { JoinToken } from './join-token.ts';
 
-const LOOK_MS = 10_000;
+const POLL_MS = 10_000;
 const JOIN_MS = 60_000; // It waits for the quorum and for signatures.
 /** While voters change, the log is opened anew and its process restarts; an election takes seconds, a new cluster key longer. */
 const PATIENCE_MS = 30_000;
@@ -36,7 +36,7 @@ export async function askToJoin(
     throw new ClusterError('refused', `${address} is not HOST:PORT.`);
   const authority = await authorityAt(host, Number(port), token);
   const ask = (): Promise<JoinAnswer> => askOnce({ address, host, port, authority }, request);
-  return patiently(ask, PATIENCE_MS, ({ code }) => PASSING.has(code));
+  return retryFor(ask, PATIENCE_MS, ({ code }) => PASSING.has(code));
 }
 
 interface Asked {
@@ -96,7 +96,7 @@ function authorityAt(host: string, port: number, token: JoinToken): Promise<stri
     };
     const unreachable = (why: string): void =>
       fail(new ClusterError('unreachable', `No member of a cluster answers on ${host}:${port}: ${why}`));
-    socket.setTimeout(LOOK_MS, () => unreachable(`silent for ${LOOK_MS / 1000} s`));
+    socket.setTimeout(POLL_MS, () => unreachable(`silent for ${POLL_MS / 1000} s`));
     socket.once('error', (error) => unreachable(error.message));
     socket.once('secureConnect', () => {
       const shown = chainOf(socket.getPeerCertificate(true));

@@ -1,6 +1,6 @@
 /**
  * ClusterPort of a member of a cluster: who belongs to it by the log, who is there and whose spool is whose by the
- * quorum, looked at every LOOK_MS and when a watch tells of a change.
+ * quorum, looked at every POLL_MS and when a watch tells of a change.
  *
  * Without a quorum the last view stands, with `quorum: false` and the reason.
  */
@@ -36,9 +36,9 @@ import type { GatewaysProjection } from '#projections/gateways.ts';
 import { OwnLease } from './own-lease.ts';
 import { markTwin } from './twin-mark.ts';
 
-const LOOK_MS = 2000; // What no watch has told is seen within two seconds.
+const POLL_MS = 2000; // What no watch has told is seen within two seconds.
 const START_WAIT_MS = 1000; // The other processes wait for this one.
-const LOOK_TIMEOUT_MS = 3000;
+const POLL_TIMEOUT_MS = 3000;
 const RANGES = [ALIVE, NODE, SPOOL, ACK, TWIN, ADMITTED] as const;
 const CLAIM_TRIES_MAX = 5; // Each fails only when someone else has changed the same key in between.
 
@@ -103,7 +103,7 @@ class RunningMember implements MemberCluster {
       .then(() => this.#introduce())
       .then(() => this.#look());
     await Promise.race([first, wait(START_WAIT_MS, undefined, { ref: false })]);
-    this.#timer = setInterval(() => void this.#look(), LOOK_MS);
+    this.#timer = setInterval(() => void this.#look(), POLL_MS);
   }
 
   async view(): Promise<ClusterView> {
@@ -220,7 +220,7 @@ class RunningMember implements MemberCluster {
         const success = RANGES.map((key) => ({ type: 'range' as const, key, end: prefixEnd(key) }));
         const { results } = await this.#options.quorum.txn(
           { compare: [], success },
-          { timeoutMs: LOOK_TIMEOUT_MS },
+          { timeoutMs: POLL_TIMEOUT_MS },
         );
         const values = results.flatMap((result) => (result.type === 'range' ? result.values : []));
         this.#found = new Map(values.map((value) => [value.key, value]));

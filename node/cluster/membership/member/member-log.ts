@@ -11,7 +11,7 @@ import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { refuseNewerLog } from '#node/storage/ledger/log/own-format.ts';
 
-const CATCH_UP_LOOK_MS = 100;
+const CATCH_UP_POLL_MS = 100;
 const CATCH_UP_TELL_MS = 5000;
 
 /** For reading while no engine is open. */
@@ -71,7 +71,7 @@ export async function caughtUp(
       told.info({ at: String(localHead), of: String(position), reason }, 'catching up with the cluster');
       tellMs = performance.now() + CATCH_UP_TELL_MS;
     }
-    await new Promise((resolve) => setTimeout(resolve, CATCH_UP_LOOK_MS));
+    await new Promise((resolve) => setTimeout(resolve, CATCH_UP_POLL_MS));
   }
 }
 

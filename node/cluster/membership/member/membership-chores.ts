@@ -12,7 +12,7 @@ import { pause } from '#node/storage/ledger/repeated-call.ts';
 import { OwnDeparture, type OwnDeparturePorts } from './own-departure.ts';
 import { ReplacementChore, type ReplacementPorts } from './replacement-chore.ts';
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 export type MembershipPorts = Omit<OwnDeparturePorts & ReplacementPorts, 'nowMs'>;
 
@@ -45,7 +45,7 @@ export class MembershipChores {
     const { signal } = this.#stop;
     while (!signal.aborted) {
       await this.#look();
-      await pause(LOOK_MS, signal);
+      await pause(POLL_MS, signal);
     }
   }
 

@@ -41,7 +41,7 @@ import { seenCluster } from './seen-members.ts';
 import { Steward } from './steward.ts';
 import { tellOwnAddress } from './tell-address.ts';
 
-const LOOK_MS = 5000; // A machine that was cut off finds the others within it; one that was moved is found by them.
+const POLL_MS = 5000; // A machine that was cut off finds the others within it; one that was moved is found by them.
 
 export interface MemberStart {
   readonly context: ProcessContext;
@@ -152,7 +152,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     told.error({ error: error.message }, 'what the new generation still asks for was not recorded');
     if (!stop.signal.aborted) reopen();
   });
-  const looking = setInterval(() => void lookForNewer(), LOOK_MS);
+  const looking = setInterval(() => void lookForNewer(), POLL_MS);
   return {
     log,
     append,

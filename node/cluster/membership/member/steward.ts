@@ -42,7 +42,7 @@ import type { GatewaysProjection } from '#projections/gateways.ts';
 import { KnownKeys } from './known-keys.ts';
 import { AuthorityRenewing } from './renew-authorities.ts';
 
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 const STOP_MS = 10_000;
 
 export interface StewardPorts {
@@ -103,7 +103,7 @@ export class Steward {
   start(): void {
     const tick = async (): Promise<void> => {
       await this.look();
-      if (!this.#closed) this.#timer = setTimeout(() => void tick(), LOOK_MS);
+      if (!this.#closed) this.#timer = setTimeout(() => void tick(), POLL_MS);
     };
     void tick();
   }

@@ -2,7 +2,7 @@
  * Digest algorithms of CMS, with what policy says of each (SHA-1 never 'valid', MD5 refused).
  */
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { HashName } from '#node/pki/keys/port.ts';
+import type { HashName } from '../private-key-operations.ts';
 
 export interface DigestAlgorithm {
   readonly hash: HashName | 'md5';

@@ -11,7 +11,7 @@ import { bitString, encodeDer, sequence } from '#node/formats/crypto/asn1/der-wr
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { PrivateKeyOperations } from '../private-key-operations.ts';
 import {
   type CertificateName,
   isRecipient,
@@ -29,7 +29,7 @@ export interface DecryptionKey {
 }
 
 /** The operations of the `keys` process that opening needs. */
-export type UnwrapPort = Pick<KeysPort, 'unwrapRsa' | 'deriveSharedSecret' | 'decapsulate'>;
+export type UnwrapPort = Pick<PrivateKeyOperations, 'unwrapRsa' | 'deriveSharedSecret' | 'decapsulate'>;
 
 export interface RecipientMatch {
   readonly key: DecryptionKey;

@@ -7,7 +7,7 @@
  */
 import { type Key, LiteralDataPacket, type Message, OnePassSignaturePacket, readMessage } from 'openpgp';
 import type { LayerReport } from '#domain/mail/verdict.ts';
-import type { KeysPort, OpenPgpSessionKey } from '#node/pki/keys/port.ts';
+import type { OpenPgpSessionKey, PrivateKeyOperations } from '../private-key-operations.ts';
 import { decryptAead, hasNativeAead } from './aead-data.ts';
 import {
   cipherOfNumber,
@@ -44,7 +44,7 @@ export interface OpenRequest {
   readonly message: Uint8Array;
   /** Keys of the recipient this is opened for, and of no one else. */
   readonly ownKeys: readonly OwnKey[];
-  readonly keys: Pick<KeysPort, 'openPgpSessionKey'>;
+  readonly keys: Pick<PrivateKeyOperations, 'openPgpSessionKey'>;
   readonly findSigners: FindSigners;
   readonly budget: DecompressionBudget;
   readonly atMs: number;

@@ -5,7 +5,7 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { type AnyKeyPacket, enums } from 'openpgp';
-import type { HashName, KeysPort } from '#node/pki/keys/port.ts';
+import type { HashName, PrivateKeyOperations } from '../private-key-operations.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packet, TAG } from './packets.ts';
 import { SUBPACKET, secondsOctets, subpacket, subpacketArea } from './subpackets.ts';
@@ -15,7 +15,7 @@ export interface OpenPgpSigner {
   readonly keyId: string;
   /** Binary transferable public key. */
   readonly publicKey: Uint8Array;
-  readonly keys: Pick<KeysPort, 'openPgpSign'>;
+  readonly keys: Pick<PrivateKeyOperations, 'openPgpSign'>;
 }
 
 /** A signing key chosen for one signature. */

@@ -2,13 +2,14 @@
  * The rules for certificates of authorities (CA/Browser Forum S/MIME Baseline Requirements 1.0, §7.1.2.1 and §7.1.2.2), as
  * a check of a finished certificate before it is signed.
  */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from './certificate.ts';
 import { attributeValues } from './distinguished-name.ts';
 import { commonBreaches, sameKeyId, violated } from './profile-rules.ts';
 
-const DAY_MS = 86_400_000;
 const ROOT_VALIDITY_DAYS_MAX = 9132; // §6.1.7.1
 const ROOT_VALIDITY_DAYS_MIN = 2922;
 

@@ -3,6 +3,7 @@
  * signed: checked before, verified after.
  */
 import { createHash, randomBytes } from 'node:crypto';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import {
   bitString,
@@ -21,7 +22,7 @@ import {
   time,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { SignatureScheme, Signer } from '#node/pki/keys/port.ts';
+import type { SignatureScheme, Signer } from '../private-key-operations.ts';
 import { readCertificate, type X509Certificate } from './certificate.ts';
 import { KEY_USAGE, type KeyUsageBit } from './extensions.ts';
 import { schemeFor } from './issuer-scheme.ts';
@@ -29,7 +30,6 @@ import { writeSignatureAlgorithm } from './signature-algorithm.ts';
 import { X509Error } from './x509-error.ts';
 
 const SERIAL_BYTES = 16; // 127 random bits; S/MIME BR §7.1 asks for 64.
-const DAY_MS = 86_400_000;
 export const BACKDATE_MS = 3_600_000; // A partner's clock may be behind ours.
 
 /** A wrong key or a faulty signing device is found here, not by the partner. */

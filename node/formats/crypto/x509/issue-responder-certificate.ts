@@ -5,14 +5,15 @@
  * Nobody can ask whether the one who answers is revoked himself. So it says that nobody need try
  * (id-pkix-ocsp-nocheck), and ends soon.
  */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { nothing, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { Signer } from '#node/pki/keys/port.ts';
+import type { Signer } from '../private-key-operations.ts';
 import type { X509Certificate } from './certificate.ts';
 import { extension, issueBelow, usageBits } from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';
 
-const DAY_MS = 86_400_000;
 const VALIDITY_DAYS_MAX = 45; // A stolen key could deny revocations for so long.
 
 export interface ResponderCertificateRequest {

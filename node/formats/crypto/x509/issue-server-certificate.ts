@@ -4,15 +4,16 @@
  * It never leaves the own network's trust: mail servers take any certificate for opportunistic TLS, and who verifies has
  * the own root.
  */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { ia5String, implicit, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { Signer } from '#node/pki/keys/port.ts';
+import type { Signer } from '../private-key-operations.ts';
 import type { X509Certificate } from './certificate.ts';
 import { distributionPoint, extension, issueBelow, issuerAccess, usageBits } from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';
 import { X509Error } from './x509-error.ts';
 
-const DAY_MS = 86_400_000;
 const VALIDITY_DAYS_MAX = 398; // What mail servers and browsers take of public authorities.
 const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
 

@@ -2,6 +2,8 @@
  * The rules for certificates of people (CA/Browser Forum S/MIME Baseline Requirements 1.0.10, strict and multipurpose), as a
  * check of a finished certificate: it is run before anything is signed, whoever built it.
  */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from './certificate.ts';
 import { extensionFlags } from './extension-flags.ts';
@@ -10,7 +12,6 @@ import { addressesOf } from './mail-usage.ts';
 import { commonBreaches, exchangeBit, sameKeyId, violated } from './profile-rules.ts';
 import { breachesOfSubject, MAIL_POLICIES, subjectKindOf } from './subject-profile.ts';
 
-const DAY_MS = 86_400_000;
 const MAIL_VALIDITY_DAYS_MAX = 825; // §6.3.2, strict and multipurpose
 const BACKDATE_MS_MAX = 48 * 3_600_000; // As for TLS certificates; the S/MIME rules give no number.
 

@@ -3,6 +3,8 @@
  *
  * Made of samples; no password, no mail and no partner of this gateway is in it.
  */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { carrierText } from '#domain/partners/pdf/carrier-mail.ts';
 import { CARRIER_TEXTS, INVITATION_TEXTS } from '#domain/partners/pdf/carrier-texts.ts';
 import { dateInWords, dayInWords, inWords } from '#domain/partners/pdf/date-words.ts';
@@ -35,7 +37,6 @@ export type TemplatePreview =
   | { readonly kind: 'picture'; readonly svg: string }
   | { readonly kind: 'text'; readonly subject: string; readonly text: string };
 
-const DAY_MS = 86_400_000;
 const PARTNER = 'partner@example.net';
 /** In the form of the real ones. */
 const SAMPLE_PASSWORD = 'xxxx-xxxx-xxxx-xxxx';

@@ -4,10 +4,11 @@
  *
  * In memory: a restart begins a new hour.
  */
+
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { AlertTurn } from '#node/mail/protect/pipeline/facts.ts';
 
 const ALERTS_MAX = 20;
-const HOUR_MS = 3_600_000;
 const COUNTED_MAX = 10_000; // Addresses and rules within the hour; beyond it the oldest begin anew.
 
 export function alertTurns(nowMs: () => number): (to: string, rules: string) => AlertTurn {

@@ -23,7 +23,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 const RECORD_MS = 15_000; // The mail may be faster than the record of the order that it belongs to.
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 interface ChallengePorts {
   readonly models: ReadModels;
@@ -56,7 +56,7 @@ export function challengeAnswers(ports: ChallengePorts): ChallengeAnswers {
   async function openRequest({ address, from }: ChallengeMail): Promise<OpenRequest | null> {
     if (models.externalIssuing.issuers.every(({ protocol }) => protocol !== 'acme')) return null;
     await seen();
-    for (const untilMs = nowMs() + RECORD_MS; ; await sleep(LOOK_MS)) {
+    for (const untilMs = nowMs() + RECORD_MS; ; await sleep(POLL_MS)) {
       const request = waiting(address);
       if (!request) return null;
       const order = readOrder(request.resume);

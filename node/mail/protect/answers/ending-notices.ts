@@ -12,7 +12,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { sendEndingMail } from './ending-mail.ts';
 import { tellOwners } from './owner-notices.ts';
 
-const LOOK_MS = 3_600_000;
+const POLL_MS = 3_600_000;
 const PARTNER_MS = 14 * 86_400_000; // Time to ask for a new one; a partner who writes has sent it by then.
 const SHOWN_MAX = 200; // A mail, not a list of all partners: the page has that.
 
@@ -37,7 +37,7 @@ export function watchEndings(ports: NoticePorts): () => Promise<void> {
     );
   };
   lookAgain();
-  const timer = setInterval(lookAgain, LOOK_MS);
+  const timer = setInterval(lookAgain, POLL_MS);
   return async () => {
     clearInterval(timer);
     await running;

@@ -16,7 +16,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type Fact, factSchema, recordFact } from './outbox-fact.ts';
 
 const FACTS_MAX = 10_000; // Some megabytes; a day without a majority in a large house.
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 export interface OutboxPorts {
   readonly layout: Pick<Layout, 'spoolOutbox'>;
@@ -86,7 +86,7 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
       });
     return emptying;
   };
-  const timer = setInterval(() => void look(), LOOK_MS);
+  const timer = setInterval(() => void look(), POLL_MS);
 
   return {
     holds,

@@ -3,6 +3,7 @@
  * whose private key they have on a smart card. Recorded first, so that of several gateways one sends it, once for each stage.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { OWNER_TEXTS } from '#domain/pki/certificates/ending-texts.ts';
 import {
   OWNER_NOTICE_STREAM,
@@ -17,8 +18,6 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type EndingMail, sendEndingMail } from './ending-mail.ts';
-
-const DAY_MS = 86_400_000;
 
 interface OwnerPorts extends EndingParts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;

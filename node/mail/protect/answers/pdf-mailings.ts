@@ -3,6 +3,7 @@
  * asked for once more. Each is recorded first, and sent by whoever recorded it: at most one, from one gateway.
  */
 
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import { reportDomain } from '#domain/mail/report-domain.ts';
 import { dayInWords } from '#domain/partners/pdf/date-words.ts';
@@ -16,14 +17,12 @@ import {
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
 import { invitationMail } from '#node/mail/protect/pipeline/pdf-invitations.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { allInTurn } from '#node/platform/runtime/all-in-turn.ts';
+import { runAll } from '#node/platform/runtime/run-all.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
 import type { OpenInvitation } from '#projections/pdf.ts';
 import { type FinishOwnMail, ownMails, type WriteOwnMail } from './own-mails.ts';
 import { invitationAddress, languagesOf, type PdfPasswordPorts } from './pdf-passwords.ts';
-
-const DAY_MS = 86_400_000;
 
 export interface PdfMailings {
   /** What is due now. */
@@ -48,7 +47,7 @@ export function pdfMailings(ports: MailingPorts): PdfMailings {
       );
       const asked = [...pdf.pairs()].filter(({ noticeAsked }) => noticeAsked !== null);
       const notices = asked.map((pair) => () => tellAgain(ports, pair, write));
-      await allInTurn([...invitations, ...notices], takesNoChanges);
+      await runAll([...invitations, ...notices], takesNoChanges);
     },
   };
 }

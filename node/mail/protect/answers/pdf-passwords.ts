@@ -5,6 +5,8 @@
  * so a mail that is processed again finds its own.
  */
 
+import type { Language } from '#domain/kernel/language.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
 import {
   type PdfInvitation,
@@ -18,7 +20,6 @@ import {
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { registersForPdf } from '#domain/partners/pdf/pdf-policy.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { PdfOnline, PdfPasswordQuestion } from '#node/mail/protect/pipeline/pdf-question.ts';
 import { sealLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
@@ -35,8 +36,6 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { AnswerPdfPassword } from './answer.ts';
 import type { Outbox } from './outbox.ts';
-
-const DAY_MS = 86_400_000;
 
 export interface PdfPasswordPorts {
   readonly models: ReadModels;

@@ -12,8 +12,8 @@ import { passwordInForce } from '#domain/partners/pdf/pdf-pair.ts';
 import { registersForPdf } from '#domain/partners/pdf/pdf-policy.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { allInTurn } from '#node/platform/runtime/all-in-turn.ts';
-import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
+import { runAll } from '#node/platform/runtime/run-all.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type HeldMail, releaseHeld, sealedOf } from '#node/storage/spool/hold-folder.ts';
@@ -21,7 +21,7 @@ import type { FinishOwnMail } from './own-mails.ts';
 import { type PdfMailings, pdfMailings } from './pdf-mailings.ts';
 import { orderMessenger, type PdfPasswordPorts } from './pdf-passwords.ts';
 
-const LOOK_MS = 1000; // A partner who has registered finds the mail in the mailbox at once.
+const POLL_MS = 1000; // A partner who has registered finds the mail in the mailbox at once.
 const MESSENGER_MIN_MS = 30_000;
 const MESSENGER_MAX_MS = 3_600_000;
 
@@ -39,8 +39,8 @@ export function watchPdfWaits(ports: PdfWaitPorts): () => Promise<void> {
   const mailings = pdfMailings(ports);
   const holds = heldWaits(ports.layout);
   const messengerTurns = backOff(ports.nowMs);
-  return keepLooking(
-    LOOK_MS,
+  return poll(
+    POLL_MS,
     () => lookOnce(ports, mailings, holds, messengerTurns),
     // The next look tries again: everything here is idempotent.
     (error) =>
@@ -68,7 +68,7 @@ async function lookOnce(
     const end = releaseHeld(ports.layout, holdId);
     if (end === 'released') ports.log.info({ holdId }, 'a waiting PDF goes on');
   };
-  await allInTurn([
+  await runAll([
     ...(await holds.list()).map((held) => () => look(held)),
     async () => (await logIsBack()) && mailings.send(), // Each of them is recorded first.
   ]);

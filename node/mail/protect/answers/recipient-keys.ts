@@ -1,11 +1,11 @@
 /** All that is known of one recipient: how mail to it can be protected, and how it is spoken to. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { isRewrittenSender } from '#domain/mail/author.ts';
 import { type PdfFacts, pdfFactsOf } from '#domain/partners/pdf/pdf-facts.ts';
 import { webmailFactsOf } from '#domain/partners/webmail/webmail-facts.ts';
 import { capabilitiesInUse, exactProfile } from '#domain/pki/partners/partner.ts';
 import { UNLISTED } from '#domain/policy/facts.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import type { FactsQuestion, RecipientKeys } from '#node/mail/protect/pipeline/facts.ts';
 import type { ReadModels } from '#projections/read-models.ts';

@@ -1,10 +1,11 @@
 /** The report about a mail's protection in its text: what strangers wrote in its likeness goes, ours comes. */
+
+import type { Language } from '#domain/kernel/language.ts';
 import { bodyNotice, withBodyNotice } from '#domain/mail/body-notice.ts';
 import { noticePhrases, withoutForgedNotice } from '#domain/mail/forged-notice.ts';
 import type { Version } from '#domain/mail/line.ts';
 import { statusReport } from '#domain/mail/status.ts';
 import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { entityOf } from './layer.ts';
 

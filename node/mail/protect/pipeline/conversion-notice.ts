@@ -2,11 +2,11 @@
 
 import { withFiles } from '#domain/formats/mime/attach-files.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { textsWithNotice } from '#domain/mail/body-notice.ts';
 import { conversionNotices } from '#domain/mail/conversions.ts';
 import type { Version } from '#domain/mail/line.ts';
 import { octetsWithReplaced } from '#domain/mail/text-parts.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { entityOf } from './layer.ts';
 

@@ -4,6 +4,7 @@
  */
 import { withAddress } from '#domain/formats/address/with-address.ts';
 import type { CloudOrigin, Zone } from '#domain/formats/smtp/envelope.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { Author, AuthorClaim, Stranger } from '#domain/mail/author.ts';
 import type { ClientKeys } from '#domain/mail/classify.ts';
 import type { CloudWays } from '#domain/mail/cloud/cloud-ways.ts';
@@ -12,11 +13,11 @@ import type { NoticeTemplate, NoticeTexts } from '#domain/partners/notices/notic
 import type { PdfFacts } from '#domain/partners/pdf/pdf-facts.ts';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
 import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
-import type { FailedLookup, MailForm, PersonFacts, SignMethod } from '#domain/policy/facts.ts';
+import type { MailForm } from '#domain/pki/partners/partner.ts';
+import type { FailedLookup, PersonFacts, SignMethod } from '#domain/policy/facts.ts';
 import type { DomainSigns } from '#domain/policy/plan.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { Reader } from '#domain/users/deputy.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
 import type { SourceAnswer } from '#node/pki/key-search/answer.ts';

@@ -4,6 +4,7 @@
  */
 
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import { fileBytes, separateFiles, withWordInstead } from '#domain/mail/separate-files.ts';
 import { linkedFilesWord } from '#domain/partners/webmail/linked-files.ts';
@@ -13,8 +14,6 @@ import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { entityOf } from './layer.ts';
 import type { LinePorts } from './line-ports.ts';
 import type { StampedMail } from './stamped-mail.ts';
-
-const DAY_MS = 86_400_000;
 
 interface Separated {
   /** What goes its way, without the files. */

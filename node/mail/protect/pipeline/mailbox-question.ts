@@ -1,5 +1,5 @@
 /** What the line asks of the main thread about one recipient's mailbox in the webmail: that it is there, and what it is. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
 
 export interface MailboxQuestion {

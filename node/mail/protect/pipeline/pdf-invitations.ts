@@ -1,10 +1,11 @@
 /** The invitations of partners who have to choose a password before they get a PDF. */
+
+import type { Language } from '#domain/kernel/language.ts';
 import { answerableFor } from '#domain/mail/answerable.ts';
 import type { OutgoingNotice, ProtectedMail } from '#domain/mail/line.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import { INVITATION_TEXTS } from '#domain/partners/pdf/carrier-texts.ts';
 import { dayInWords } from '#domain/partners/pdf/date-words.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { PdfPassed } from './ask-pdf-passwords.ts';
 import type { LinePorts } from './line-ports.ts';
 import { noticeId } from './notice-id.ts';

@@ -2,11 +2,12 @@
  * What the line asks of the main thread about one recipient's PDF: the password, and what goes with it. The answer
  * names where the password stands; the worker gets it from `keys` by itself.
  */
+
+import type { Language } from '#domain/kernel/language.ts';
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
 import type { PdfPasswordOrigin } from '#domain/partners/pdf/pdf-pair.ts';
 import type { PdfSubjectCommands } from '#domain/partners/pdf/subject-commands.ts';
 import type { TemplateRecord } from '#domain/partners/pdf/template-record.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 
 export interface PdfPasswordQuestion {
   readonly spoolId: string;

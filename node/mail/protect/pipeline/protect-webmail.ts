@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { answerableFor } from '#domain/mail/answerable.ts';
 import type { OutgoingNotice, Version } from '#domain/mail/line.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
@@ -23,7 +24,6 @@ import { noticeId } from './notice-id.ts';
 import type { Protector } from './protector.ts';
 import type { StampedMail } from './stamped-mail.ts';
 
-const DAY_MS = 86_400_000;
 /** Of attachments that can be searched for: a list of letters holds all of them in memory. */
 const FILE_NAMES_MAX = 50;
 const NAME_CHARS_MAX = 200;

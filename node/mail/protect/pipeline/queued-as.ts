@@ -1,9 +1,10 @@
 /** The header under which a copy, a notice or a report about a mail stands in the queue. */
+
+import type { Language } from '#domain/kernel/language.ts';
 import type { ProtectedMail } from '#domain/mail/line.ts';
 import { ownerOf, reportDomain } from '#domain/mail/report-domain.ts';
 import { reportLanguages } from '#domain/mail/report-texts.ts';
 import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { QueueHeader, ReportWords } from '#node/storage/queue/queue-header.ts';
 

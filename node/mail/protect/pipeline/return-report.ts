@@ -1,6 +1,7 @@
 /** The report by which a mail goes back to its sender. */
 import { createHash } from 'node:crypto';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { enhancedCode } from '#domain/kernel/outcome.ts';
 import { buildDsn } from '#domain/mail/dsn.ts';
 import { FAILURE_TEXTS } from '#domain/mail/failure-texts.ts';
@@ -9,7 +10,6 @@ import { ownerOf, reportDomain } from '#domain/mail/report-domain.ts';
 import { reportLanguages } from '#domain/mail/report-texts.ts';
 import { writtenIn } from '#domain/mail/written-in.ts';
 import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { asKnown } from './known-recipient.ts';

@@ -5,8 +5,9 @@
  * the desk's word each time, so that any gateway of the cluster goes on with what another one began. Errors: every
  * expected end is a value; `unavailable` = try again later (no quorum, a process that restarts).
  */
+
+import type { Language } from '#domain/kernel/language.ts';
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 
 /** Name of the listener that an answer comes from, for rules and the trace. */
 export const PORTAL_LISTENER = 'portal';

@@ -7,10 +7,10 @@
  */
 import { randomUUID } from 'node:crypto';
 import { foldStream } from '#domain/kernel/decider.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { chosenSince } from '#domain/partners/pdf/letter-password.ts';
 import { passwordInForce, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { Outbox } from '#node/mail/protect/answers/outbox.ts';
 import { addressLockedUntil, recordAddress } from '#node/partners/pdf-passwords/address-lock.ts';
 import { type OpenedLink, openLink } from '#node/partners/pdf-passwords/link-token.ts';

@@ -1,5 +1,5 @@
 /** How pages for partners look: from the template of a mail domain. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { Look } from './desk-port.ts';
 

@@ -7,10 +7,10 @@
 import { createHash, randomInt, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
 import { foldStream } from '#domain/kernel/decider.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import { CODE_TEXTS } from '#domain/partners/pdf/code-texts.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { WriteOwnMail } from '#node/mail/protect/answers/own-mails.ts';
 import type { PairName } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';

@@ -1,7 +1,7 @@
 /** The mail that carries a report (RFC 8460 §5.3): a line for people, and the report for programs. */
 
+import { dateText } from '#domain/formats/mime/date-text.ts';
 import { addressField, structuredField } from '#domain/formats/mime/header.ts';
-import { dateText } from '#domain/mail/date-text.ts';
 import { type ReportFacts, reportFileOf, reportIdOf, submitterOf } from './report-body.ts';
 
 const LINE_CHARS = 76;

@@ -9,6 +9,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { z } from 'zod';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { WriteOwnMail } from '#node/mail/protect/answers/own-mails.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -20,8 +21,7 @@ import { type ReportFacts, reportBody, submitterOf } from './report-body.ts';
 import { reportMail } from './report-mail.ts';
 import { type ReportUri, reportUris } from './report-uris.ts';
 
-const LOOK_MS = 600_000;
-const DAY_MS = 86_400_000;
+const POLL_MS = 600_000;
 const SPREAD_MS = 4 * 3_600_000; // §4.1: not all at midnight.
 const TRIED_MS = DAY_MS; // §5.5
 const LIFETIME_MS = DAY_MS;
@@ -57,7 +57,7 @@ export function keepSendingTlsReports(ports: TlsReportPorts): () => void {
     isBusy = false;
   };
   void look();
-  const timer = setInterval(() => void look(), LOOK_MS);
+  const timer = setInterval(() => void look(), POLL_MS);
   return () => clearInterval(timer);
 }
 

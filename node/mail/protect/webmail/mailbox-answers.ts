@@ -3,6 +3,7 @@
  * answered from the read models, so that its mail goes on when the log takes no events.
  */
 
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
 import type { AnswerMailbox } from '#node/mail/protect/answers/answer.ts';
 import type { MailboxQuestion } from '#node/mail/protect/pipeline/mailbox-question.ts';
@@ -12,8 +13,6 @@ import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-langu
 import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
 import { type HandOverPorts, isHandedOver } from './hand-over-password.ts';
 import { announceAt } from './tell-partner.ts';
-
-const DAY_MS = 86_400_000;
 
 export function mailboxAnswers(ports: HandOverPorts): AnswerMailbox {
   const { models } = ports;

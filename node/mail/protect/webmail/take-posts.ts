@@ -23,8 +23,8 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
-import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
 import { isLogAway } from '#node/storage/ledger/log-away.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
@@ -103,7 +103,7 @@ export function takePosts(ports: PostPorts): () => Promise<void> {
     }
   }
 
-  return keepLooking(TURN_MS, turn, (error) => ports.log.error({ error: error.message }, 'posts of webmail'));
+  return poll(TURN_MS, turn, (error) => ports.log.error({ error: error.message }, 'posts of webmail'));
 }
 
 /** Throws for a mailbox that no account has; `too-early` as long as another gateway may have opened it just now. */

@@ -6,6 +6,7 @@
  * nothing at the servers.
  */
 
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import {
   type AccountMail,
@@ -24,16 +25,15 @@ import { invitationLink } from '#node/partners/webmail/protocol/invitation-link.
 import { mailboxRecord, queueMailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { allInTurn } from '#node/platform/runtime/all-in-turn.ts';
-import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
+import { runAll } from '#node/platform/runtime/run-all.ts';
 import { errorCode, execute } from '#node/storage/ledger/execute.ts';
 import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { FollowingMail } from '#node/storage/queue/queue-header.ts';
 import type { HandOverPorts } from './hand-over-password.ts';
 
-const LOOK_MS = 1000; // Whoever was told a new password on the telephone signs in at once.
-const DAY_MS = 86_400_000;
+const POLL_MS = 1000; // Whoever was told a new password on the telephone signs in at once.
 
 export interface ChangePorts
   extends Pick<HandOverPorts, 'models' | 'feed' | 'pdfKeys' | 'node' | 'nowMs' | 'log'> {
@@ -47,8 +47,8 @@ export interface ChangePorts
 
 /** Gives the function that stops it; it resolves when nothing is under way any more. */
 export function watchAccountChanges(ports: ChangePorts): () => Promise<void> {
-  return keepLooking(
-    LOOK_MS,
+  return poll(
+    POLL_MS,
     () => tellAccountChanges(ports),
     (error) =>
       ports.log.warn(
@@ -76,7 +76,7 @@ export async function tellAccountChanges(ports: ChangePorts): Promise<void> {
   });
   if (due.length === 0 || !(await ledger.status()).writable || !(await leads())) return;
   const acts = due.map((one) => () => doDue(ports, one));
-  await allInTurn(acts, takesNoChanges);
+  await runAll(acts, takesNoChanges);
 }
 
 async function doDue(ports: ChangePorts, { account, what }: DueAccount): Promise<void> {

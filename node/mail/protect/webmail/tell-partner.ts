@@ -3,6 +3,7 @@
  * several gateways one tells it; while the log takes no changes it is told all the same: rather twice than never.
  */
 
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import { mailboxNewsDecider, mailboxNewsStream } from '#domain/partners/webmail/mailbox-news.ts';
 import { mailboxReminder } from '#domain/partners/webmail/mailbox-reminders.ts';
@@ -16,7 +17,6 @@ import type { SenderPorts } from './tell-sender.ts';
 
 type News = Extract<Note, { note: 'waiting' | 'ending' }>;
 
-const MINUTE_MS = 60_000;
 const ENDING_EVERY_MS = 86_400_000; // Two servers may say it about different letters.
 
 /**

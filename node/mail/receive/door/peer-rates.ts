@@ -2,9 +2,9 @@
  * How often a client does something: so many times in a minute, and evenly so from then on.
  */
 import { isIPv6 } from 'node:net';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { ipv6Groups } from './ipv6-groups.ts';
 
-const MINUTE_MS = 60_000;
 const REMEMBERED_MAX = 100_000; // Then the client that was silent for the longest time is forgotten.
 
 interface Allowance {

@@ -1,5 +1,5 @@
 /** How many mails each device has brought within an hour: what the last full hour left, weighed, and this one's. */
-const HOUR_MS = 3_600_000;
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 
 interface Count {
   hour: number;

@@ -1,7 +1,7 @@
 /** Devices that prove that they are inside, as `protect` last told them in a file (node/mail/protect/tell-devices.ts). */
 import { z } from 'zod';
+import { compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import type { ClientCertificate } from '#domain/formats/smtp/envelope.ts';
-import { compilePatterns, type Matcher } from '#domain/policy/pattern.ts';
 import { type PeerMatcher, peersIn } from '#node/platform/auth/peer-list.ts';
 import { readVerifier, type ScramVerifier } from '#node/platform/auth/scram.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';

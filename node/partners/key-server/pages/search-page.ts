@@ -1,6 +1,6 @@
 /** The company's page for who wants to write to it: one field for an exact address, the keys of that person, the own authority. */
 import { createHash, X509Certificate } from 'node:crypto';
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { Found } from '#node/partners/key-server/questions/look-ups.ts';
 import type { PublishedAuthority, PublishedPerson } from '#node/partners/key-server/questions/port.ts';
 import { DE } from '#node/partners/key-server/texts/de.ts';

@@ -6,7 +6,7 @@
  * strangers; whether there is nobody, or somebody who is not published, is never told.
  */
 
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { Look } from '#node/mail/protect/portal-backend/desk-port.ts';
 
 /** An OpenPGP key as strangers get it. */

@@ -4,7 +4,7 @@
  * Works without JavaScript; the script only adds progress and keeps what was typed. `root` is the way from the page to
  * the portal's root (`./`, `../` …), so that the portal works below any path of a proxy.
  */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { Look } from '#node/mail/protect/portal-backend/desk-port.ts';
 import { dateTimeText, LANGUAGES, TEXTS } from '#node/partners/portal/texts/languages.ts';
 import { Html, html, paragraphs } from './html.ts';

@@ -1,5 +1,7 @@
 /** The languages of the portal, and how a text is filled in. */
-import type { Language } from '#domain/users/mail-domain.ts';
+
+import type { Language } from '#domain/kernel/language.ts';
+import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { DE } from './de.ts';
 import { EN } from './en.ts';
 import { FR } from './fr.ts';
@@ -17,9 +19,6 @@ export function isLanguage(word: unknown): word is Language {
 export function fill(text: string, values: Readonly<Record<string, string | number>>): string {
   return text.replace(/\{(\w+)\}/g, (whole, name: string) => String(values[name] ?? whole));
 }
-
-const MINUTE_MS = 60_000;
-const HOUR_MS = 3_600_000;
 
 /** A waiting time for people: rounded up, in one unit. */
 export function waitText(texts: PortalTexts, ms: number): string {

@@ -2,7 +2,7 @@
  * What the process for browsers may ask of the webmail server. Accounts and networks are named by digests that it makes, and a password
  * goes to the session that opens: the webmail server itself sees nothing that is readable.
  */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 
 /** Of a session whose password has not been looked at yet. */

@@ -1,7 +1,7 @@
 /** Requests to the process of a session, over its socket. */
 import { request as ask, type IncomingMessage } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { KEY_FIELD, LANGUAGE_FIELD, type SignInForm } from '#node/partners/webmail/session/session.ts';
 import type { BegunSession } from './door-calls.ts';
 

@@ -14,7 +14,7 @@ import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts
 import type { PostBox } from '#node/partners/webmail/store/post-box.ts';
 import type { Sweep } from '#node/partners/webmail/store/sweep.ts';
 
-const LOOK_MS = 1000; // Changes of mailboxes are told together.
+const POLL_MS = 1000; // Changes of mailboxes are told together.
 const POSTS_MAX = 500;
 
 const questionSchema = z.object({
@@ -70,7 +70,7 @@ export function servePosts(
       const over = setTimeout(end, NEWS_WAIT_MS);
       const look = setInterval(() => {
         if (markNow() !== mark) end();
-      }, LOOK_MS);
+      }, POLL_MS);
       const stopListening = posts.onPut(end);
       reply.raw.once('close', end);
     });

@@ -1,8 +1,9 @@
 /** Days as people say them. In UTC, as the server knows no other place; the script makes them those of the reader's. */
-import type { Language } from '#domain/users/mail-domain.ts';
+
+import type { Language } from '#domain/kernel/language.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type Html, html } from '#node/partners/portal/pages/html.ts';
 
-const DAY_MS = 86_400_000;
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 function format(language: Language, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {

@@ -1,5 +1,5 @@
 /** A list of letters: what came, or what was sent. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { type Frame, page } from '#node/partners/portal/pages/frame.ts';
 import { Html, html } from '#node/partners/portal/pages/html.ts';
 import { fill } from '#node/partners/portal/texts/languages.ts';

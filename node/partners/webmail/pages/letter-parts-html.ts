@@ -1,8 +1,8 @@
 /** The parts of a letter as HTML: within its page, where foreign HTML stands in frames, and as one page for printing. */
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import { type Html, html } from '#node/partners/portal/pages/html.ts';
 import type { LetterPart } from '#node/partners/webmail/mailbox/letter-parts.ts';
 import { MAILBOX_TEXTS } from '#node/partners/webmail/texts/mailbox-texts.ts';

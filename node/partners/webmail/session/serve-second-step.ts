@@ -1,7 +1,7 @@
 /** The second step of a sign-in: what the partner has set up, or a code by mail where the organisation asks for one. */
 import { randomBytes, randomInt, timingSafeEqual } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { type SecondStep, secondStepPage } from '#node/partners/webmail/pages/second-step-page.ts';
 import { CODE_MINUTES } from '#node/partners/webmail/protocol/notes.ts';
 import {

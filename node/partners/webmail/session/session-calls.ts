@@ -1,7 +1,7 @@
 /** What the process of one session may ask of the webmail server: all of it is about its own mailbox. */
 
+import type { Language } from '#domain/kernel/language.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { SignIn } from '#node/partners/webmail/store/owner-row.ts';

@@ -4,8 +4,8 @@
  */
 import { type KeyObject, randomBytes } from 'node:crypto';
 import fastify, { type FastifyInstance } from 'fastify';
+import type { Language } from '#domain/kernel/language.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import { lockWithPassword, openWithPassword } from '#node/formats/crypto/password-lock.ts';
 import type { Frame } from '#node/partners/portal/pages/frame.ts';
 import { html } from '#node/partners/portal/pages/html.ts';

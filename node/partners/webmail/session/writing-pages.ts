@@ -4,8 +4,8 @@
  */
 import { createHmac } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { Language } from '#domain/kernel/language.ts';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import { type FormProblem, problemText, type ReplyLimits } from '#node/partners/portal/pages/answer-form.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { writePage } from '#node/partners/webmail/pages/write-page.ts';

@@ -7,6 +7,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 import type { MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
 import { type ItemFiles, openItemFiles } from './item-files.ts';
@@ -23,7 +24,6 @@ import {
 } from './mailbox-rows.ts';
 import { type Change, type Derived, RowBook } from './row-book.ts';
 
-const DAY_MS = 86_400_000;
 /** How long two servers may be apart and still agree on what is gone. */
 const GONE_KEPT_MS = 30 * DAY_MS;
 /** The same, of what would have stayed for ever. */

@@ -8,7 +8,7 @@ import type { ItemRow } from './mailbox-rows.ts';
 import type { MailboxStore } from './mailbox-store.ts';
 
 const EXPIRE_EVERY_MS = 60_000;
-const LOOK_EVERY_MS = 86_400_000;
+const POLL_MS = 86_400_000;
 const AT_ONCE = 500;
 const YOUNG_MS = 3_600_000; // Its row may still be on the way.
 
@@ -79,7 +79,7 @@ export function startSweep({ store, nowMs, keepMs, log }: SweepPorts): Sweep {
     const now = nowMs();
     if (now === null) return;
     await removeDue(store, now);
-    if (performance.now() - lookedMs < LOOK_EVERY_MS) return;
+    if (performance.now() - lookedMs < POLL_MS) return;
     lookedMs = performance.now();
     lost = await compareFiles(store, now, keepMs());
     if (lost.length > 0) log.error({ mails: lost.length }, 'files of mails are gone from the disk');

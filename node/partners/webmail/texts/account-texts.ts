@@ -1,5 +1,5 @@
 /** What the pages of webmail say about signing in and the account. `{name}` is filled in by the page. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 interface AccountTexts {
   readonly signInTitle: string;

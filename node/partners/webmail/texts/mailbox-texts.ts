@@ -1,5 +1,5 @@
 /** What the pages of a mailbox say about letters. `{name}` is filled in by the page. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 interface MailboxTexts {
   readonly inbox: string;

@@ -1,5 +1,5 @@
 /** What webmail says about a certificate or OpenPGP key of the partner's own. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import type { OwnKeyProblem } from '#node/partners/webmail/writing/own-key.ts';
 
 interface OwnKeyTexts {

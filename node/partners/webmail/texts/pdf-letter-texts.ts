@@ -1,5 +1,5 @@
 /** What the pages of webmail say about letters that went out as PDF. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 interface PdfLetterTexts {
   readonly title: string;

@@ -1,5 +1,5 @@
 /** What the pages of webmail say about the second step behind the password. `{name}` is filled in by the page. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 interface SecondFactorTexts {
   readonly stepTitle: string;

@@ -1,5 +1,5 @@
 /** What the pages of webmail say about writing. `{name}` is filled in by the page. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 interface WritingTexts {
   readonly write: string;

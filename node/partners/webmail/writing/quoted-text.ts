@@ -1,5 +1,5 @@
 /** The text of a letter below the answer to it, or in a mail that passes it on; as mail programs write it. Pure. */
-import type { Language } from '#domain/users/mail-domain.ts';
+import type { Language } from '#domain/kernel/language.ts';
 
 interface QuotedLetter {
   readonly from: string;

@@ -7,6 +7,7 @@
 import { randomBytes } from 'node:crypto';
 import { createReadStream, lstatSync, renameSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { readWrittenName, writtenName } from '#domain/partners/webmail/written.ts';
 import { ITEM_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
@@ -15,7 +16,6 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { sealedFileAt } from './sealed-file-at.ts';
 import type { WritingCalls } from './writing-calls.ts';
 
-const DAY_MS = 86_400_000;
 const COPIES = 4; // To the gateways and to the mailbox, in base64; the latter twice for a moment.
 const READ_BYTES = 1024 * 1024; // Each piece is a write of the store.
 const TAKEN_MS = 8_000; // Gateways come every second; a browser that waits longer looks broken.

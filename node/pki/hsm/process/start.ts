@@ -20,8 +20,8 @@ import { hsmToken } from './token.ts';
 
 /** Every session has hung in the module for so long: nothing but another process helps. */
 const STUCK_MS = 600_000;
-const LOOK_MS = 30_000;
-const PARTS_LOOK_MS = 1000;
+const POLL_MS = 30_000;
+const PARTS_POLL_MS = 1000;
 
 type HsmSettings = NonNullable<Settings['hsm']>;
 
@@ -60,7 +60,7 @@ async function waitForParts(
     if (missingNow() !== null) return;
     clearInterval(watch);
     running = running.then(({ stop }) => stop()).then(() => runToken(context, hsm));
-  }, PARTS_LOOK_MS);
+  }, PARTS_POLL_MS);
   return {
     async stop() {
       clearInterval(watch);
@@ -85,7 +85,7 @@ async function runToken(context: ProcessContext, hsm: HsmSettings): Promise<Runn
     if (!pool.isStuck(STUCK_MS)) return;
     log.fatal('the module hangs in every session');
     process.kill(process.pid, 'SIGKILL'); // Node would wait for the threads, and they for the module.
-  }, LOOK_MS).unref();
+  }, POLL_MS).unref();
   void token.status({}).then(({ state, lacks }) => log.info({ state, lacks }, 'looked at the token'));
   return {
     async stop() {

@@ -7,9 +7,9 @@
  */
 import { randomBytes } from 'node:crypto';
 import pkcs11, { type Handle, type Mechanism } from 'pkcs11js';
+import type { KeyTransport } from '#node/formats/crypto/private-key-operations.ts';
 import { unpadKey } from '#node/formats/crypto/rsa-unwrap.ts';
 import { HsmError } from '#node/pki/hsm/hsm-error.ts';
-import type { KeyTransport } from '#node/pki/keys/port.ts';
 import { HASH_PARAMETERS } from './hash-parameters.ts';
 import { privateKeyOf } from './key-pairs.ts';
 import { has } from './mechanisms.ts';

@@ -25,7 +25,7 @@ import { type ClusterKey, clusterKeyName, forgetReplaced } from './cluster-key.t
 import type { KeyReplacing } from './key-replacing.ts';
 import type { OwnToken } from './own-token.ts';
 
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 const WISH_BYTES = 16; // Of no meaning: the vault takes no value again that was erased.
 const JOB = 'key-replacement'; // The same lock as for a key that a removed gateway knows.
 
@@ -73,7 +73,7 @@ export class KeyHomeChore {
   start(): void {
     const tick = (): void => {
       this.#running = this.look().then(() => {
-        if (!this.#closed) this.#timer = setTimeout(tick, LOOK_MS);
+        if (!this.#closed) this.#timer = setTimeout(tick, POLL_MS);
       });
     };
     tick();

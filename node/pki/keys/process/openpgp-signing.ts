@@ -4,8 +4,8 @@
 import { constants, createHash, type KeyObject, privateEncrypt } from 'node:crypto';
 import { enums } from 'openpgp';
 import { DIGEST_INFO } from '#node/formats/crypto/digest-info.ts';
+import type { HashName } from '#node/formats/crypto/private-key-operations.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { HashName } from '#node/pki/keys/port.ts';
 import { signAsync } from './sign-async.ts';
 
 type SigningHash = Exclude<HashName, 'sha1'>; // RFC 9580 §9.5: no signature is made with SHA-1.

@@ -12,9 +12,6 @@ import { authorityKeys } from './authority-keys.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import type { ClusterSecrets } from './cluster-secrets.ts';
 import type { KeyReplacing } from './key-replacing.ts';
-import { checkedPrivateKey, makeKey } from './make-key.ts';
-import type { NodeAuthorities } from './node-authorities.ts';
-import { keyIdOf, type OpenedKey, type OpenedKeys } from './opened-keys.ts';
 import {
   importOpenPgpKey,
   keyObjectOf,
@@ -22,7 +19,10 @@ import {
   makeOpenPgpKey,
   sessionKeyOf,
   signatureValue,
-} from './openpgp-at-need.ts';
+} from './lazy-openpgp.ts';
+import { checkedPrivateKey, makeKey } from './make-key.ts';
+import type { NodeAuthorities } from './node-authorities.ts';
+import { keyIdOf, type OpenedKey, type OpenedKeys } from './opened-keys.ts';
 import { extendedOpenPgpKey } from './openpgp-extend.ts';
 import type { MadeOpenPgpKey } from './openpgp-make.ts';
 import { openPackets } from './openpgp-packet.ts';

@@ -14,7 +14,7 @@ import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { OpenedWebmailAccount, ResetWebmailPassword } from '#node/pki/keys/passwords-port.ts';
 import type { SecretPlace } from '#node/pki/keys/secret-shapes.ts';
-import { fewAtOnce } from '#node/platform/runtime/few-at-once.ts';
+import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { openSecret, type SecretForm, sealSecret } from './sealed-secret.ts';
@@ -35,7 +35,7 @@ const recorded = z.object({ password: recordedSecret, key: recordedSecret.option
 export class WebmailKeys {
   readonly #ledger: Pick<LedgerPort, 'readStream'>;
   readonly #vaultKeys: VaultKeys;
-  readonly #inTurn = fewAtOnce(LOCKS_AT_ONCE);
+  readonly #inTurn = concurrencyLimit(LOCKS_AT_ONCE);
 
   constructor(ledger: Pick<LedgerPort, 'readStream'>, vaultKeys: VaultKeys) {
     this.#ledger = ledger;

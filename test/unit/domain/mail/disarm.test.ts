@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { Parser } from 'htmlparser2';
+import { textOfHtml } from '#domain/formats/html/html-tokens.ts';
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, PARTS_MAX } from '#domain/formats/mime/tree.ts';
 import { disarmMail } from '#domain/mail/disarm-mail.ts';
 import { disarmHtml } from '#domain/mail/html-disarm.ts';
-import { textOfHtml } from '#domain/mail/html-tokens.ts';
 import { cpuMs } from '../../../support/cpu-clock.ts';
 import { bytesOf, fixture, mail, parsed, textOf } from '../../../support/domain/formats/mime/fixture.ts';
 

@@ -19,7 +19,7 @@ import type { CloudTests } from './cloud-adapter.ts';
 import type { BounceAnswer, CloudPort } from './cloud-port.ts';
 
 const ANSWER_WAIT_MS = 60_000; // As long as somebody looks at a page that works.
-const LOOK_MS = 250;
+const POLL_MS = 250;
 const SEND_LOOKS_MS = 1000; // Four looks of node/mail/send/cloud-routes.ts; too few make the test fail, not pass.
 const ANSWERED = ['delivered', 'deferred', 'bounced', 'held'];
 
@@ -50,7 +50,7 @@ export function cloudTests(parts: PortParts, ask: AskGateways): CloudTests {
   async function published(way: string): Promise<void> {
     const untilMs = performance.now() + ANSWER_WAIT_MS;
     const isThere = (): boolean => readTextIfThere(layout.receiveCloud)?.includes(way) ?? false;
-    while (!isThere() && performance.now() < untilMs) await wait(LOOK_MS);
+    while (!isThere() && performance.now() < untilMs) await wait(POLL_MS);
     await wait(SEND_LOOKS_MS);
   }
 
@@ -106,7 +106,7 @@ export function cloudTests(parts: PortParts, ask: AskGateways): CloudTests {
         .filter(({ event }) => ANSWERED.includes(event))
         .at(-1);
       if (last) return { taken: last.event === 'delivered', host: last.nextHop, answer: last.reply };
-      await wait(LOOK_MS);
+      await wait(POLL_MS);
     }
     return null;
   }

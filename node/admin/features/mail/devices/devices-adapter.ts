@@ -1,5 +1,6 @@
 /** Devices and relays of the management: from the read model, changed by their decider. */
 import { X509Certificate } from 'node:crypto';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type DeviceCommand, deviceDecider, deviceStream } from '#domain/mail/devices/device.ts';
 import type { DeviceSettings } from '#domain/mail/devices/device-settings.ts';
 import { readablePassword } from '#node/admin/features/access/operators/password.ts';
@@ -12,8 +13,6 @@ import { verifierText } from '#node/platform/auth/scram.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
 import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
 import type { DevicesPort } from './devices-port.ts';
-
-const HOUR_MS = 3_600_000;
 
 export function devicesPort(parts: PortParts): DevicesPort {
   const { models, settings, layout, ledger, keys } = parts;

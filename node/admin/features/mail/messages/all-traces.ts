@@ -7,7 +7,8 @@
  * gateway's page ends; a mail has its place at the earliest moment at which a gateway finds it, so that one page shows it.
  */
 
-import { type FlowQuestion, type FlowRow, flowRows, HOUR_MS } from './flow-steps.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
+import { type FlowQuestion, type FlowRow, flowRows } from './flow-steps.ts';
 import { type PlainAnswer, plainAnswer } from './plain-answer.ts';
 import { type TimelineEntry, timelineOf } from './timeline.ts';
 import { type MailRow, type MailTrace, rowOf } from './trace-model.ts';

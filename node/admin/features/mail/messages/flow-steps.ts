@@ -1,9 +1,9 @@
 /** The mail flow over time, as gateways tell it each other and as the plots show it. Pure. */
 import { z } from 'zod';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { FlowCounts } from './flow-counts.ts';
 import { LEFT_AS, type LeftAs } from './trace-terms.ts';
 
-export const HOUR_MS = 3_600_000;
 const STEPS_MAX = 31;
 
 export const FLOW_RANGES = ['24h', '7d', '30d'] as const;

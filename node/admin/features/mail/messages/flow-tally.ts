@@ -8,11 +8,12 @@
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readSaved } from '#node/platform/files/read-saved.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
 import { newLines } from '#node/storage/trace/journal-tail.ts';
 import {
   COUNTED_JOURNALS,
@@ -22,7 +23,7 @@ import {
   type FlowCounts,
   type IsOurs,
 } from './flow-counts.ts';
-import { type FlowQuestion, type FlowStep, HOUR_MS, mergeStep } from './flow-steps.ts';
+import { type FlowQuestion, type FlowStep, mergeStep } from './flow-steps.ts';
 
 const FOLLOW_MS = 2_000; // So late a mail stands in the operators' log.
 const SAVE_MS = 60_000; // A crash costs reading a minute's lines again.
@@ -104,7 +105,7 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
     await catchUp();
     if (performance.now() - savedAtMs > SAVE_MS) save();
   };
-  const stop = keepLooking(FOLLOW_MS, follow, complain);
+  const stop = poll(FOLLOW_MS, follow, complain);
   return {
     totals: () => catchUp().then(() => tally),
     steps: (question) => catchUp().then(() => stepsOf(tally, question)),

@@ -10,6 +10,7 @@
 
 import { mkdirSync } from 'node:fs';
 import { ClassicLevel } from 'classic-level';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -25,7 +26,6 @@ import { termsOf } from './trace-terms.ts';
 const FORMAT = '2'; // Of the keys.
 const FOLLOW_MS = 2_000; // Only so that a question after a quiet night finds little left to read.
 const PRUNE_ROWS_MAX = 20_000; // Of one reading: while it lasts, LevelDB keeps what is deleted.
-const DAY_MS = 86_400_000;
 const PRUNE_EVERY_MS = 3_600_000;
 
 export interface KnownParts {

@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { foldStream } from '#domain/kernel/decider.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import {
   type DigestSettings,
   HELD_DIGEST_STREAM,
@@ -12,7 +13,6 @@ import {
   type WallTime,
 } from '#domain/mail/held-digest.ts';
 import { HELD_DIGEST_TEXTS } from '#domain/mail/held-digest-texts.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
 import { sendEndingMail } from '#node/mail/protect/answers/ending-mail.ts';
@@ -20,7 +20,7 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import type { HeldEverywhere, QueuePort } from './queue-port.ts';
 import { heldQuestionSchema } from './waiting-question.ts';
 
-const LOOK_MS = 60_000;
+const POLL_MS = 60_000;
 const LISTED_MAX = 500;
 const SHOWN_MAX = 20; // For each reason; the page has all.
 
@@ -69,7 +69,7 @@ export function watchDigest(parts: DigestParts): () => void {
   const lookAgain = (): void => {
     look().catch((error: Error) => parts.log.warn({ error: error.message }, 'held mails were not told'));
   };
-  const timer = setInterval(lookAgain, LOOK_MS);
+  const timer = setInterval(lookAgain, POLL_MS);
   lookAgain();
   return () => clearInterval(timer);
 }

@@ -1,5 +1,6 @@
 /** TLS on the way out: a look at a domain, and what `send` has counted on this gateway. */
 import { domainToASCII } from 'node:url';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { keptTlsReports } from '#node/mail/protect/tls-received/keep-report.ts';
 import {
@@ -14,7 +15,6 @@ import type { TlsOutPort, WayResults } from './tls-out-port.ts';
 const DOMAINS_SHOWN = 5_000; // The partners of a large company; half a megabyte.
 const FAULTS_SHOWN = 10;
 const REPORTERS_SHOWN = 20;
-const DAY_MS = 86_400_000;
 const DOMAIN = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
 
 export function tlsOutPort(parts: WayParts): TlsOutPort {

@@ -4,12 +4,12 @@ import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts
 import type { StatusPort } from '#node/admin/features/monitoring/status/status-port.ts';
 import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
 import { askSources } from '#node/admin/server/api/alarm-source.ts';
-import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { AlarmWatch } from './alarm-watch.ts';
 
-const LOOK_MS_MAX = 20_000; // So late an urgent alarm is sent; a look lists the queue and the held mails.
-const LOOK_MS_MIN = 250;
+const POLL_MS_MAX = 20_000; // So late an urgent alarm is sent; a look lists the queue and the held mails.
+const POLL_MS_MIN = 250;
 
 /** Gives the function that stops it. */
 export function keepWatch(
@@ -18,14 +18,14 @@ export function keepWatch(
   port: StatusPort,
   flow: Pick<FlowTally, 'noteQueueAge'>,
 ): () => void {
-  const pauseMs = Math.max(LOOK_MS_MIN, Math.min(LOOK_MS_MAX, settings.alarms.raiseAfterMs / 2));
+  const pauseMs = Math.max(POLL_MS_MIN, Math.min(POLL_MS_MAX, settings.alarms.raiseAfterMs / 2));
   let isFirst = true;
   async function status(nowMs: number) {
     const now = await port.status({ quietly: true });
     flow.noteQueueAge(nowMs, Math.max(0, nowMs - (now.queue.oldestMs ?? nowMs)));
     return toldAlarms(now, nowMs);
   }
-  const stop = keepLooking(
+  const stop = poll(
     pauseMs,
     async (stopped) => {
       const waits = isFirst; // The other processes are still starting.

@@ -1,7 +1,8 @@
 /** What is wrong with webmail, server by server. Pure. */
+
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { WebmailHealth } from './webmail-health.ts';
 
-const MINUTE_MS = 60_000;
 const MEGABYTE = 1024 * 1024;
 const PATIENCE_MS = 3 * MINUTE_MS; // A restart of the machine is over by then.
 const ENDING_MS = 14 * 24 * 60 * MINUTE_MS; // Whoever renews by a program has done so by then.

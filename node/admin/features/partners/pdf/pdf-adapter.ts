@@ -1,5 +1,6 @@
 /** PDF mail of the management: from the read models; changes by their deciders; a password only by way of `keys`. */
 import { addressKey, canonicalDomain } from '#domain/formats/address/address.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
 import {
   isAnySender,
@@ -152,7 +153,6 @@ function detailOf(parts: PortParts & { readonly nowMs: () => number }, pair: Pdf
   return { ...rowOf(parts, pair), language: pair.language, history: history.reverse() };
 }
 
-const DAY_MS = 86_400_000;
 const DAYS = 30;
 
 function statisticsOf(rows: readonly PdfPairRow[], pairs: readonly PdfPair[], nowMs: number): PdfStatistics {

@@ -1,7 +1,8 @@
 /** How soon letters in webmail are read, and how many are answered: of the newest ones, by their traces. */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { AllTraces } from '#node/admin/features/mail/messages/all-traces.ts';
 
-const DAY_MS = 86_400_000;
 const DAYS = 30;
 const ROWS = 100;
 const PAGES_MAX = 10; // A thousand mails say enough, and are read in a second.

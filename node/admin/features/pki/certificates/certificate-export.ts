@@ -9,7 +9,7 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ExportedFile, ExportFormat } from './certificates-port.ts';
 import { exportName } from './export-name.ts';
 import { findCertificate } from './known-certificates.ts';
-import { openPgpKeys } from './openpgp-at-need.ts';
+import { openPgpKeys } from './lazy-openpgp.ts';
 
 export async function exportFile(
   { models }: PortParts,

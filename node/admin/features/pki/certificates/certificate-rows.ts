@@ -7,7 +7,7 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { CertificateRow } from './certificates-port.ts';
-import { openPgpKeys } from './openpgp-at-need.ts';
+import { openPgpKeys } from './lazy-openpgp.ts';
 
 export interface RowParts {
   readonly judge: CertificateJudge;

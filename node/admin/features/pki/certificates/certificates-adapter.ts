@@ -1,6 +1,7 @@
 /** Keys and certificates of the management: find, import, export, decide about trust, revoke, make. */
 
 import { foldStream } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { OWNER_NOTICE_STREAM, ownerNoticeDecider } from '#domain/pki/certificates/owner-notice.ts';
 import { exportStream } from '#domain/pki/keys/key-export.ts';
@@ -52,7 +53,6 @@ import { revokeOpenPgp } from './revoke-openpgp.ts';
 import { trustCertificate } from './trust-certificate.ts';
 import { trustPartnerKey } from './trust-partner-key.ts';
 
-const DAY_MS = 86_400_000;
 const LIST_PATIENCE_MS = 400; // Somebody types: what takes longer is told by the next look.
 
 export interface CertificatesParts extends PortParts {

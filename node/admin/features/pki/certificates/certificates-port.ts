@@ -1,7 +1,6 @@
 /** Certificates and keys for the management: lists, import, export, trust, revocation. */
-import type { ProfileName } from '#domain/pki/partners/partner.ts';
+import type { MailForm, ProfileName } from '#domain/pki/partners/partner.ts';
 import type { TagMark } from '#domain/pki/partners/reach.ts';
-import type { MailForm } from '#domain/policy/facts.ts';
 import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import type { EndingRow } from '#node/pki/ca/endings.ts';
 

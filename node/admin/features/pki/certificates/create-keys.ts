@@ -9,7 +9,7 @@ import { addressOf } from '#node/admin/features/users/users/typed-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, type PortParts, refusal, seen, unavailable } from '#node/admin/server/api/port-parts.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { openPgpEquipment } from './openpgp-at-need.ts';
+import { openPgpEquipment } from './lazy-openpgp.ts';
 
 /** `address`: or a domain of ours. `isAnew`: a certificate also where there is a good one. */
 export async function createKeys(

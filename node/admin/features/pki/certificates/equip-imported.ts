@@ -8,7 +8,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, type PortParts, refusal } from '#node/admin/server/api/port-parts.ts';
 import { betterEquipment } from '#node/pki/ca/certified-keys.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { openPgpAbilities, openPgpKeys } from './openpgp-at-need.ts';
+import { openPgpAbilities, openPgpKeys } from './lazy-openpgp.ts';
 
 /** The read models have to show the import already. */
 export async function equipWithBest(

@@ -9,7 +9,7 @@ import type { PortParts } from '#node/admin/server/api/port-parts.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { kindOf } from './certificate-rows.ts';
 import type { CertificatesPort, ExportedFile } from './certificates-port.ts';
-import { openPgpKeys } from './openpgp-at-need.ts';
+import { openPgpKeys } from './lazy-openpgp.ts';
 import { type NamedFile, zipOf } from './zip-file.ts';
 
 const KEYS_MAX = 5_000; // Some 10 MB; an answer to the page is no larger.

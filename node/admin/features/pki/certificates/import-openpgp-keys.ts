@@ -9,7 +9,7 @@ import type { ImportEntry } from './certificates-port.ts';
 import { type Destination, newDestination, notOurs, recordOwnKey } from './import-own-key.ts';
 import { refusedKey } from './import-smime-keys.ts';
 import { ownKeyNote } from './import-words.ts';
-import { openPgpAbilities, openPgpKeys } from './openpgp-at-need.ts';
+import { openPgpAbilities, openPgpKeys } from './lazy-openpgp.ts';
 
 /** A private key that its passphrase opened. */
 export interface OpenedOpenPgpKey {

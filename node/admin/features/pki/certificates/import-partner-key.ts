@@ -10,7 +10,7 @@ import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry } from './certificates-port.ts';
 import { NO_ADDRESS, partnerKeyNote } from './import-words.ts';
-import { openPgpAbilities, openPgpKeys, openPgpMerging } from './openpgp-at-need.ts';
+import { openPgpAbilities, openPgpKeys, openPgpMerging } from './lazy-openpgp.ts';
 
 /** `brought`: one transferable public key, or a revocation. */
 export async function importPartnerKey(

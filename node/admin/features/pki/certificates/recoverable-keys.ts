@@ -10,7 +10,7 @@ import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { RecoverableKey } from './certificates-port.ts';
-import { openPgpKeys } from './openpgp-at-need.ts';
+import { openPgpKeys } from './lazy-openpgp.ts';
 
 export interface FoundKey {
   readonly row: RecoverableKey;

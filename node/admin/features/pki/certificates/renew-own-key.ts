@@ -3,7 +3,7 @@
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, type PortParts, refusal, seen, unavailable } from '#node/admin/server/api/port-parts.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
-import { oneOpenPgpRenewal } from './openpgp-at-need.ts';
+import { oneOpenPgpRenewal } from './lazy-openpgp.ts';
 
 export async function renewOwnKey(parts: PortParts, fingerprint: string, by: Actor): Promise<void> {
   const records = parts.models.ownKeys.allOfFingerprint(fingerprint);

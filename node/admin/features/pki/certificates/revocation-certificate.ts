@@ -8,7 +8,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { type PortParts, perform, refusal, unavailable } from '#node/admin/server/api/port-parts.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { ExportedFile } from './certificates-port.ts';
-import { openPgpKeys, openPgpRenewal } from './openpgp-at-need.ts';
+import { openPgpKeys, openPgpRenewal } from './lazy-openpgp.ts';
 
 export async function exportRevocation(
   parts: PortParts,

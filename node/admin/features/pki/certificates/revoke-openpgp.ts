@@ -6,7 +6,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { RevocationReason } from './certificates-port.ts';
-import { openPgpRenewal } from './openpgp-at-need.ts';
+import { openPgpRenewal } from './lazy-openpgp.ts';
 
 const REASONS: Readonly<Record<RevocationReason, KeyRevocationReason>> = {
   unspecified: 'unspecified',

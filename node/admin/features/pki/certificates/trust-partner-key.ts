@@ -8,7 +8,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
 import { companyCertifier } from '#node/pki/ca/company-key.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
-import { openPgpCertification } from './openpgp-at-need.ts';
+import { openPgpCertification } from './lazy-openpgp.ts';
 
 export async function trustPartnerKey(
   parts: PortParts,

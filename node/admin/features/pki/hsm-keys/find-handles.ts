@@ -13,7 +13,7 @@ import type { PortParts } from '#node/admin/server/api/port-parts.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { FoundHandles } from './resident-keys-port.ts';
 
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 const AGAIN_MS_MIN = 60_000;
 const AGAIN_MS_MAX = 24 * 3_600_000;
 /** For a key that no gateway reaches: mail waits for it. */
@@ -140,7 +140,7 @@ export function watchHandles(parts: HandleParts & Pick<PortParts, 'settings' | '
         log.warn({ problem }, 'keys were not looked for in the security module');
       said = problem;
     }
-    if (!isStopped) timer = setTimeout(turn, LOOK_MS);
+    if (!isStopped) timer = setTimeout(turn, POLL_MS);
   };
   void turn();
   return () => {

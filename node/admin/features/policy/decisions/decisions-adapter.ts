@@ -1,4 +1,6 @@
 /** Replays of decisions, and the draft tried on old mail: from the records of all gateways, and the rule books in the log. */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { decisionIn } from '#domain/policy/decision-record.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { AllTraces, AskGateways } from '#node/admin/features/mail/messages/all-traces.ts';
@@ -15,7 +17,6 @@ import type { DecisionsPort } from './decisions-port.ts';
 
 const FIND_MS = 10_000; // A few files are opened.
 const COMPARE_MS = 60_000;
-const DAY_MS = 86_400_000;
 
 interface DecisionsParts extends Pick<PortParts, 'ledger' | 'models' | 'settings'> {
   readonly ask: AskGateways;

@@ -1,11 +1,12 @@
 /** What the management may do about the texts of notices; shapes and errors as in `admin-request.ts`. */
+
+import type { Language } from '#domain/kernel/language.ts';
 import type {
   NoticeKind,
   NoticeProblem,
   NoticeTemplate,
   NoticeText,
 } from '#domain/partners/notices/notice-template.ts';
-import type { Language } from '#domain/users/mail-domain.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export interface NoticePreviewRequest {

@@ -5,7 +5,7 @@ import type { RecordReader } from './record-reader.ts';
 import type { TriedMails } from './try-draft.ts';
 
 const DRAFT_WAIT_MS = 2000; // A draft that was saved on another gateway just now.
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 export interface HeldRecords {
   of(mail: { readonly spoolId: string; readonly aroundMs: readonly number[] }): Promise<string[]>;
@@ -25,7 +25,7 @@ export function heldRecords(
     of: async ({ spoolId, aroundMs }) => [...(await reader.ask('find', { spoolId, aroundMs }))],
     async tryDraft({ version, mailsMax, sinceMs }) {
       const untilMs = performance.now() + DRAFT_WAIT_MS;
-      while (policy.version < version && performance.now() < untilMs) await wait(LOOK_MS);
+      while (policy.version < version && performance.now() < untilMs) await wait(POLL_MS);
       const { published, draft } = policy;
       if (policy.version !== version || !published || !draft) return undefined;
       const others = organisations.names().filter((name) => policy.of(name).published !== null);

@@ -6,7 +6,7 @@ import { ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 
-const LOOK_MS = 5_000; // Times are chosen by the minute. Only memory is looked at.
+const POLL_MS = 5_000; // Times are chosen by the minute. Only memory is looked at.
 
 type Parts = Pick<PortParts, 'ledger' | 'models' | 'log'> & { readonly nowMs: () => number };
 
@@ -33,6 +33,6 @@ export function watchSchedules(parts: Parts): () => void {
       .finally(() => {
         isLooking = false;
       });
-  }, LOOK_MS).unref();
+  }, POLL_MS).unref();
   return () => clearInterval(timer);
 }

@@ -13,7 +13,7 @@ import type { BackupProgress } from './backup-port.ts';
 import { backupStanding } from './backup-standing.ts';
 import { makeBackup } from './make-backup.ts';
 
-const LOOK_MS = 60_000; // Backups begin at full hours.
+const POLL_MS = 60_000; // Backups begin at full hours.
 const SECOND_MS = 1000; // Names have no finer time.
 
 type Parts = PortParts & { readonly nowMs: () => number };
@@ -38,7 +38,7 @@ class Runner {
 
   keepPlan(): void {
     clearJobFolder(this.#parts.layout.root);
-    this.#timer = setInterval(() => this.look(), LOOK_MS).unref();
+    this.#timer = setInterval(() => this.look(), POLL_MS).unref();
     this.look();
   }
 

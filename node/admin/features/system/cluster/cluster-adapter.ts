@@ -9,7 +9,7 @@ import { type ExternalSettings, whereOf } from '#node/cluster/membership/engine/
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
-import { patiently } from '#node/platform/ipc/patiently.ts';
+import { retryFor } from '#node/platform/ipc/retry.ts';
 import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
 import { ClusterError } from '#node/storage/ledger/cluster-error.ts';
 import { conditionOf, memberRows } from './cluster-members.ts';
@@ -109,7 +109,7 @@ export function clusterPort(
       if (role !== 'witness' && by.actor !== 'cli' && models.approvals.isDemandedFor('export-private-key'))
         await withConsent(parts, { act: 'export-private-key', about: { joins: role } }, by, async () => {});
       const { text, expiresAtMs } = await asked(
-        patiently(
+        retryFor(
           () => cluster.token(role, metaOf(by)),
           TOKEN_PATIENCE_MS,
           ({ code }) => PASSING.has(code),

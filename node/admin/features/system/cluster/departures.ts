@@ -17,7 +17,7 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import type { ClusterAdminPort, DepartureRow } from './cluster-port.ts';
 
 const SEEN_MS = 5000; // Until that gateway has the event and does what it says.
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const SILENT = { draining: false, left: 0, inLine: 0, queued: 0, held: 0, handedOver: 0 } as const;
 
 interface Departures extends Pick<ClusterAdminPort, 'drain' | 'draining' | 'takeOut'> {
@@ -86,7 +86,7 @@ export function departures(
         const state = await others.drain(node);
         if (state?.draining === on) return state;
         if (performance.now() > endMs) return state ?? { ...SILENT, waitsFor: `${name} does not answer now` };
-        await wait(LOOK_MS);
+        await wait(POLL_MS);
       }
     },
     async takeOut({ member: asked, toPair, withoutDrain }, by) {

@@ -12,7 +12,7 @@ import { actOnMachine, machineState } from './own-machine.ts';
 import { type MachineRequest, type MachineState, machineRequest, type SystemPort } from './system-port.ts';
 
 const ACT_THERE_MS = 90_000; // A process has 20 seconds to stop, and a minute to start.
-const LOOK_MS = 500;
+const POLL_MS = 500;
 const MEMBERS_WAIT_MS = 2000; // Without its `ledger` this machine is still to be seen, and that process to be restarted.
 
 const actor = z.object({ actor: z.string(), reason: z.string(), requestId: z.string(), atMs: z.number() });
@@ -58,7 +58,7 @@ export function systemPort(parts: SystemParts, status: StatusPort): SystemPort {
     const endMs = performance.now() + ACT_THERE_MS;
     const said = await ask(node, { ask: 'machine-act', request, by }, ACT_THERE_MS);
     if (said !== null || sinceMs === null) return said;
-    for (; performance.now() < endMs; await wait(LOOK_MS)) {
+    for (; performance.now() < endMs; await wait(POLL_MS)) {
       if (((await peerSince(node)) ?? sinceMs) !== sinceMs) return {};
     }
     return null;

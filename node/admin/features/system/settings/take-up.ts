@@ -18,7 +18,7 @@ import { refusing } from './guarded-draft.ts';
 import { differenceOf, entriesOf, withoutPasswords } from './settings-entries.ts';
 import type { SettingsOutcome } from './settings-port.ts';
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 export const versionOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 
@@ -49,7 +49,7 @@ export function takeUp(parts: PortParts): TakeUp {
   /** The end of a restart of this process is known only to the one that comes after it. */
   async function followRestart(): Promise<void> {
     let last = await supervisor.lastRestart();
-    for (; last?.webFollows; last = await supervisor.lastRestart()) await wait(LOOK_MS, null, { ref: false });
+    for (; last?.webFollows; last = await supervisor.lastRestart()) await wait(POLL_MS, null, { ref: false });
     if (!last?.undone) return;
     // Other parts of the management ask for restarts, too: ours was undone if the file says again what it said before.
     const change = foldStream(settingsDecider, await ledger.readStream(stream));

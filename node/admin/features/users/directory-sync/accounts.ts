@@ -1,5 +1,6 @@
 /** What an entry of a directory says of the account behind a person. Pure. */
 
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { addressesIn, oneLine } from '#domain/users/cell-values.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { idKey } from '#domain/users/other-names.ts';
@@ -25,7 +26,6 @@ const ACCOUNT_DISABLED = 0x2; // ADS_UF_ACCOUNTDISABLE of userAccountControl, in
 const LOCKED_FOR_GOOD = /^000001010000(?:00)?Z$/; // draft-behera-ldap-password-policy; any other time is that of wrong passwords.
 const WINDOWS_EPOCH_MS = Date.UTC(1601, 0, 1);
 const WINDOWS_TICKS_PER_MS = 10_000;
-const DAY_MS = 86_400_000;
 const NAME_CHARACTERS_MAX = 64; // As domain/users/person.ts has it: it goes into certificates.
 
 const firstOf = ({ attributes }: DirectoryEntry, name: string): Buffer =>

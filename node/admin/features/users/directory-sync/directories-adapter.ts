@@ -1,4 +1,6 @@
 /** Directories that the gateway reads by itself, from the read models; changes by their deciders, passwords by way of `keys`. */
+
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
 import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -9,8 +11,6 @@ import { conditionAfter } from './publishing.ts';
 import type { Readings } from './readings.ts';
 import { haltRefusal, planned, type SyncParts, synchronise, tell, tellCondition } from './synchronise.ts';
 import { testServers } from './test-servers.ts';
-
-const MINUTE_MS = 60_000;
 
 interface Parts extends SyncParts {
   readonly readings: Readings;

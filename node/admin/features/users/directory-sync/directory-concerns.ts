@@ -1,4 +1,6 @@
 /** Directories that somebody has to see to. Pure. */
+
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Directory, endsRule } from '#domain/users/directories.ts';
 
 export interface DirectoryConcern {
@@ -14,8 +16,6 @@ export interface DirectoryConcern {
   readonly why: string;
   readonly hours: number;
 }
-
-const HOUR_MS = 3_600_000;
 
 /** Nothing is taken away then: people go on as they were known last. */
 export const isStale = ({ condition, settings }: Directory, nowMs: number): boolean =>

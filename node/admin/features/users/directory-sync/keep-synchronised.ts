@@ -4,6 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { Directory, DirectoryCondition, DirectorySettings } from '#domain/users/directories.ts';
 import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
@@ -11,8 +12,7 @@ import { conditionAfter } from './publishing.ts';
 import type { Readings } from './readings.ts';
 import { type SyncEnd, type SyncParts, synchronise, tellCondition } from './synchronise.ts';
 
-const LOOK_MS = 20_000;
-const MINUTE_MS = 60_000;
+const POLL_MS = 20_000;
 const FAILURES_TOLD_FROM = 2; // A domain controller that starts again is no news.
 
 export interface KeepingParts extends SyncParts {
@@ -36,7 +36,7 @@ export function keepSynchronised(parts: KeepingParts): () => Promise<void> {
   const look = directoriesLook(parts);
   const running = (async () => {
     while (!signal.aborted) {
-      await sleep(LOOK_MS, undefined, { signal }).catch(() => {});
+      await sleep(POLL_MS, undefined, { signal }).catch(() => {});
       if (!signal.aborted)
         await look().catch((error: Error) =>
           parts.log.warn({ error: error.message }, 'directories not read'),

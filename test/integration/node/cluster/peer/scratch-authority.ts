@@ -8,12 +8,12 @@ import {
 } from 'node:crypto';
 import { nodeUri } from '#node/cluster/peer/link/peer-identity.ts';
 import type { PeerTls } from '#node/cluster/peer/link/peer-server.ts';
+import type { Signer } from '#node/formats/crypto/private-key-operations.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import {
   issueNodeAuthority,
   issueNodeCertificate,
 } from '#node/formats/crypto/x509/issue-node-certificate.ts';
-import type { Signer } from '#node/pki/keys/port.ts';
 
 export interface ScratchAuthority {
   readonly certificate: X509Certificate;

@@ -18,7 +18,7 @@ import { forgetDone, readDone } from '#node/cluster/shadow/done-recipients.ts';
 import { namesIn } from '#node/cluster/shadow/own-mails.ts';
 import { onHoldIn } from '#node/cluster/shadow/progress.ts';
 import { openRecipients } from '#node/mail/protect/pipeline/open-recipients.ts';
-import { keepLooking } from '#node/platform/runtime/keep-looking.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
 import { type QueueCommand, queueCommandSchema } from '#node/storage/queue/queue-command.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
@@ -111,7 +111,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
     if (state) journal({ ...state, held: command.command === 'hold' });
   }
 
-  async function poll(): Promise<void> {
+  async function pollOnce(): Promise<void> {
     for (const name of namesIn(layout.queueCommands).sort()) {
       const path = join(layout.queueCommands, name);
       await obey(queueCommandSchema.parse(JSON.parse(readFileSync(path, 'utf8'))));
@@ -129,5 +129,5 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
     }
   }
 
-  return keepLooking(POLL_MS, poll, (error) => delivered.push(`error: ${error.stack}`));
+  return poll(POLL_MS, pollOnce, (error) => delivered.push(`error: ${error.stack}`));
 }

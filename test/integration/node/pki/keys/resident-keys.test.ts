@@ -15,8 +15,9 @@ import {
   type ResidentKeyRoute,
   residentKeyRoute,
 } from '#node/cluster/peer/resident-key-route.ts';
+import type { SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
 import { HsmError } from '#node/pki/hsm/hsm-error.ts';
-import type { MadeInHsm, SignatureScheme } from '#node/pki/keys/port.ts';
+import type { MadeInHsm } from '#node/pki/keys/port.ts';
 import { ResidentKeys, residentKey } from '#node/pki/keys/process/resident-keys.ts';
 import type { AskGateways } from '#node/pki/keys/resident-port.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';

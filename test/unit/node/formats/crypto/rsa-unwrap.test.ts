@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { constants, createPublicKey, generateKeyPairSync, publicEncrypt, randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
+import type { HashName, KeyTransport } from '#node/formats/crypto/private-key-operations.ts';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
-import type { HashName, KeyTransport } from '#node/pki/keys/port.ts';
 
 const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
 const publicKey = createPublicKey(privateKey);

@@ -15,7 +15,7 @@ import type { Installation } from '#node/host/upgrade/installer.ts';
 import { DONE } from '#node/host/upgrade/own-turn.ts';
 import { type ChorePorts, UpgradeChore } from '#node/host/upgrade/upgrade-chore.ts';
 
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 const WELL: GatewayFacts = {
   ...{ version: '1.0', unwell: '', acceptsMail: true, isDrained: false },
   ...{ makesCopies: true, offers: ['2.0'], isInstalling: false },
@@ -102,7 +102,7 @@ function upgrading(t: TestContext, ...all: Played[]) {
     /** How it stands after so many looks of each. */
     async after(looks = 100): Promise<string> {
       for (let look = 0; look < looks; look++) {
-        t.mock.timers.tick(LOOK_MS);
+        t.mock.timers.tick(POLL_MS);
         for (const one of all)
           if (one.isUp && one.role !== 'witness') await one.chore.look(upgrade, portsOf(one));
       }

@@ -2,7 +2,7 @@
  * Looks again and again, each time a while after the look before has ended. Gives the function that stops it; it resolves when nothing is
  * under way any more.
  */
-export function keepLooking(
+export function poll(
   pauseMs: number,
   look: (stopped: AbortSignal) => Promise<void>,
   onError: (error: Error) => void,

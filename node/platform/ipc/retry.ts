@@ -4,7 +4,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 const EVERY_MS = 1000;
 
 /** Rejects with the first error that does not pass, or with the last one after `forMs`. */
-export async function patiently<T>(
+export async function retryFor<T>(
   ask: () => Promise<T>,
   forMs: number,
   passes: (error: Error & { code?: unknown }) => boolean,

@@ -1,11 +1,11 @@
 /** Two at once, whoever comes: what a lock with Argon2 asks of the memory of `keys`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { fewAtOnce } from '#node/platform/runtime/few-at-once.ts';
+import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 
 describe('work that takes turns', () => {
   it('never runs more often at once, begins in order, and goes on after a failure', async () => {
-    const inTurn = fewAtOnce(2);
+    const inTurn = concurrencyLimit(2);
     const begun: number[] = [];
     let running = 0;
     let most = 0;

@@ -4,7 +4,7 @@
  * Errors: `unavailable` when the code cannot be read, as while a new version is put in the place of this one. A mail waits
  *         for that (node/mail/protect/fault.ts). The next call tries again.
  */
-export function atNeed<Params extends unknown[], Result>(
+export function lazy<Params extends unknown[], Result>(
   load: () => Promise<(...params: Params) => Result>,
 ): (...params: Params) => Promise<Awaited<Result>> {
   let loaded: ((...params: Params) => Result) | undefined;

@@ -6,7 +6,7 @@
  */
 
 /** The result takes one item; `take` gets all of a turn, in their order. */
-export function inTurns<T>(take: (items: T[]) => void): (item: T) => void {
+export function batchPerTick<T>(take: (items: T[]) => void): (item: T) => void {
   let items: T[] = [];
   const end = (): void => {
     const all = items;
@@ -21,7 +21,7 @@ export function inTurns<T>(take: (items: T[]) => void): (item: T) => void {
 let turn: Promise<void> | null = null;
 
 /** All who wait for it go on together, step by step. */
-export function endOfTurn(): Promise<void> {
+export function endOfTick(): Promise<void> {
   turn ??= new Promise((resolve) =>
     setImmediate(() => {
       turn = null;

@@ -4,7 +4,7 @@
  *
  * `concernsAll`: the next ones would fail in the same way, perhaps each after a long wait; then they are left for another time.
  */
-export async function allInTurn(
+export async function runAll(
   acts: Iterable<() => Promise<unknown>>,
   concernsAll: (error: unknown) => boolean = () => false,
 ): Promise<void> {

@@ -1,8 +1,8 @@
 /** Senders and recipients in rules, as people write them: each must match the canonical address of a mail. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { addressPatternProblems } from '#domain/policy/address-pattern.ts';
-import { compilePatterns } from '#domain/policy/pattern.ts';
+import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
+import { compilePatterns } from '#domain/formats/patterns/pattern.ts';
 
 const matches = (written: string | string[], address: string): boolean =>
   compilePatterns(written, 'address')(address);

@@ -1,7 +1,7 @@
 /** What is done in turn: one that fails holds up nobody behind it. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { allInTurn } from '#node/platform/runtime/all-in-turn.ts';
+import { runAll } from '#node/platform/runtime/run-all.ts';
 
 it('goes on behind one that fails, unless the others would fail as well, and tells of the first', async () => {
   const done: number[] = [];
@@ -9,10 +9,10 @@ it('goes on behind one that fails, unless the others would fail as well, and tel
     if (n % 2 === 0) throw new Error(`no ${n}`);
     done.push(n);
   });
-  await assert.rejects(allInTurn(acts), /no 2/);
+  await assert.rejects(runAll(acts), /no 2/);
   assert.deepEqual(done, [1, 3]);
   await assert.rejects(
-    allInTurn(acts, () => true),
+    runAll(acts, () => true),
     /no 2/,
   );
   assert.deepEqual(done, [1, 3, 1]);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { faultOf } from '#node/mail/protect/fault.ts';
-import { atNeed } from '#node/platform/runtime/at-need.ts';
+import { lazy } from '#node/platform/runtime/lazy.ts';
 
 describe('a function that is loaded at need', () => {
   it('is loaded by its first call, and once', async () => {
     let loads = 0;
-    const sum = atNeed(async () => {
+    const sum = lazy(async () => {
       loads += 1;
       return (a: number, b: number) => a + b;
     });
@@ -16,7 +16,7 @@ describe('a function that is loaded at need', () => {
 
   it('makes a mail wait while its code is away, and works when that is back', async () => {
     let file = './no-such-file.ts';
-    const base = atNeed(async () => (await import(file)).basename as (path: string) => string);
+    const base = lazy(async () => (await import(file)).basename as (path: string) => string);
     await assert.rejects(base('a/b'), ({ code, message }: NodeJS.ErrnoException) => {
       assert.match(message, /restart Sealgate.*no-such-file/);
       assert.doesNotMatch(code ?? '', /^ERR_/); // Such a code is not told to another process.
@@ -28,6 +28,6 @@ describe('a function that is loaded at need', () => {
 
   it('fails with its own errors as they are', async () => {
     const error = new Error('its own');
-    await assert.rejects(atNeed(async () => () => Promise.reject(error))(), error);
+    await assert.rejects(lazy(async () => () => Promise.reject(error))(), error);
   });
 });

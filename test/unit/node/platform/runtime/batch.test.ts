@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { endOfTurn, inTurns } from '#node/platform/runtime/in-turns.ts';
+import { batchPerTick, endOfTick } from '#node/platform/runtime/batch.ts';
 
 test('what is given in one turn is taken together and in order, what is given meanwhile in the next', async () => {
   const taken: number[][] = [];
-  const give = inTurns<number>((items) => {
+  const give = batchPerTick<number>((items) => {
     taken.push(items);
     if (items[0] === 1) give(3);
   });
@@ -19,11 +19,11 @@ test('what is given in one turn is taken together and in order, what is given me
 test('those who wait for the end of a turn take each step together', async () => {
   const steps: string[] = [];
   const walk = async (name: string): Promise<void> => {
-    await endOfTurn();
+    await endOfTick();
     steps.push(`${name}1`);
     await Promise.resolve();
     steps.push(`${name}2`);
-    await endOfTurn();
+    await endOfTick();
     steps.push(`${name}3`);
   };
   await Promise.all([walk('a'), walk('b')]);

@@ -1,0 +1,7 @@
+/** Work on OpenPGP keys for the main thread of `protect`. The library takes 6 MB, and is loaded with the first key. */
+import { lazy } from '#node/platform/runtime/lazy.ts';
+
+export const certifiedKey = lazy(async () => (await import('./certify-key.ts')).certifiedKey);
+export const describeKey = lazy(async () => (await import('./public-key.ts')).describeKey);
+export const keyWithSubkey = lazy(async () => (await import('./renew-key.ts')).keyWithSubkey);
+export const prolongedKey = lazy(async () => (await import('./renew-key.ts')).prolongedKey);
