@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { node24, ROOT } from './node24.mjs';
 
 const STAMPS = join(ROOT, '.build');
-const SOURCES = ['node', 'domain', 'consensus', 'projections'];
+const SOURCES = ['node', 'domain', 'consensus', 'projections', 'locales'];
 
 function hashOf(paths) {
   const hash = createHash('sha256');
@@ -72,7 +72,7 @@ export function ensurePageBuilt() {
   const ui = ['index.html', 'package.json', 'vite.config.ts', 'src', 'public'].map((p) =>
     join('admin-ui', p),
   );
-  const sources = hashOf([...ui, 'package-lock.json']);
+  const sources = hashOf([...ui, 'locales', 'package-lock.json']);
   if (existsSync(join(ROOT, 'admin-ui/dist/index.html')) && stampIs('page', sources)) return;
   console.error('Building the admin page …');
   const build = [node24(), 'node_modules/vite/bin/vite.js', 'build', 'admin-ui', '--logLevel', 'warn'];

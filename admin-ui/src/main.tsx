@@ -9,9 +9,9 @@ import { createRoot } from 'react-dom/client';
 import { queryClient } from './api/query-client.ts';
 import { router } from './app/router.tsx';
 import { Themed } from './app/themed.tsx';
-import { startLanguages } from './i18n/setup.ts';
-import { keepFocus } from './parts/focus.ts';
-import { ToastProvider } from './parts/toast.tsx';
+import { keepFocus } from './components/focus.ts';
+import { ToastProvider } from './components/toast.tsx';
+import { startLanguages } from './locale/languages.ts';
 
 await startLanguages();
 keepFocus();

@@ -5,17 +5,17 @@ import { Outlet } from '@tanstack/react-router';
 import { lazy, Suspense, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { AT } from '../api/past.ts';
-import { ErrorNotice } from '../parts/notice.tsx';
-import { Confirmations } from '../session/confirmations.tsx';
-import { NewPasswordPage } from '../session/new-password-page.tsx';
-import { RETURNED } from '../session/provider-trip.ts';
-import { SignInPage } from '../session/sign-in-page.tsx';
-import { SessionContext, useSessionQuery } from '../session/use-session.ts';
+import { Confirmations } from '../auth/confirmations.tsx';
+import { NewPasswordPage } from '../auth/new-password-page.tsx';
+import { RETURNED } from '../auth/provider-trip.ts';
+import { SignInPage } from '../auth/sign-in-page.tsx';
+import { SessionContext, useSessionQuery } from '../auth/use-session.ts';
+import { ErrorNotice } from '../components/notice.tsx';
 import { Shell } from './shell.tsx';
 
 const PastPages = lazy(() => import('./past-pages.tsx'));
-const ProviderReturnPage = lazy(() => import('../session/provider-return-page.tsx'));
-const SetUpFactorPage = lazy(() => import('../session/set-up-factor-page.tsx'));
+const ProviderReturnPage = lazy(() => import('../auth/provider-return-page.tsx'));
+const SetUpFactorPage = lazy(() => import('../auth/set-up-factor-page.tsx'));
 
 export function Gate() {
   const { t } = useTranslation();

@@ -3,8 +3,8 @@ import { Button, Group, Stack, Text } from '@mantine/core';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { AT, addressAt } from '../api/past.ts';
-import { Dialog } from '../parts/dialog.tsx';
-import { MomentFields } from '../parts/moment-fields.tsx';
+import { Dialog } from '../components/dialog.tsx';
+import { MomentFields } from '../components/moment-fields.tsx';
 
 export default function MomentDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();

@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { PageHead } from '../parts/page-head.tsx';
+import { PageHead } from '../components/page-head.tsx';
 
 export function NotFound() {
   const { t } = useTranslation();

@@ -1,7 +1,7 @@
 /** In place of a page that the menu does not offer to this operator. */
 import { useTranslation } from 'react-i18next';
-import { Notice } from '../parts/notice.tsx';
-import { PageHead } from '../parts/page-head.tsx';
+import { Notice } from '../components/notice.tsx';
+import { PageHead } from '../components/page-head.tsx';
 
 export function NotYours({ title }: { title: string }) {
   const { t } = useTranslation();

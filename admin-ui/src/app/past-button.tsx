@@ -3,7 +3,7 @@ import { Button } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { lazy, Suspense, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { useMay } from '../session/use-session.ts';
+import { useMay } from '../auth/use-session.ts';
 
 const MomentDialog = lazy(() => import('./moment-dialog.tsx'));
 

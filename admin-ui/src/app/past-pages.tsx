@@ -6,9 +6,9 @@ import { Outlet, useLocation } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { addressAt, stopClockAt } from '../api/past.ts';
-import { ErrorNotice } from '../parts/notice.tsx';
-import { ReadingLog } from '../parts/reading-log.tsx';
-import { SessionContext, useSession } from '../session/use-session.ts';
+import { SessionContext, useSession } from '../auth/use-session.ts';
+import { ErrorNotice } from '../components/notice.tsx';
+import { ReadingLog } from '../components/reading-log.tsx';
 import { Shell } from './shell.tsx';
 import './past.css';
 

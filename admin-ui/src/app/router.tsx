@@ -262,7 +262,7 @@ export const router = createRouter({
     ),
     page(
       '/password',
-      lazy(() => import('../session/account-page.tsx'), 'AccountPage'),
+      lazy(() => import('../auth/account-page.tsx'), 'AccountPage'),
     ),
   ]),
   defaultPreload: 'intent',

@@ -1,7 +1,7 @@
 /** A fault of the page itself: said plainly, with the one thing that helps. */
 import { Button, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { Notice } from '../parts/notice.tsx';
+import { Notice } from '../components/notice.tsx';
 
 export function Unexpected({ error }: { error: unknown }) {
   const { t } = useTranslation();

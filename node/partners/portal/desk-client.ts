@@ -3,7 +3,7 @@
  * the partner sees as a page, and nothing is lost.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import type { PortalDesk } from '#node/mail/protect/portal-backend/desk-port.ts';
+import type { PortalDesk } from '#node/partners/portal/backend/port.ts';
 import { IpcError, ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 

@@ -1,7 +1,7 @@
 /** What the routes of the portal share: its parts, how a page is sent, how a form is read. */
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
-import type { PortalDesk } from '#node/mail/protect/portal-backend/desk-port.ts';
+import type { PortalDesk } from '#node/partners/portal/backend/port.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';

@@ -1,6 +1,6 @@
 /** The two ways in: a link from a PDF, with the pair's password; a link from an invitation, to choose one. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { Opening, SignedIn } from '#node/mail/protect/portal-backend/desk-port.ts';
+import type { Opening, SignedIn } from '#node/partners/portal/backend/port.ts';
 import type { Frame } from './pages/frame.ts';
 import { invitationPage } from './pages/password-page.ts';
 import { codePage, deadEndPage, type SignInTrouble, signInPage } from './pages/sign-in-page.ts';

@@ -1,7 +1,7 @@
 /** Pages of someone who is signed in: the answer, what was answered before, another password, the way out. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { answerSubject } from '#domain/mail/answer-subject.ts';
-import { PORTAL_LISTENER } from '#node/mail/protect/portal-backend/desk-port.ts';
+import { PORTAL_LISTENER } from '#node/partners/portal/backend/port.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { Frame } from './pages/frame.ts';
 import { changePage } from './pages/password-page.ts';

@@ -2,7 +2,7 @@
  * P25 of the portal: its largest page with all that it loads, compressed, and how soon the largest piece of it is painted,
  * in Debian's Chromium on this machine.
  */
-import type { PortalDesk } from '#node/mail/protect/portal-backend/desk-port.ts';
+import type { PortalDesk } from '#node/partners/portal/backend/port.ts';
 import { testBrowser } from '../../support/e2e/browser.ts';
 import { demoPortal, LETTER, look, valid } from '../../support/node/partners/portal/demo-portal.ts';
 import type { BenchRow } from './bench-row.ts';

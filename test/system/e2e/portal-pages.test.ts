@@ -17,7 +17,7 @@ import type {
   Registered,
   SessionView,
   SignedIn,
-} from '#node/mail/protect/portal-backend/desk-port.ts';
+} from '#node/partners/portal/backend/port.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
 import {

@@ -5,6 +5,7 @@ import { describe, it } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { resultText } from '#node/admin/features/policy/rules/result-text.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
+import { adminTexts } from '../../support/admin-texts.ts';
 import { formsWritten } from '../../support/domain/forms-written.ts';
 
 type Texts = { readonly [key: string]: string | Texts };
@@ -18,8 +19,7 @@ function flat(texts: Texts, prefix = ''): Map<string, string> {
   return all;
 }
 
-const read = (language: string): Map<string, string> =>
-  flat(JSON.parse(readFileSync(`admin-ui/src/i18n/${language}.json`, 'utf8')) as Texts);
+const read = (language: string): Map<string, string> => flat(adminTexts(language));
 const placesOf = (text: string): string[] => [...text.matchAll(/\{\{(\w+)\}\}/g)].map((m) => m[1]!).sort();
 
 const english = read('en');
@@ -73,7 +73,7 @@ describe('the texts of the page', () => {
   });
 
   it('are there for every reason that the rules give for a decision', async () => {
-    const { reasonWords } = await import(pathToFileURL('admin-ui/src/parts/reason-words.ts').href);
+    const { reasonWords } = await import(pathToFileURL('admin-ui/src/components/reason-words.ts').href);
     const unknown: string[] = [];
     const t = (key: string, otherwise: unknown): string => {
       if (!english.has(key)) unknown.push(key);

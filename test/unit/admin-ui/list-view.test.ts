@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parse } from 'csv-parse/sync';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
-import { followedRows } from '../../../admin-ui/src/parts/all-pages.ts';
-import { type Column, csvOf, viewed } from '../../../admin-ui/src/parts/list-view.ts';
+import { followedRows } from '../../../admin-ui/src/components/all-pages.ts';
+import { type Column, csvOf, viewed } from '../../../admin-ui/src/components/list-view.ts';
 
 const rows = [
   { name: 'printer 10', site: 'Köln', atMs: 3000 },

@@ -3,11 +3,11 @@ import { Group, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Mark } from '../../parts/mark.tsx';
-import { RowList } from '../../parts/row-list.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { fullTime } from '../../parts/time.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { Mark } from '../../components/mark.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { fullTime } from '../../components/time.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 import { AlarmLink, alarmWords } from './alarm-words.tsx';
 
 type PastAlarm = Awaited<ReturnType<typeof api.alarms.history.query>>[number];

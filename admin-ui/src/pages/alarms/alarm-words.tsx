@@ -4,7 +4,7 @@ import { Link } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { Alarm } from '../../api/types.ts';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
 
 /** What a page is empty without, by how its address begins; the first that fits counts. */
 const NEEDS: Readonly<Record<string, string>> = {

@@ -3,9 +3,9 @@ import { FileInput, PasswordInput, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { RadioChoice } from '../../parts/radio-choice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { fileAsBase64 } from '../../parts/save-file.ts';
+import { RadioChoice } from '../../components/radio-choice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { fileAsBase64 } from '../../components/save-file.ts';
 import type { Channel } from './channel-line.tsx';
 
 interface DialogProps {

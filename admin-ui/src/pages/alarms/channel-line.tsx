@@ -3,10 +3,10 @@ import { Button, Group, Stack, Text } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Mark } from '../../parts/mark.tsx';
-import { ErrorNotice, Notice } from '../../parts/notice.tsx';
-import { fullTime } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Mark } from '../../components/mark.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { fullTime } from '../../components/time.tsx';
 
 export type Channel = Awaited<ReturnType<typeof api.alarms.channels.query>>[number];
 

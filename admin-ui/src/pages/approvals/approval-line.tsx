@@ -4,9 +4,9 @@ import { Link } from '@tanstack/react-router';
 import { Fragment } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { ApprovalRow } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { fullTime } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { fullTime } from '../../components/time.tsx';
 
 export interface ApprovalDecision {
   readonly row: ApprovalRow;

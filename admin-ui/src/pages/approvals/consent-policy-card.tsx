@@ -5,12 +5,12 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../api/client.ts';
 import type { ConsentPolicy } from '../../api/types.ts';
-import { Notice } from '../../parts/notice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { useToast } from '../../parts/toast.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Notice } from '../../components/notice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { useToast } from '../../components/toast.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 
 export function ConsentPolicyCard() {
   const { t } = useTranslation();

@@ -3,11 +3,11 @@ import { Button, Group, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { RowList } from '../../parts/row-list.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { bytesText, fullTime } from '../../parts/time.tsx';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { bytesText, fullTime } from '../../components/time.tsx';
 import { detailOf } from './backup-standing.tsx';
 import type { BackupRun } from './use-backups.ts';
 

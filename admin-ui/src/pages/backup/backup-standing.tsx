@@ -2,8 +2,8 @@
 import { Progress, Stack, Text } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { Mark } from '../../parts/mark.tsx';
-import { Ago, bytesText, fullTime } from '../../parts/time.tsx';
+import { Mark } from '../../components/mark.tsx';
+import { Ago, bytesText, fullTime } from '../../components/time.tsx';
 import type { BackupRun, BackupState } from './use-backups.ts';
 
 /** What the test has found, or why the backup failed. */

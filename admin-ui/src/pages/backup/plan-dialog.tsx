@@ -5,11 +5,11 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { TextError } from '../../api/error-text.ts';
-import { Notice } from '../../parts/notice.tsx';
-import { NumberField } from '../../parts/number-field.tsx';
-import { RadioChoice } from '../../parts/radio-choice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { saveFile } from '../../parts/save-file.ts';
+import { Notice } from '../../components/notice.tsx';
+import { NumberField } from '../../components/number-field.tsx';
+import { RadioChoice } from '../../components/radio-choice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { saveFile } from '../../components/save-file.ts';
 import { newAgeKey } from './age-key.ts';
 import type { BackupPlan } from './use-backups.ts';
 

@@ -3,8 +3,8 @@ import { Group, Text } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { AuthorityRow } from '../../api/types.ts';
-import { Mark } from '../../parts/mark.tsx';
-import { dayOf } from '../../parts/time.tsx';
+import { Mark } from '../../components/mark.tsx';
+import { dayOf } from '../../components/time.tsx';
 
 export function AuthorityLine({ row }: { row: AuthorityRow }) {
   const { t, i18n } = useTranslation();

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { CertificateDetail } from '../../api/types.ts';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
 import { type Decision, DecisionDialog } from './decision-dialog.tsx';
 import { ExportMenu } from './export-menu.tsx';
 import { PrivateFileDialog } from './private-file-dialog.tsx';

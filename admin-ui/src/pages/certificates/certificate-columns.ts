@@ -1,7 +1,7 @@
 /** Certificates and keys when their list is sorted or saved. */
 import type { TFunction } from 'i18next';
 import type { CertificateRow } from '../../api/types.ts';
-import type { Column } from '../../parts/list-view.ts';
+import type { Column } from '../../components/list-view.ts';
 import { stateOf } from './certificate-state.tsx';
 
 export const certificateColumns = (t: TFunction): Column<CertificateRow>[] => [

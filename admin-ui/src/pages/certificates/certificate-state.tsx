@@ -3,7 +3,7 @@
 import { useTranslation } from 'react-i18next';
 import { shownNowMs } from '../../api/past.ts';
 import type { CertificateRow } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
+import { Mark, type Tone } from '../../components/mark.tsx';
 
 type State =
   | 'checking'

@@ -4,10 +4,10 @@ import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { fileAsBase64, saveFile } from '../../parts/save-file.ts';
-import { Surface } from '../../parts/surface.tsx';
-import { useToast } from '../../parts/toast.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { fileAsBase64, saveFile } from '../../components/save-file.ts';
+import { Surface } from '../../components/surface.tsx';
+import { useToast } from '../../components/toast.tsx';
 
 export function CompanyRootCard() {
   const { t } = useTranslation();

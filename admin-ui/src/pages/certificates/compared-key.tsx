@@ -3,7 +3,7 @@ import { Anchor, Text } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { CertificateRow } from '../../api/types.ts';
-import { dayOf } from '../../parts/time.tsx';
+import { dayOf } from '../../components/time.tsx';
 import { shortName } from './short-name.ts';
 
 export function ComparedKey({ title, row }: { title: string; row: CertificateRow | null }) {

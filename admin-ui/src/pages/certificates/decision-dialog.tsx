@@ -5,9 +5,9 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { CertificateRow } from '../../api/types.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { saveFile } from '../../parts/save-file.ts';
-import { useToast } from '../../parts/toast.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { saveFile } from '../../components/save-file.ts';
+import { useToast } from '../../components/toast.tsx';
 
 export type Decision = 'trusted' | 'distrusted' | 'revoke' | 'renew' | 'saveRevocation';
 type RevocationReason = Parameters<typeof api.certificates.revoke.mutate>[0]['why'];

@@ -6,12 +6,12 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { SharedKeys } from '../../api/types.ts';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { saveFile } from '../../parts/save-file.ts';
-import { Surface } from '../../parts/surface.tsx';
-import { dayOf } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { saveFile } from '../../components/save-file.ts';
+import { Surface } from '../../components/surface.tsx';
+import { dayOf } from '../../components/time.tsx';
 
 const TECHNOLOGIES = ['smime', 'openpgp'] as const;
 type Technology = (typeof TECHNOLOGIES)[number];

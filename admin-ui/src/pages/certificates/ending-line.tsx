@@ -5,9 +5,9 @@ import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { shownNowMs } from '../../api/past.ts';
 import type { EndingRow } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { dayOf } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { dayOf } from '../../components/time.tsx';
 
 const DAY_MS = 86_400_000;
 const SOON_DAYS = 30;

@@ -5,9 +5,9 @@ import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { CertificateDetail } from '../../api/types.ts';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { saveFile } from '../../parts/save-file.ts';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { saveFile } from '../../components/save-file.ts';
 
 type Format = CertificateDetail['exports'][number];
 type PrivateFormat = 'p12' | 'openpgp-secret';

@@ -17,10 +17,10 @@ import { type FormEvent, type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ImportJob } from '../../api/types.ts';
-import { ErrorNotice, Notice } from '../../parts/notice.tsx';
-import { PageHead } from '../../parts/page-head.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { fullTime } from '../../parts/time.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { PageHead } from '../../components/page-head.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { fullTime } from '../../components/time.tsx';
 import { ImportReportRows, SHOWN } from './import-report-rows.tsx';
 import { useImportJob } from './use-import-job.ts';
 

@@ -2,7 +2,7 @@
 import { Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ImportJob } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
+import { Mark, type Tone } from '../../components/mark.tsx';
 import { About } from './report-list.tsx';
 
 type Entry = ImportJob['entries'][number];

@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { IssuerRow } from '../../api/types.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
 
 interface DialogProps {
   /** Null: a new one. */

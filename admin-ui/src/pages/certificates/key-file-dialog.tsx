@@ -2,8 +2,8 @@
 import { FileInput, PasswordInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { fileAsBase64 } from '../../parts/save-file.ts';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { fileAsBase64 } from '../../components/save-file.ts';
 
 interface KeyFileDialogProps {
   readonly opened: boolean;

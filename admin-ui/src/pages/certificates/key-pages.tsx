@@ -1,5 +1,5 @@
 /** The pages about keys and certificates, as tabs above each of them. */
-import { type PageTab, PageTabs } from '../../session/page-tabs.tsx';
+import { type PageTab, PageTabs } from '../../auth/page-tabs.tsx';
 
 const TABS: readonly PageTab[] = [
   { to: '/certificates', name: 'all', needs: 'certificates.list' },

@@ -5,7 +5,7 @@ import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { CertificateRow, MailRow } from '../../api/types.ts';
-import { Ago } from '../../parts/time.tsx';
+import { Ago } from '../../components/time.tsx';
 
 const LOOKED_AT = 25; // The latest mails; who wants more looks at the list.
 

@@ -4,11 +4,11 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Notice } from '../../parts/notice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Notice } from '../../components/notice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 
 const OFF = 0;
 const HOUR = 60;

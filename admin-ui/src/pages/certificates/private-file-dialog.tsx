@@ -5,10 +5,10 @@ import { Link, useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../api/client.ts';
-import { Notice } from '../../parts/notice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { saveFile } from '../../parts/save-file.ts';
-import { useToast } from '../../parts/toast.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { saveFile } from '../../components/save-file.ts';
+import { useToast } from '../../components/toast.tsx';
 
 const PASSWORD_CHARS_MIN = 8; // The server's own limit for a file with a private key.
 

@@ -6,11 +6,11 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ProfileRow } from '../../api/types.ts';
-import { NumberField } from '../../parts/number-field.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { RowList } from '../../parts/row-list.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { NumberField } from '../../components/number-field.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { Surface } from '../../components/surface.tsx';
 
 const KEYS = ['rsa-2048', 'rsa-3072', 'rsa-4096', 'p-256', 'p-384', 'p-521'] as const;
 const NONE = 'none';

@@ -5,10 +5,10 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { CertificateDetail } from '../../api/types.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { useToast } from '../../parts/toast.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { useToast } from '../../components/toast.tsx';
 
 type Tags = CertificateDetail['reach']['tags'][number];
 

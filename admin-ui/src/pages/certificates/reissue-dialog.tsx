@@ -6,8 +6,8 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../api/client.ts';
 import type { AuthorityRow } from '../../api/types.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { useToast } from '../../parts/toast.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { useToast } from '../../components/toast.tsx';
 
 type Plan = Parameters<typeof api.issuance.beginReissue.mutate>[0];
 const REVOKE = ['at-end', 'at-once', 'never'] as const;

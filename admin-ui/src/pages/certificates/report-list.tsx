@@ -3,8 +3,8 @@ import { Anchor, Group, Stack, Text } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { ImportReport } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { dayOf } from '../../parts/time.tsx';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { dayOf } from '../../components/time.tsx';
 
 const TONES: Record<ImportReport['entries'][number]['outcome'], Tone> = {
   new: 'calm',

@@ -3,9 +3,9 @@ import { Button, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { saveFile } from '../../parts/save-file.ts';
-import { useToast } from '../../parts/toast.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { saveFile } from '../../components/save-file.ts';
+import { useToast } from '../../components/toast.tsx';
 import { ImportDialog } from './import-dialog.tsx';
 
 /** `address`: empty, when it is to be typed. */

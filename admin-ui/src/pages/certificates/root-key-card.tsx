@@ -5,11 +5,11 @@ import { useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../api/client.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { saveFile } from '../../parts/save-file.ts';
-import { Surface } from '../../parts/surface.tsx';
-import { fullTime } from '../../parts/time.tsx';
-import { useToast } from '../../parts/toast.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { saveFile } from '../../components/save-file.ts';
+import { Surface } from '../../components/surface.tsx';
+import { fullTime } from '../../components/time.tsx';
+import { useToast } from '../../components/toast.tsx';
 import { KeyFileDialog } from './key-file-dialog.tsx';
 
 const PASSWORD_CHARS_MIN = 12; // The server's own limit for this file.

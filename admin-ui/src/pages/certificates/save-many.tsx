@@ -4,8 +4,8 @@ import { IconDownload } from '@tabler/icons-react';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { saveFile } from '../../parts/save-file.ts';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { saveFile } from '../../components/save-file.ts';
 
 export function SaveMany({ kind, search }: { kind: 'own' | 'partner'; search: string }) {
   const { t } = useTranslation();

@@ -4,8 +4,8 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { TimeStampServerRow } from '../../api/types.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { fileAsBase64 } from '../../parts/save-file.ts';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { fileAsBase64 } from '../../components/save-file.ts';
 
 interface DialogProps {
   /** Null: a new one. */

@@ -4,9 +4,9 @@ import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { TimeStampServerRow } from '../../api/types.ts';
-import { ErrorNotice, Notice } from '../../parts/notice.tsx';
-import { dayOf, fullTime } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { dayOf, fullTime } from '../../components/time.tsx';
 
 interface LineProps {
   readonly server: TimeStampServerRow;

@@ -6,12 +6,12 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { UndecidedAuthority } from '../../api/types.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { RowList } from '../../parts/row-list.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { Ago, dayOf } from '../../parts/time.tsx';
-import { useToast } from '../../parts/toast.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Ago, dayOf } from '../../components/time.tsx';
+import { useToast } from '../../components/toast.tsx';
 import { shortName } from './short-name.ts';
 
 interface Deciding {

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { api } from '../../api/client.ts';
 import { TextError } from '../../api/error-text.ts';
 import type { ImportJob } from '../../api/types.ts';
-import { fileAsBase64, saveFile } from '../../parts/save-file.ts';
+import { fileAsBase64, saveFile } from '../../components/save-file.ts';
 
 const PART_BYTES = 4 * 1024 * 1024;
 const FOLLOW_MS = 1_000;

@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { api, isApiError } from '../../api/client.ts';
 import { TextError } from '../../api/error-text.ts';
 import type { ImportReport } from '../../api/types.ts';
-import { fileAsBase64 } from '../../parts/save-file.ts';
+import { fileAsBase64 } from '../../components/save-file.ts';
 
 const FILE_BYTES_MAX = 10 * 1024 * 1024; // The server takes no more.
 

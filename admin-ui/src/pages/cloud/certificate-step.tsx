@@ -3,9 +3,9 @@ import { Button, FileButton, Group, Text } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { dayOf } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { dayOf } from '../../components/time.tsx';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 import { useCloudChanged } from './use-cloud.ts';
 

@@ -5,9 +5,9 @@ import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { CloudServerRow, CloudSettings } from '../../api/types.ts';
-import { Dialog } from '../../parts/dialog.tsx';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { RadioChoice } from '../../parts/radio-choice.tsx';
+import { Dialog } from '../../components/dialog.tsx';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { RadioChoice } from '../../components/radio-choice.tsx';
 import { useCloudChanged } from './use-cloud.ts';
 
 interface CloudDialogProps {

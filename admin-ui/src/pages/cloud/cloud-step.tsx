@@ -3,8 +3,8 @@ import { Stack, Text } from '@mantine/core';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { CloudGuide, CloudServerRow } from '../../api/types.ts';
-import { Mark } from '../../parts/mark.tsx';
-import { Surface } from '../../parts/surface.tsx';
+import { Mark } from '../../components/mark.tsx';
+import { Surface } from '../../components/surface.tsx';
 
 /** What every step is given. */
 export interface StepProps {

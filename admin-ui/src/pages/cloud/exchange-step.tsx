@@ -1,8 +1,8 @@
 /** Sets up Exchange Online by a script; with a text for Microsoft Support, who may have to enable a connector. */
 import { Accordion, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { CopyTextButton } from '../../parts/copy-text-button.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { CopyTextButton } from '../../components/copy-text-button.tsx';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 import { Commands, ScriptButton } from './script-button.tsx';
 

@@ -3,8 +3,8 @@ import { Button, Code, CopyButton, DataList, Group, Stack, Text, Title, Unstyled
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { ErrorNotice } from '../../components/notice.tsx';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 
 type GoogleSettings = Awaited<ReturnType<typeof api.cloudGuide.googleSteps.mutate>>[number];

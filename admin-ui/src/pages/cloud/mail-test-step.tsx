@@ -6,8 +6,8 @@ import { type FormEvent, useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { TestFinding } from '../../api/types.ts';
-import { ErrorNotice, Notice } from '../../parts/notice.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 import { useCloudChanged } from './use-cloud.ts';
 

@@ -1,7 +1,7 @@
 /** All mail takes the new way: what to do in the cloud, and in DNS. */
 import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { Notice } from '../../parts/notice.tsx';
+import { Notice } from '../../components/notice.tsx';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 import { Commands } from './script-button.tsx';
 

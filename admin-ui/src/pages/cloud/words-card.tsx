@@ -5,11 +5,11 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { CloudServerRow } from '../../api/types.ts';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { ShownPassword } from '../../parts/shown-password.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { ShownPassword } from '../../components/shown-password.tsx';
+import { Surface } from '../../components/surface.tsx';
 import { useCloudChanged } from './use-cloud.ts';
 
 type WordUse = CloudServerRow['oldWords'][number];

@@ -1,7 +1,7 @@
 /** What was asked for and is not done yet is called off: a replacement, a new generation. */
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { useChanged } from './use-changed.ts';
 
 export function EndReplacementDialog({ name, onClose }: { name: string; onClose(): void }) {

@@ -2,7 +2,7 @@
 import { DataList } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterStatus } from '../../api/types.ts';
-import { Surface } from '../../parts/surface.tsx';
+import { Surface } from '../../components/surface.tsx';
 
 export function ClusterFacts({ status }: { status: ClusterStatus }) {
   const { t } = useTranslation();

@@ -2,8 +2,8 @@
 import { Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterCondition, MemberGlance } from '../../api/types.ts';
-import type { Tone } from '../../parts/mark.tsx';
-import { Notice } from '../../parts/notice.tsx';
+import type { Tone } from '../../components/mark.tsx';
+import { Notice } from '../../components/notice.tsx';
 
 export const CONDITION_TONES: Readonly<Record<ClusterCondition, Tone>> = {
   well: 'good',

@@ -3,7 +3,7 @@ import { DataList } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Surface } from '../../parts/surface.tsx';
+import { Surface } from '../../components/surface.tsx';
 
 const REFRESH_MS = 5_000;
 const COUNTS = ['mirrored', 'unmirrored', 'held', 'adopted', 'possibleDoubles'] as const;

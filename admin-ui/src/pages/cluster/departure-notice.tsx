@@ -4,7 +4,7 @@ import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterDeparture } from '../../api/types.ts';
-import { ErrorNotice, Notice } from '../../parts/notice.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { DrainProgress } from './drain-progress.tsx';
 import { useChanged } from './use-changed.ts';
 

@@ -2,7 +2,7 @@
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterMember } from '../../api/types.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { useChanged } from './use-changed.ts';
 
 export function DrainDialog({ member: { node, name }, onClose }: { member: ClusterMember; onClose(): void }) {

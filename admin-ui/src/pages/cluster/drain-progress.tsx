@@ -3,7 +3,7 @@ import { Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
 
 const REFRESH_MS = 2_000;
 

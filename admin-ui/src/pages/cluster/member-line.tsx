@@ -3,7 +3,7 @@ import { Button, Flex, Group, Stack, Text } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { ClusterMember, MemberGlance } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
+import { Mark, type Tone } from '../../components/mark.tsx';
 
 interface MemberLineProps {
   readonly member: ClusterMember;

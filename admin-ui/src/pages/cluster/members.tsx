@@ -3,10 +3,10 @@
 import { Button, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterStatus } from '../../api/types.ts';
-import { Notice } from '../../parts/notice.tsx';
-import { RowList } from '../../parts/row-list.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Notice } from '../../components/notice.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { Surface } from '../../components/surface.tsx';
 import type { ClusterDialog } from './cluster-dialogs.tsx';
 import { ClusterFacts } from './cluster-facts.tsx';
 import { ConditionNotice } from './condition-notice.tsx';

@@ -2,7 +2,7 @@
 import { Button, Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterReplacement } from '../../api/types.ts';
-import { Notice } from '../../parts/notice.tsx';
+import { Notice } from '../../components/notice.tsx';
 import { stageText } from './stage-text.ts';
 
 interface ReplacementNoticeProps {

@@ -3,9 +3,9 @@ import { Group, Stack, Text } from '@mantine/core';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { ClusterToken } from '../../api/types.ts';
-import { CopyTextButton } from '../../parts/copy-text-button.tsx';
-import { Notice } from '../../parts/notice.tsx';
-import { fullTime } from '../../parts/time.tsx';
+import { CopyTextButton } from '../../components/copy-text-button.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { fullTime } from '../../components/time.tsx';
 
 const LOOPBACK = /^(127\.|localhost\b|\[?::1\]?)/;
 

@@ -6,9 +6,9 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { UpgradeRow, UpgradeStatus } from '../../api/types.ts';
-import { Notice } from '../../parts/notice.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Notice } from '../../components/notice.tsx';
+import { Surface } from '../../components/surface.tsx';
 import { CancelUpgradeDialog, GoOnDialog, UpgradeDialog } from './upgrade-dialogs.tsx';
 
 const REFRESH_MS = 5_000;

@@ -6,9 +6,9 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { UpgradePlan, UpgradeRow } from '../../api/types.ts';
-import { Notice } from '../../parts/notice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 import { StepList } from './step-list.tsx';
 import { useChanged } from './use-changed.ts';
 

@@ -1,6 +1,6 @@
 /** After a change of the cluster: a word about it, and another look at how it is now. */
 import { useQueryClient } from '@tanstack/react-query';
-import { useToast } from '../../parts/toast.tsx';
+import { useToast } from '../../components/toast.tsx';
 
 export function useChanged(): (text?: string) => Promise<void> {
   const client = useQueryClient();

@@ -2,7 +2,7 @@
 import { useEffect, useRef } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { ClusterStatus } from '../../api/types.ts';
-import { useToast } from '../../parts/toast.tsx';
+import { useToast } from '../../components/toast.tsx';
 
 export function useOutcomes(status: ClusterStatus | undefined): void {
   const { t } = useTranslation();

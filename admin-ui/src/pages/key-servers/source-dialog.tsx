@@ -3,9 +3,9 @@ import { Button, Group, PasswordInput, Stack, TextInput } from '@mantine/core';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { KeySource } from '../../api/types.ts';
-import { Dialog } from '../../parts/dialog.tsx';
-import { RadioChoice } from '../../parts/radio-choice.tsx';
-import { AuthorityField, changedUser, StartTlsField } from '../../parts/server-fields.tsx';
+import { Dialog } from '../../components/dialog.tsx';
+import { RadioChoice } from '../../components/radio-choice.tsx';
+import { AuthorityField, changedUser, StartTlsField } from '../../components/server-fields.tsx';
 import { splitPatterns } from './new-source.ts';
 
 interface SourceDialogProps {

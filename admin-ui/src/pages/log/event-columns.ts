@@ -2,7 +2,7 @@
 
 import type { TFunction } from 'i18next';
 import type { AuditRow } from '../../api/types.ts';
-import type { Column } from '../../parts/list-view.ts';
+import type { Column } from '../../components/list-view.ts';
 import { eventTitle } from './event-title.ts';
 
 export const eventColumns = <Row extends AuditRow>(t: TFunction): Column<Row>[] => [

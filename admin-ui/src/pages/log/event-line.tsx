@@ -8,8 +8,8 @@ import { type ReactNode, useId } from 'react';
 import { useTranslation } from 'react-i18next';
 import { addressAt } from '../../api/past.ts';
 import type { AuditRow } from '../../api/types.ts';
-import { Ago, fullTime } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Ago, fullTime } from '../../components/time.tsx';
 import { eventTitle } from './event-title.ts';
 
 interface EventLineProps {

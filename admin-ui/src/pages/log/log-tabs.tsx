@@ -1,5 +1,5 @@
 /** The pages about the log. */
-import { type PageTab, PageTabs } from '../../session/page-tabs.tsx';
+import { type PageTab, PageTabs } from '../../auth/page-tabs.tsx';
 
 const TABS: readonly PageTab[] = [
   { to: '/log', name: 'events', needs: 'audit.events' },

@@ -5,9 +5,9 @@ import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { HostWay, WayCheck } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { Surface } from '../../parts/surface.tsx';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { Surface } from '../../components/surface.tsx';
 
 const TONES: Readonly<Record<WayCheck['safety'], Tone>> = {
   proven: 'good',

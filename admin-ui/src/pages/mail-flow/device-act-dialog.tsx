@@ -4,10 +4,10 @@ import { useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { DeviceRow } from '../../api/types.ts';
-import { Dialog } from '../../parts/dialog.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { fileAsBase64, saveFile } from '../../parts/save-file.ts';
-import { ShownPassword } from '../../parts/shown-password.tsx';
+import { Dialog } from '../../components/dialog.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { fileAsBase64, saveFile } from '../../components/save-file.ts';
+import { ShownPassword } from '../../components/shown-password.tsx';
 import { certificateWords } from './certificate-words.ts';
 
 export type DeviceAct = 'password' | 'certificate' | 'trust' | 'distrust' | 'disable' | 'enable' | 'remove';

@@ -2,9 +2,9 @@
 import { Button, Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DeviceRow } from '../../api/types.ts';
-import { Mark } from '../../parts/mark.tsx';
-import { Ago, dayOf, fullTime } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Mark } from '../../components/mark.tsx';
+import { Ago, dayOf, fullTime } from '../../components/time.tsx';
 import { certificateWords } from './certificate-words.ts';
 import type { DeviceAct } from './device-act-dialog.tsx';
 

@@ -2,8 +2,8 @@
 import { Button, Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DkimState } from '../../api/types.ts';
-import { Surface } from '../../parts/surface.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Surface } from '../../components/surface.tsx';
 import { DkimKeysLine, type DkimStep } from './dkim-keys-line.tsx';
 
 interface CardProps {

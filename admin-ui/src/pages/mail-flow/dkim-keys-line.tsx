@@ -4,11 +4,11 @@ import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { DkimState } from '../../api/types.ts';
-import { CopyTextButton } from '../../parts/copy-text-button.tsx';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { dayOf } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { CopyTextButton } from '../../components/copy-text-button.tsx';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { dayOf } from '../../components/time.tsx';
 
 type Keys = DkimState['domains'][number]['keys'][number];
 

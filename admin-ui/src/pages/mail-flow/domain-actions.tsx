@@ -4,10 +4,10 @@ import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { useToast } from '../../parts/toast.tsx';
-import { WordsForSender } from '../../parts/words-for-sender.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { useToast } from '../../components/toast.tsx';
+import { WordsForSender } from '../../components/words-for-sender.tsx';
 
 const ACTS = ['retry', 'stop', 'resume', 'giveBack', 'remove'] as const;
 type Act = (typeof ACTS)[number];

@@ -2,8 +2,8 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { PageHead } from '../../parts/page-head.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { PageHead } from '../../components/page-head.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 import { DoorLimitsCard } from './door-limits-card.tsx';
 import { DoorRefusedCard } from './door-refused-card.tsx';
 import { DoorRulesCard } from './door-rules-card.tsx';

@@ -4,10 +4,10 @@ import { Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { RowList } from '../../parts/row-list.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { Ago } from '../../parts/time.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Ago } from '../../components/time.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 
 export function DoorRefusedCard() {
   const { t } = useTranslation();

@@ -4,9 +4,9 @@ import { IconDoor } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { DoorState } from '../../api/types.ts';
-import { Surface } from '../../parts/surface.tsx';
-import { Teaching } from '../../parts/teaching.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Surface } from '../../components/surface.tsx';
+import { Teaching } from '../../components/teaching.tsx';
 import { saysWords, whomWords } from './door-rule-words.ts';
 import { DoorRulesDialog } from './door-rules-dialog.tsx';
 

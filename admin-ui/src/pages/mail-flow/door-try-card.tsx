@@ -5,8 +5,8 @@ import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { DoorAnswer } from '../../api/types.ts';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { Surface } from '../../parts/surface.tsx';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { Surface } from '../../components/surface.tsx';
 
 export function DoorTryCard({ listeners }: { listeners: readonly string[] }) {
   const { t } = useTranslation();

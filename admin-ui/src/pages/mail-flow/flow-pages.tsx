@@ -1,5 +1,5 @@
 /** The pages about the way of mail, as tabs above each of them. */
-import { FirstTab, type PageTab, PageTabs } from '../../session/page-tabs.tsx';
+import { FirstTab, type PageTab, PageTabs } from '../../auth/page-tabs.tsx';
 
 const TABS: readonly PageTab[] = [
   { to: '/mail-flow/queue', name: 'queue', needs: 'queue.queuedEverywhere' },

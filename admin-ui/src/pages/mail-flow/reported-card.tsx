@@ -4,10 +4,10 @@ import { Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Mark } from '../../parts/mark.tsx';
-import { RowList } from '../../parts/row-list.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { Mark } from '../../components/mark.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 import { Faults } from './faults.tsx';
 
 const DAYS = 30;

@@ -1,6 +1,6 @@
 /** The colour of each way a mail can have left the gateway. */
 import type { MailboxRow } from '../../api/types.ts';
-import type { Tone } from '../../parts/mark.tsx';
+import type { Tone } from '../../components/mark.tsx';
 
 export const PROTECTION_TONES: Record<MailboxRow['protection'], Tone> = {
   'smime-encrypted': 'good',

@@ -2,7 +2,7 @@
 import { Paper, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { MailboxMail } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
+import { Mark, type Tone } from '../../components/mark.tsx';
 
 type Reading = MailboxMail['reading'];
 

@@ -4,9 +4,9 @@ import { IconSend } from '@tabler/icons-react';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { useToast } from '../../parts/toast.tsx';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { useToast } from '../../components/toast.tsx';
 
 export function SampleCard() {
   const { t } = useTranslation();

@@ -5,9 +5,9 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { HeldRow } from '../../api/types.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { useToast } from '../../parts/toast.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { useToast } from '../../components/toast.tsx';
 
 type Way = Parameters<typeof api.queue.actOnHeld.mutate>[0]['act'];
 

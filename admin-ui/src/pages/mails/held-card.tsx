@@ -3,8 +3,8 @@ import { Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Surface } from '../../parts/surface.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Surface } from '../../components/surface.tsx';
 import { HeldActions } from './held-act.tsx';
 import { HeldOutline } from './held-outline.tsx';
 

@@ -5,8 +5,8 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailOutline } from '../../api/types.ts';
-import { bytesText } from '../../parts/time.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { bytesText } from '../../components/time.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 
 const INDENT_REM = 1;
 

@@ -1,6 +1,6 @@
 /** What every list of mails has when it is sorted or saved. Never a subject. */
 import type { TFunction } from 'i18next';
-import type { Column } from '../../parts/list-view.ts';
+import type { Column } from '../../components/list-view.ts';
 
 interface SomeMail {
   readonly spoolId: string;

@@ -4,8 +4,8 @@ import { Link } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { MailRow } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { Ago } from '../../parts/time.tsx';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { Ago } from '../../components/time.tsx';
 
 export const STATE_TONES: Readonly<Record<MailRow['state'], Tone>> = {
   'in-line': 'calm',

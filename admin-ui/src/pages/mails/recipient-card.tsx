@@ -2,10 +2,10 @@
 import { Group, List, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { CopyTrace, MailTrace, RecipientTrace } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { reasonWords } from '../../parts/reason-words.ts';
-import { Surface } from '../../parts/surface.tsx';
-import { fullTime } from '../../parts/time.tsx';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { reasonWords } from '../../components/reason-words.ts';
+import { Surface } from '../../components/surface.tsx';
+import { fullTime } from '../../components/time.tsx';
 import { InMailbox } from './in-mailbox.tsx';
 import { PlainAnswer } from './plain-answer.tsx';
 import { QueuedActions } from './queued-actions.tsx';

@@ -4,11 +4,11 @@ import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailTrace, Replay } from '../../api/types.ts';
-import { Mark } from '../../parts/mark.tsx';
-import { ErrorNotice, Notice } from '../../parts/notice.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { fullTime } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Mark } from '../../components/mark.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { fullTime } from '../../components/time.tsx';
 import { AskedRules } from '../rules/asked-rules.tsx';
 import { resultWords } from '../rules/result-words.ts';
 

@@ -1,9 +1,9 @@
 /** Saves the mails that a search finds: in one file, or in several when there are very many. */
 import { useTranslation } from 'react-i18next';
 import type { MailPage, MailRow } from '../../api/types.ts';
-import { followedRows } from '../../parts/all-pages.ts';
-import { ExportButton } from '../../parts/export-button.tsx';
-import { type Column, type SomeRows, viewed } from '../../parts/list-view.ts';
+import { followedRows } from '../../components/all-pages.ts';
+import { ExportButton } from '../../components/export-button.tsx';
+import { type Column, type SomeRows, viewed } from '../../components/list-view.ts';
 
 export const ANSWER_ROWS_MAX = 1_000; // The gateway gives no more at once.
 const FILE_ANSWERS_MAX = 20; // Some seconds of waiting.

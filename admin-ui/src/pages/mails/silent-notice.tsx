@@ -1,7 +1,7 @@
 /** Which gateways gave no answer, and whether their mails are shown all the same. */
 import { useTranslation } from 'react-i18next';
 import type { MailPage } from '../../api/types.ts';
-import { Notice } from '../../parts/notice.tsx';
+import { Notice } from '../../components/notice.tsx';
 
 interface SilentNoticeProps {
   /** Of one named twice, the last counts. */

@@ -2,8 +2,8 @@
 import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { MailTrace } from '../../api/types.ts';
-import { Surface } from '../../parts/surface.tsx';
-import { durationText } from '../../parts/time.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { durationText } from '../../components/time.tsx';
 
 type StepState = 'done' | 'now' | 'stopped' | 'open';
 

@@ -2,9 +2,9 @@
 import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { MailTrace } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { durationText, fullTime } from '../../parts/time.tsx';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { durationText, fullTime } from '../../components/time.tsx';
 
 type Moment = MailTrace['timeline'][number];
 

@@ -2,9 +2,9 @@
 import { List, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Verdict } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { fullTime } from '../../parts/time.tsx';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { fullTime } from '../../components/time.tsx';
 
 const SIGNATURE: Record<Verdict['signature'], Tone> = {
   valid: 'good',

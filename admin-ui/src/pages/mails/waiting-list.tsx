@@ -5,10 +5,10 @@ import type { TFunction } from 'i18next';
 import { type ReactNode, useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { HeldList } from '../../api/types.ts';
-import { followedRows } from '../../parts/all-pages.ts';
-import { ExportButton } from '../../parts/export-button.tsx';
-import type { Column } from '../../parts/list-view.ts';
-import { Notice } from '../../parts/notice.tsx';
+import { followedRows } from '../../components/all-pages.ts';
+import { ExportButton } from '../../components/export-button.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { Notice } from '../../components/notice.tsx';
 
 const REFRESH_MS = 10_000;
 const PAGE_ROWS = 100; // Held mails are acted on a page at a time.

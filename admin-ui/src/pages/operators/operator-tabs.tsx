@@ -1,5 +1,5 @@
 /** The pages about who may run the gateway. */
-import { type PageTab, PageTabs } from '../../session/page-tabs.tsx';
+import { type PageTab, PageTabs } from '../../auth/page-tabs.tsx';
 
 const TABS: readonly PageTab[] = [
   // One line for each page.

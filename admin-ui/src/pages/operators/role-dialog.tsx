@@ -4,7 +4,7 @@ import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { type AllRoles, type OwnRole, rolesQuery } from './own-roles.ts';
 
 export function RoleDialog({ role, all, onClose }: { role: OwnRole; all: AllRoles; onClose(): void }) {

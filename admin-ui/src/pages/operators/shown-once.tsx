@@ -1,8 +1,8 @@
 /** A password made by the machine: shown now and never again. */
 import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { Notice } from '../../parts/notice.tsx';
-import { ShownPassword } from '../../parts/shown-password.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { ShownPassword } from '../../components/shown-password.tsx';
 
 export function ShownOnce({ id, password }: { id: string; password: string }) {
   const { t } = useTranslation();

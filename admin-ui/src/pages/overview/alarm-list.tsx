@@ -3,7 +3,7 @@
 import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Alarm } from '../../api/types.ts';
-import { Notice } from '../../parts/notice.tsx';
+import { Notice } from '../../components/notice.tsx';
 import { AlarmLink, alarmWords } from '../alarms/alarm-words.tsx';
 
 export function AlarmList({ alarms }: { alarms: readonly Alarm[] }) {

@@ -3,9 +3,9 @@ import { Anchor, Group, Stack, Text } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { ClusterGlance } from '../../api/types.ts';
-import { Mark } from '../../parts/mark.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Mark } from '../../components/mark.tsx';
+import { Surface } from '../../components/surface.tsx';
 import { CONDITION_TONES, goneOf } from '../cluster/condition-notice.tsx';
 import { Presence } from '../cluster/member-line.tsx';
 

@@ -4,8 +4,8 @@ import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Surface } from '../../parts/surface.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 import { EndingLine } from '../certificates/ending-line.tsx';
 
 const DAYS = 30;

@@ -2,8 +2,8 @@
 import { SimpleGrid, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { GatewayStatus } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { bytesText } from '../../parts/time.tsx';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { bytesText } from '../../components/time.tsx';
 
 export function Figures({ status }: { status: GatewayStatus }) {
   const { t, i18n } = useTranslation();

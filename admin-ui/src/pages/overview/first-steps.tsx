@@ -3,8 +3,8 @@ import { Button, Group, List, Text } from '@mantine/core';
 import { IconArrowRight } from '@tabler/icons-react';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { Surface } from '../../parts/surface.tsx';
-import { useInsidePort } from '../../parts/use-inside-port.ts';
+import { Surface } from '../../components/surface.tsx';
+import { useInsidePort } from '../../components/use-inside-port.ts';
 
 export function FirstSteps() {
   const { t } = useTranslation();

@@ -4,9 +4,9 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Notice } from '../../parts/notice.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 import { Plot, type Series } from './plot.tsx';
 
 type Flow = Awaited<ReturnType<typeof api.mails.flow.query>>;

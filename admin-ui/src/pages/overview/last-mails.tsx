@@ -5,9 +5,9 @@ import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Surface } from '../../parts/surface.tsx';
-import { Teaching } from '../../parts/teaching.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Teaching } from '../../components/teaching.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 import { MailLine } from '../mails/mail-line.tsx';
 
 const REFRESH_MS = 5_000;

@@ -5,7 +5,7 @@
 import { Group, Text, VisuallyHidden } from '@mantine/core';
 import { type KeyboardEvent, useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { ExportButton } from '../../parts/export-button.tsx';
+import { ExportButton } from '../../components/export-button.tsx';
 import './plot.css';
 
 const HEIGHT = 120;

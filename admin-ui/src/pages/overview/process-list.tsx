@@ -2,8 +2,8 @@
 import { Group, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { GatewayStatus } from '../../api/types.ts';
-import { Mark } from '../../parts/mark.tsx';
-import { Surface } from '../../parts/surface.tsx';
+import { Mark } from '../../components/mark.tsx';
+import { Surface } from '../../components/surface.tsx';
 
 const TONES = { ready: 'good', starting: 'warn', down: 'bad' } as const;
 

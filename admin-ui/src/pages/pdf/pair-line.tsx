@@ -3,9 +3,9 @@ import { ActionIcon, Group, Menu, Text } from '@mantine/core';
 import { IconBell, IconDots, IconEye, IconLockOpen, IconRefresh } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { PdfPairRow } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { dayOf, fullTime } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { dayOf, fullTime } from '../../components/time.tsx';
 
 export type PairAction = 'show' | 'resend' | 'reset' | 'unlock';
 

@@ -4,9 +4,9 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfStatistics } from '../../api/types.ts';
-import { Figure } from '../../parts/figure.tsx';
-import { dayOf } from '../../parts/time.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { Figure } from '../../components/figure.tsx';
+import { dayOf } from '../../components/time.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 
 export function PdfFigures() {
   const { t } = useTranslation();

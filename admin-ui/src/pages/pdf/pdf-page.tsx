@@ -1,8 +1,8 @@
 /** PDF mail: the passwords of pairs, how they are made and handed over, and how the PDFs look. */
 import { Stack, Tabs } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { PageHead } from '../../parts/page-head.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { PageHead } from '../../components/page-head.tsx';
 import { PairsTab } from './pairs-tab.tsx';
 import { PolicyTab } from './policy-tab.tsx';
 import { TemplatesTab } from './templates-tab.tsx';

@@ -3,10 +3,10 @@ import { Code, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { PolicyForm } from '../../parts/policy-form.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { PolicyForm } from '../../components/policy-form.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 import { PasswordFields, RegistrationFields, SendingFields } from './policy-fields.tsx';
 
 const KEY = ['pdf', 'policy'];

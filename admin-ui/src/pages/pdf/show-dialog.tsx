@@ -5,11 +5,11 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfPairRow } from '../../api/types.ts';
-import { Dialog } from '../../parts/dialog.tsx';
-import { Notice } from '../../parts/notice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { ShownPassword } from '../../parts/shown-password.tsx';
-import { dayOf } from '../../parts/time.tsx';
+import { Dialog } from '../../components/dialog.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { ShownPassword } from '../../components/shown-password.tsx';
+import { dayOf } from '../../components/time.tsx';
 
 export function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void }) {
   const { t, i18n } = useTranslation();

@@ -1,7 +1,7 @@
 /** How the PDFs of each mail domain look. */
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { TemplateChoice } from '../../parts/template-choice.tsx';
+import { TemplateChoice } from '../../components/template-choice.tsx';
 import { TemplateForm } from './template-form.tsx';
 
 export function TemplatesTab() {

@@ -3,9 +3,9 @@ import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { RadioChoice } from '../../parts/radio-choice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { useToast } from '../../parts/toast.tsx';
+import { RadioChoice } from '../../components/radio-choice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { useToast } from '../../components/toast.tsx';
 
 export function CreateKeysDialog({ address, onClose }: { address: string; onClose(): void }) {
   const { t } = useTranslation();

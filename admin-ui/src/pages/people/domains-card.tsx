@@ -7,13 +7,13 @@ import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailDomainRow } from '../../api/types.ts';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { OrganisationChoice } from '../../parts/organisation-choice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { RowList } from '../../parts/row-list.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { OrganisationChoice } from '../../components/organisation-choice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 
 const DOMAINS_KEY = ['domains'];
 

@@ -4,11 +4,11 @@ import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Dialog } from '../../parts/dialog.tsx';
-import { ErrorNotice, Notice } from '../../parts/notice.tsx';
-import { RowList } from '../../parts/row-list.tsx';
-import { fileAsBase64 } from '../../parts/save-file.ts';
-import { Surface } from '../../parts/surface.tsx';
+import { Dialog } from '../../components/dialog.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { fileAsBase64 } from '../../components/save-file.ts';
+import { Surface } from '../../components/surface.tsx';
 
 export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();

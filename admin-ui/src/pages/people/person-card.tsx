@@ -5,11 +5,11 @@ import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PersonSource, PersonView } from '../../api/types.ts';
-import { Mark } from '../../parts/mark.tsx';
-import { Notice } from '../../parts/notice.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { Ago } from '../../parts/time.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { Mark } from '../../components/mark.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Ago } from '../../components/time.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 import { conditionKindsQuery } from '../rules/editor/condition-kinds.ts';
 import { conditionWords } from '../rules/editor/rule-words.ts';
 

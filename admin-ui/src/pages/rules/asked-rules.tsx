@@ -4,7 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { AskedCondition, AskedRule } from '../../api/types.ts';
-import { Mark } from '../../parts/mark.tsx';
+import { Mark } from '../../components/mark.tsx';
 import { type ConditionKinds, conditionKindsQuery } from './editor/condition-kinds.ts';
 import { conditionWords } from './editor/rule-words.ts';
 

@@ -2,7 +2,7 @@
 import { List } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { PolicyState } from '../../api/types.ts';
-import { Notice } from '../../parts/notice.tsx';
+import { Notice } from '../../components/notice.tsx';
 
 type ToldBook = Pick<NonNullable<PolicyState['draft']>, 'book' | 'problems' | 'gaps'>;
 

@@ -6,11 +6,11 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { DraftComparison as Comparison } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { ErrorNotice, Notice } from '../../parts/notice.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { fullTime } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { fullTime } from '../../components/time.tsx';
 import { resultWords } from './result-words.ts';
 
 const COUNTS = ['100', '1000', '10000'] as const;

@@ -2,7 +2,7 @@
 import { VisuallyHidden } from '@mantine/core';
 import { useMemo } from 'react';
 import { useTranslation } from 'react-i18next';
-import { Notice } from '../../parts/notice.tsx';
+import { Notice } from '../../components/notice.tsx';
 import { type DifferenceLine, lineDifference } from './line-difference.ts';
 
 const SIGNS: Record<DifferenceLine['kind'], string> = { same: ' ', added: '+', removed: '−' };

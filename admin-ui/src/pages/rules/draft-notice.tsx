@@ -5,11 +5,11 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PolicyState } from '../../api/types.ts';
-import { Notice } from '../../parts/notice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { fullTime } from '../../parts/time.tsx';
-import { useToast } from '../../parts/toast.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Notice } from '../../components/notice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { fullTime } from '../../components/time.tsx';
+import { useToast } from '../../components/toast.tsx';
 import { BookNotes } from './book-notes.tsx';
 import { useWhoseRules } from './editor/whose-rules.ts';
 

@@ -13,7 +13,7 @@ import {
 } from '@mantine/core';
 import { IconMail } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
-import { NumberField } from '../../parts/number-field.tsx';
+import { NumberField } from '../../components/number-field.tsx';
 import type { Sketch } from './dry-run-mail.ts';
 import { conditionText, useConditionKinds } from './editor/condition-kinds.ts';
 

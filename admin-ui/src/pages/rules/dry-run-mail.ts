@@ -2,7 +2,7 @@
 import { api } from '../../api/client.ts';
 import { TextError } from '../../api/error-text.ts';
 import type { DryRunDecision } from '../../api/types.ts';
-import { fileAsBase64 } from '../../parts/save-file.ts';
+import { fileAsBase64 } from '../../components/save-file.ts';
 
 export interface Sketch {
   /** A message file; all but the way in and the envelope is taken from it. */

@@ -2,8 +2,8 @@
 import { List, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DryRunDecision } from '../../api/types.ts';
-import { reasonWords } from '../../parts/reason-words.ts';
-import { Surface } from '../../parts/surface.tsx';
+import { reasonWords } from '../../components/reason-words.ts';
+import { Surface } from '../../components/surface.tsx';
 import { AskedRules } from './asked-rules.tsx';
 import { resultWords } from './result-words.ts';
 import { TriedCopy } from './tried-copy.tsx';

@@ -4,8 +4,8 @@ import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ErrorNotice, Notice } from '../../parts/notice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { SettingsDifference } from './settings-difference.tsx';
 import { type SettingsEntry, useFollowChange } from './use-settings.ts';
 

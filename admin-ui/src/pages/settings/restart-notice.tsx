@@ -1,7 +1,7 @@
 /** How the last change of the settings goes, or why it was undone. */
 import { useTranslation } from 'react-i18next';
-import { Notice } from '../../parts/notice.tsx';
-import { fullTime } from '../../parts/time.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { fullTime } from '../../components/time.tsx';
 import type { SettingsState } from './use-settings.ts';
 
 export function RestartNotice({ state: { isRestarting, last } }: { state: SettingsState }) {

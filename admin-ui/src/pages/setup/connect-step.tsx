@@ -2,8 +2,8 @@
 import { Anchor, Button, Group, Stack, Text } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { CopyTextButton } from '../../parts/copy-text-button.tsx';
-import { Notice } from '../../parts/notice.tsx';
+import { CopyTextButton } from '../../components/copy-text-button.tsx';
+import { Notice } from '../../components/notice.tsx';
 import type { SetupState, StepProps } from './use-setup.ts';
 
 function OtherSide({ state: { tryOut, answers, lines, inside } }: { state: SetupState }) {

@@ -1,7 +1,7 @@
 /** What a test has found, each with its cause and what to do. */
 import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { Notice } from '../../parts/notice.tsx';
+import { Notice } from '../../components/notice.tsx';
 import type { Finding } from './use-setup.ts';
 
 export function Findings({ findings = [] }: { findings: readonly Finding[] | undefined }) {

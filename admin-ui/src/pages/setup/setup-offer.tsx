@@ -4,8 +4,8 @@ import { useMutation } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ErrorNotice } from '../../parts/notice.tsx';
-import { Surface } from '../../parts/surface.tsx';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { Surface } from '../../components/surface.tsx';
 import { useSetup } from './use-setup.ts';
 
 export function SetupOffer() {

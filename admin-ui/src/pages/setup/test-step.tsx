@@ -6,7 +6,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailTrace } from '../../api/types.ts';
-import { ErrorNotice, Notice } from '../../parts/notice.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { RecipientCard } from '../mails/recipient-card.tsx';
 import { StageLine } from '../mails/stage-line.tsx';
 import { Findings } from './findings.tsx';

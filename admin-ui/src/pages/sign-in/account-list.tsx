@@ -3,11 +3,11 @@ import { Button, Group, NativeSelect, Text, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Mark } from '../../parts/mark.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { RowList } from '../../parts/row-list.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Mark } from '../../components/mark.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { Surface } from '../../components/surface.tsx';
 import { type SignInState, useRefresh } from './sign-in-state.ts';
 
 type Account = SignInState['accounts'][number];

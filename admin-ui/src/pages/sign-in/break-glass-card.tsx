@@ -3,14 +3,14 @@ import { Button, Group, Stack, Text } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Dialog } from '../../parts/dialog.tsx';
-import { Mark } from '../../parts/mark.tsx';
-import { Notice } from '../../parts/notice.tsx';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { ShownPassword } from '../../parts/shown-password.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { fullTime } from '../../parts/time.tsx';
-import { useMay, useSession } from '../../session/use-session.ts';
+import { useMay, useSession } from '../../auth/use-session.ts';
+import { Dialog } from '../../components/dialog.tsx';
+import { Mark } from '../../components/mark.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { ShownPassword } from '../../components/shown-password.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { fullTime } from '../../components/time.tsx';
 import { type SignInState, useRefresh } from './sign-in-state.ts';
 
 export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: { state: SignInState }) {

@@ -4,9 +4,9 @@ import { useQuery } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { Surface } from '../../components/surface.tsx';
 import { ROLES, rolesQuery } from '../operators/own-roles.ts';
 import { type SignInState, useRefresh } from './sign-in-state.ts';
 

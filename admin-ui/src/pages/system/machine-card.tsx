@@ -3,11 +3,11 @@ import { Button, Group, SimpleGrid, Stack, Text } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { api } from '../../api/client.ts';
-import { Mark } from '../../parts/mark.tsx';
-import { Notice } from '../../parts/notice.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { Ago, bytesText, fullTime } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Mark } from '../../components/mark.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Ago, bytesText, fullTime } from '../../components/time.tsx';
 import { type MachineAct, MachineDialog } from './machine-dialog.tsx';
 
 type MachineRow = Awaited<ReturnType<typeof api.system.machines.query>>[number];

@@ -3,9 +3,9 @@ import { NativeSelect } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { durationText } from '../../parts/time.tsx';
-import { useToast } from '../../parts/toast.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { durationText } from '../../components/time.tsx';
+import { useToast } from '../../components/toast.tsx';
 
 type RunLevel = Parameters<typeof api.system.setRunLevel.mutate>[0]['level'];
 type ProcessName = Parameters<typeof api.system.restart.mutate>[0]['process'];

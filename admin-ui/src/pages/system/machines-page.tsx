@@ -2,8 +2,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { PageHead } from '../../parts/page-head.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { PageHead } from '../../components/page-head.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 import { MachineCard } from './machine-card.tsx';
 import { SystemTabs } from './system-tabs.tsx';
 

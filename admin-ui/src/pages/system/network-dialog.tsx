@@ -3,8 +3,8 @@ import { Checkbox, NativeSelect, Textarea, TextInput } from '@mantine/core';
 import { type ChangeEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { durationText } from '../../parts/time.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { durationText } from '../../components/time.tsx';
 
 export type NetworkView = Awaited<ReturnType<typeof api.network.view.query>>;
 export type LinkState = NetworkView['state']['interfaces'][number];

@@ -3,9 +3,9 @@ import { Checkbox, FileInput, PasswordInput, TextInput } from '@mantine/core';
 import { type ChangeEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { fileAsBase64 } from '../../parts/save-file.ts';
-import { useToast } from '../../parts/toast.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { fileAsBase64 } from '../../components/save-file.ts';
+import { useToast } from '../../components/toast.tsx';
 
 export type ServerRow = Awaited<ReturnType<typeof api.serverCertificates.list.query>>['rows'][number];
 export type Way = 'upload' | 'acme' | 'own' | 'stop';

@@ -1,5 +1,5 @@
 /** The pages about the machine and its care. The menu shows "System" to whoever may see one of them. */
-import { FirstTab, type PageTab, PageTabs } from '../../session/page-tabs.tsx';
+import { FirstTab, type PageTab, PageTabs } from '../../auth/page-tabs.tsx';
 
 export const SYSTEM_TABS: readonly PageTab[] = [
   // One line for each page: { to, name, needs }.

@@ -4,12 +4,12 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Dialog } from '../../parts/dialog.tsx';
-import { ErrorNotice, Notice } from '../../parts/notice.tsx';
-import { NumberField } from '../../parts/number-field.tsx';
-import { OrganisationChoice } from '../../parts/organisation-choice.tsx';
-import { RadioChoice } from '../../parts/radio-choice.tsx';
-import { ShownPassword } from '../../parts/shown-password.tsx';
+import { Dialog } from '../../components/dialog.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { NumberField } from '../../components/number-field.tsx';
+import { OrganisationChoice } from '../../components/organisation-choice.tsx';
+import { RadioChoice } from '../../components/radio-choice.tsx';
+import { ShownPassword } from '../../components/shown-password.tsx';
 
 const DAYS_USUAL = 90;
 const DAYS_MAX = 366; // As the gateway has it.

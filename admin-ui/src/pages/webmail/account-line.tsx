@@ -12,9 +12,9 @@ import {
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { WebmailAccountRow } from '../../api/types.ts';
-import { Mark, type Tone } from '../../parts/mark.tsx';
-import { dayOf } from '../../parts/time.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { dayOf } from '../../components/time.tsx';
 
 export type AccountAction = 'reset' | 'secondStep' | 'reopen' | 'close' | 'history';
 

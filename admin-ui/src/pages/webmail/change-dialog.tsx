@@ -2,8 +2,8 @@
 import { useQueryClient } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ReasonDialog } from '../../parts/reason-dialog.tsx';
-import { useToast } from '../../parts/toast.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { useToast } from '../../components/toast.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 const CHANGES = {

@@ -3,9 +3,9 @@ import { Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Dialog } from '../../parts/dialog.tsx';
-import { fullTime } from '../../parts/time.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { Dialog } from '../../components/dialog.tsx';
+import { fullTime } from '../../components/time.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 /** `address` null: closed. */

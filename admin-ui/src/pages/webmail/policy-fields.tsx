@@ -2,7 +2,7 @@
 import { NativeSelect, SimpleGrid, Switch, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { WebmailPolicy } from '../../api/types.ts';
-import { NumberField } from '../../parts/number-field.tsx';
+import { NumberField } from '../../components/number-field.tsx';
 
 interface FieldsProps {
   readonly policy: WebmailPolicy;

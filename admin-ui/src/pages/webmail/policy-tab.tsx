@@ -1,10 +1,10 @@
 /** What holds for all mailboxes: where partners find them, how long mails stay, what partners may send. */
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { PolicyForm } from '../../parts/policy-form.tsx';
-import { Surface } from '../../parts/surface.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { PolicyForm } from '../../components/policy-form.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 import { AnswerFields, MailboxFields, PlaceFields } from './policy-fields.tsx';
 import { useWebmailPolicy, WEBMAIL_KEY } from './use-webmail.ts';
 

@@ -4,11 +4,11 @@ import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { CopyTextButton } from '../../parts/copy-text-button.tsx';
-import { Dialog } from '../../parts/dialog.tsx';
-import { ErrorNotice, Notice } from '../../parts/notice.tsx';
-import { useToast } from '../../parts/toast.tsx';
-import { useSession } from '../../session/use-session.ts';
+import { useSession } from '../../auth/use-session.ts';
+import { CopyTextButton } from '../../components/copy-text-button.tsx';
+import { Dialog } from '../../components/dialog.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { useToast } from '../../components/toast.tsx';
 import { useWebmailPolicy, WEBMAIL_KEY } from './use-webmail.ts';
 
 const LINK_PORT = 8446;

@@ -2,8 +2,8 @@
 import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { WebmailServerRow } from '../../api/types.ts';
-import { Mark } from '../../parts/mark.tsx';
-import { Ago, bytesText } from '../../parts/time.tsx';
+import { Mark } from '../../components/mark.tsx';
+import { Ago, bytesText } from '../../components/time.tsx';
 
 export function ServerHealth({ server: { health } }: { server: WebmailServerRow }) {
   const { t, i18n } = useTranslation();

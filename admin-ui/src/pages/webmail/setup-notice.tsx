@@ -5,8 +5,8 @@ import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { RuleBook } from '../../api/types.ts';
-import { Notice } from '../../parts/notice.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Notice } from '../../components/notice.tsx';
 import { useWebmailPolicy, useWebmailServers } from './use-webmail.ts';
 
 interface SetupNoticeProps {

@@ -1,7 +1,7 @@
 /** What several parts of the page ask for. */
 import { useQuery } from '@tanstack/react-query';
 import { api } from '../../api/client.ts';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
 
 export const WEBMAIL_KEY = ['webmail'];
 const HEALTH_MS = 5_000;

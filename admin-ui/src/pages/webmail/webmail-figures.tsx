@@ -3,9 +3,9 @@ import { SimpleGrid } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Figure } from '../../parts/figure.tsx';
-import { bytesText } from '../../parts/time.tsx';
-import { Waiting } from '../../parts/waiting.tsx';
+import { Figure } from '../../components/figure.tsx';
+import { bytesText } from '../../components/time.tsx';
+import { Waiting } from '../../components/waiting.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 export function WebmailFigures() {

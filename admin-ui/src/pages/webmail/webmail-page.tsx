@@ -2,8 +2,8 @@
 import { Stack, Tabs } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { PageHead } from '../../parts/page-head.tsx';
-import { useMay } from '../../session/use-session.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { PageHead } from '../../components/page-head.tsx';
 import { AccountsTab } from './accounts-tab.tsx';
 import { PolicyTab } from './policy-tab.tsx';
 import { ServersTab } from './servers-tab.tsx';

@@ -17,12 +17,18 @@ import { type OpenedLink, openLink } from '#node/partners/pdf-passwords/link-tok
 import { logIn } from '#node/partners/pdf-passwords/pair-login.ts';
 import { readPair, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import { registerPartner } from '#node/partners/pdf-passwords/registration.ts';
+import { lookOfDomain } from '#node/partners/portal/backend/branding.ts';
+import type {
+  Look,
+  Opening,
+  PortalDesk,
+  Registered,
+  SessionView,
+} from '#node/partners/portal/backend/port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, errorCode, execute } from '#node/storage/ledger/execute.ts';
 import { isLogAway } from '#node/storage/ledger/log-away.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { Look, Opening, PortalDesk, Registered, SessionView } from './desk-port.ts';
-import { lookOfDomain } from './look.ts';
 import { letterOf, newSession, type PortalSession, sealSession, sessionName } from './portal-session.ts';
 import { accountOfCode, checkCode, type SecondFactorParts, sendCode } from './second-factor.ts';
 import { endSession, goodSession } from './sessions.ts';

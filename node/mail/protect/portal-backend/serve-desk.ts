@@ -1,8 +1,8 @@
 /** Serves the desk on its socket: checks each request's shape first; nothing of a request is ever logged. */
 import { z } from 'zod';
+import type { PortalDesk } from '#node/partners/portal/backend/port.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { PortalDesk } from './desk-port.ts';
 
 const token = z.string().min(1).max(4000);
 const password = z.string().max(512);

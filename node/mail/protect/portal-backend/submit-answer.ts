@@ -14,13 +14,13 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
 import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
 import type { Outbox } from '#node/mail/protect/answers/outbox.ts';
+import { PORTAL_LISTENER, type Submission } from '#node/partners/portal/backend/port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { derivedId } from '#node/storage/spool/derived-id.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { SPOOL_FILE_SUFFIX, spoolIdOfFile } from '#node/storage/spool/spool-id.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
-import { PORTAL_LISTENER, type Submission } from './desk-port.ts';
 import type { PortalSession } from './portal-session.ts';
 import { partnerEnvelope, partnerSpoolId, spoolPartnerMail } from './spool-partner-mail.ts';
 

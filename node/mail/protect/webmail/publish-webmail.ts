@@ -2,7 +2,7 @@
 
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { lookOfDomain } from '#node/mail/protect/portal-backend/look.ts';
+import { lookOfDomain } from '#node/partners/portal/backend/branding.ts';
 import { LANGUAGES } from '#node/partners/portal/texts/languages.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';

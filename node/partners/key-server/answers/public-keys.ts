@@ -8,13 +8,13 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 import { ownCertificate } from '#node/mail/protect/answers/own-keys.ts';
-import { lookOfDomain } from '#node/mail/protect/portal-backend/look.ts';
 import type {
   PublicKeysPort,
   PublishedCertificate,
   PublishedKey,
   PublishedPerson,
 } from '#node/partners/key-server/questions/port.ts';
+import { lookOfDomain } from '#node/partners/portal/backend/branding.ts';
 import { smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { EnrolledPerson } from '#projections/people.ts';

@@ -5,7 +5,7 @@
  * the portal's root (`./`, `../` …), so that the portal works below any path of a proxy.
  */
 import type { Language } from '#domain/kernel/language.ts';
-import type { Look } from '#node/mail/protect/portal-backend/desk-port.ts';
+import type { Look } from '#node/partners/portal/backend/port.ts';
 import { dateTimeText, LANGUAGES, TEXTS } from '#node/partners/portal/texts/languages.ts';
 import { Html, html, paragraphs } from './html.ts';
 

@@ -1,5 +1,5 @@
 /** Signed in: what is answered, the form of the answer, what comes after it, and what was answered before. */
-import type { EarlierReply, SessionView } from '#node/mail/protect/portal-backend/desk-port.ts';
+import type { EarlierReply, SessionView } from '#node/partners/portal/backend/port.ts';
 import { fill, sizeText, TEXTS } from '#node/partners/portal/texts/languages.ts';
 import { answerForm, type FormProblem, problemText, type ReplyLimits } from './answer-form.ts';
 import { alertBox, type Frame, page, timeOf } from './frame.ts';

@@ -1,7 +1,7 @@
 /** What becomes of certificates in the entries of a directory. */
 import { Checkbox } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { RadioChoice } from '../../../parts/radio-choice.tsx';
+import { RadioChoice } from '../../../components/radio-choice.tsx';
 import type { StepProps } from './server-steps.tsx';
 
 export function CertificatesStep({ draft: { readsCertificates, publishes }, put }: StepProps) {

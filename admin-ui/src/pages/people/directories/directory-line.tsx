@@ -3,9 +3,9 @@ import { Button, Group, Stack, Text } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { DirectoryRow, HaltReason } from '../../../api/types.ts';
-import { Mark, type Tone } from '../../../parts/mark.tsx';
-import { Ago } from '../../../parts/time.tsx';
-import { useMay } from '../../../session/use-session.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Mark, type Tone } from '../../../components/mark.tsx';
+import { Ago } from '../../../components/time.tsx';
 
 interface DirectoryLineProps {
   readonly row: DirectoryRow;

@@ -1,6 +1,6 @@
 /** Groups that contain each other: they do no harm, but nobody has meant them. */
 import { useTranslation } from 'react-i18next';
-import { Notice } from '../../../parts/notice.tsx';
+import { Notice } from '../../../components/notice.tsx';
 
 export function Circles({ circles }: { circles: readonly (readonly string[])[] }) {
   const { t } = useTranslation();

@@ -5,10 +5,10 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ImportedList, ImportPreview } from '../../../api/types.ts';
-import { ErrorNotice } from '../../../parts/notice.tsx';
-import { ReasonDialog } from '../../../parts/reason-dialog.tsx';
-import { packedAsBase64 } from '../../../parts/save-file.ts';
-import { useToast } from '../../../parts/toast.tsx';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { packedAsBase64 } from '../../../components/save-file.ts';
+import { useToast } from '../../../components/toast.tsx';
 import { ImportPreviewView } from './import-preview.tsx';
 import { NotAsked } from './test-result.tsx';
 

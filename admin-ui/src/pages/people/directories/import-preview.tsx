@@ -2,7 +2,7 @@
 import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ImportPreview } from '../../../api/types.ts';
-import { Notice } from '../../../parts/notice.tsx';
+import { Notice } from '../../../components/notice.tsx';
 import { Circles } from './group-circles.tsx';
 
 export function ImportPreviewView({ preview }: { preview: ImportPreview }) {

@@ -2,8 +2,8 @@
 import { Checkbox, TagsInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DirectorySettings } from '../../../api/types.ts';
-import { NumberField } from '../../../parts/number-field.tsx';
-import { RadioChoice } from '../../../parts/radio-choice.tsx';
+import { NumberField } from '../../../components/number-field.tsx';
+import { RadioChoice } from '../../../components/radio-choice.tsx';
 import type { StepProps } from './server-steps.tsx';
 
 type Lookup = NonNullable<DirectorySettings['lookup']>;

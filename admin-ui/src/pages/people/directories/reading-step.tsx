@@ -1,7 +1,7 @@
 /** How often a directory is read, when an operator is asked or warned, and into which lists it goes. */
 import { TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { NumberField } from '../../../parts/number-field.tsx';
+import { NumberField } from '../../../components/number-field.tsx';
 import type { StepProps } from './server-steps.tsx';
 
 const NUMBERS = [

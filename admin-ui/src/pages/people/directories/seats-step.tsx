@@ -3,7 +3,7 @@ import { Checkbox, TagsInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { RadioChoice } from '../../../parts/radio-choice.tsx';
+import { RadioChoice } from '../../../components/radio-choice.tsx';
 import type { StepProps } from './server-steps.tsx';
 
 export function SeatsStep({ draft: { seats }, put }: StepProps) {

@@ -2,7 +2,7 @@
 import { PasswordInput, TagsInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DirectorySettings, DirectoryTest } from '../../../api/types.ts';
-import { AuthorityField, changedUser, StartTlsField } from '../../../parts/server-fields.tsx';
+import { AuthorityField, changedUser, StartTlsField } from '../../../components/server-fields.tsx';
 import { hostOf, isServer, serverOf } from './new-directory.ts';
 
 export interface StepProps {

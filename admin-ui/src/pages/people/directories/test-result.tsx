@@ -2,7 +2,7 @@
 import { Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DirectoryTest } from '../../../api/types.ts';
-import { Notice } from '../../../parts/notice.tsx';
+import { Notice } from '../../../components/notice.tsx';
 
 const EXAMPLES = 5;
 

@@ -1,7 +1,7 @@
 /** A switch that the rule book has for all mails, with what it does. */
 import { Stack, Switch, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { Surface } from '../../../parts/surface.tsx';
+import { Surface } from '../../../components/surface.tsx';
 
 interface BookSwitchProps {
   readonly texts: 'autocrypt' | 'detachKeys' | 'commandsMayUnprotect';

@@ -4,7 +4,7 @@ import { IconTrash } from '@tabler/icons-react';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { RuleBook } from '../../../api/types.ts';
-import { Surface } from '../../../parts/surface.tsx';
+import { Surface } from '../../../components/surface.tsx';
 import { CommandWords } from './command-words.tsx';
 import { OwnCommands, useOwnCommands } from './own-commands.tsx';
 

@@ -1,7 +1,7 @@
 /** What a condition asks for: the field that fits its kind. */
 import { Group, NativeSelect, TagsInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { NumberField } from '../../../parts/number-field.tsx';
+import { NumberField } from '../../../components/number-field.tsx';
 import { type ConditionField, conditionText, type SingleKind } from './condition-kinds.ts';
 import { type AskedAttribute, type AskedGroup, AttributeValue, GroupValue } from './directory-value.tsx';
 import { useListNames } from './names-of-book.ts';

@@ -2,8 +2,8 @@
 import { Button, Group, SegmentedControl, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { RuleBook } from '../../../api/types.ts';
-import { ErrorNotice, Notice } from '../../../parts/notice.tsx';
-import { useToast } from '../../../parts/toast.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { useToast } from '../../../components/toast.tsx';
 import { BookCards } from './book-cards.tsx';
 import { SourceEditor } from './source-editor.tsx';
 import { useDraft } from './use-draft.ts';

@@ -2,7 +2,7 @@
 import { Button, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Rule, RuleBook } from '../../../api/types.ts';
-import { Notice } from '../../../parts/notice.tsx';
+import { Notice } from '../../../components/notice.tsx';
 
 const exception = (name: string): Rule => ({
   name,

@@ -3,7 +3,7 @@ import { ActionIcon, Button, Group, Stack, Text, Textarea, TextInput } from '@ma
 import { IconTrash } from '@tabler/icons-react';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { Surface } from '../../../parts/surface.tsx';
+import { Surface } from '../../../components/surface.tsx';
 
 type Named = Readonly<Record<string, readonly string[]>>;
 

@@ -3,7 +3,7 @@ import { Group, NativeSelect, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { Action } from '../../../api/types.ts';
-import { NumberField } from '../../../parts/number-field.tsx';
+import { NumberField } from '../../../components/number-field.tsx';
 
 type KeyKind = 'smime' | 'openpgp';
 const KEY_KINDS: readonly (readonly KeyKind[])[] = [['smime', 'openpgp'], ['smime'], ['openpgp']];

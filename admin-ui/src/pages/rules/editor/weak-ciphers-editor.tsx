@@ -2,7 +2,7 @@
 import { Checkbox, Group, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { RuleBook } from '../../../api/types.ts';
-import { Surface } from '../../../parts/surface.tsx';
+import { Surface } from '../../../components/surface.tsx';
 
 type WeakCiphers = NonNullable<RuleBook['weakCiphers']>;
 

@@ -5,9 +5,9 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { NoticeKind, NoticeTemplate, NoticeWords } from '../../../api/types.ts';
-import { ErrorNotice } from '../../../parts/notice.tsx';
-import { useToast } from '../../../parts/toast.tsx';
-import { useMay } from '../../../session/use-session.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { useToast } from '../../../components/toast.tsx';
 import { NoticePreview } from './notice-preview.tsx';
 
 type Language = keyof NoticeTemplate;

@@ -6,8 +6,8 @@ import { useId } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { NoticeKind, NoticeTemplate } from '../../../api/types.ts';
-import { Notice } from '../../../parts/notice.tsx';
-import { Waiting } from '../../../parts/waiting.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { Waiting } from '../../../components/waiting.tsx';
 
 const TYPING_MS = 400;
 

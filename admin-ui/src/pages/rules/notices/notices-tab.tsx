@@ -4,8 +4,8 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { MailLanguage, NoticeKind } from '../../../api/types.ts';
-import { TemplateChoice } from '../../../parts/template-choice.tsx';
-import { Waiting } from '../../../parts/waiting.tsx';
+import { TemplateChoice } from '../../../components/template-choice.tsx';
+import { Waiting } from '../../../components/waiting.tsx';
 import { NoticeForm } from './notice-form.tsx';
 
 export function NoticesTab() {

@@ -14,7 +14,7 @@ import type {
   SessionView,
   SignedIn,
   Submission,
-} from '#node/mail/protect/portal-backend/desk-port.ts';
+} from '#node/partners/portal/backend/port.ts';
 import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import {

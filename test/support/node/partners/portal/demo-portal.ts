@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
-import type { PortalDesk, SessionView } from '#node/mail/protect/portal-backend/desk-port.ts';
+import type { PortalDesk, SessionView } from '#node/partners/portal/backend/port.ts';
 import { startPortalServer } from '#node/partners/portal/server.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';

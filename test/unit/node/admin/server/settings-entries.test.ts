@@ -1,12 +1,12 @@
 /** The entries of `sealgate.yaml` on the page, and what the first run tells there. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { ENTRY_NAMES, entriesOf, KEEPERS } from '#node/admin/features/system/settings/settings-entries.ts';
 import { answeredSettings } from '#node/admin/features/system/setup/answered-settings.ts';
 import { type Finding, found } from '#node/admin/features/system/setup/findings.ts';
+import { adminTexts } from '../../../../support/admin-texts.ts';
 
-const texts = JSON.parse(readFileSync('admin-ui/src/i18n/en.json', 'utf8'));
+const texts = adminTexts('en');
 
 describe('the entries that operators may change', () => {
   it('are entries of the file, and the page says what each does', () => {

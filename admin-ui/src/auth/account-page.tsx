@@ -1,0 +1,56 @@
+/** One's own account: password, second factors, sessions. */
+import { Stack, Text, Title } from '@mantine/core';
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../api/client.ts';
+import { ErrorNotice, Notice } from '../components/notice.tsx';
+import { PageHead } from '../components/page-head.tsx';
+import { Surface } from '../components/surface.tsx';
+import { useToast } from '../components/toast.tsx';
+import { Waiting } from '../components/waiting.tsx';
+import { OwnFactors } from './own-factors.tsx';
+import { PasswordForm } from './password-form.tsx';
+import { SessionList } from './session-list.tsx';
+import { ACCOUNT_KEY } from './use-factors.ts';
+import { useSession } from './use-session.ts';
+
+export function AccountPage() {
+  const { t } = useTranslation();
+  const toast = useToast();
+  const client = useQueryClient();
+  const { method } = useSession();
+  const sessions = useQuery({
+    queryKey: [...ACCOUNT_KEY, 'sessions'],
+    queryFn: () => api.session.list.query(),
+  });
+  const done = (text: string): void => {
+    toast(t(text));
+    void client.invalidateQueries({ queryKey: ACCOUNT_KEY });
+  };
+  const end = useMutation({
+    mutationFn: ({ id }: { id: string }) => api.session.end.mutate({ id }),
+    onSuccess: ({ isEverywhere }) => done(isEverywhere ? 'sessions.ended' : 'sessions.endedHere'),
+  });
+  const isOwn = method !== 'provider' && method !== 'break-glass';
+  return (
+    <>
+      <PageHead title={t('account.title')} lead={t('account.lead')} />
+      {isOwn ? <OwnFactors /> : <Notice tone="calm">{t(`account.${method}`)}</Notice>}
+      <ErrorNotice error={end.error} />
+      <Waiting query={sessions}>
+        {(rows) => (
+          <Surface title={t('sessions.title')} flush>
+            <SessionList rows={rows} onEnd={end.mutate} />
+          </Surface>
+        )}
+      </Waiting>
+      {isOwn && (
+        <Stack maw={420} gap="xs">
+          <Title order={2}>{t('password.title')}</Title>
+          <Text c="dimmed">{t('password.lead')}</Text>
+          <PasswordForm onChanged={() => done('password.done')} />
+        </Stack>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,66 @@
+/** Asks the operator to prove again who they are, the way they signed in. */
+import { Button, Stack, Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useEffect, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../api/client.ts';
+import { Dialog } from '../components/dialog.tsx';
+import { ErrorNotice } from '../components/notice.tsx';
+import { ProofForm } from './proof-form.tsx';
+import { beginTrip } from './provider-trip.ts';
+import { useFactors } from './use-factors.ts';
+import { useSession } from './use-session.ts';
+
+const POLL_MS = 1_000;
+
+export default function ConfirmDialog({ onAnswer }: { onAnswer(isConfirmed: boolean): void }) {
+  const { t } = useTranslation();
+  const { method } = useSession();
+  const factors = useFactors().data;
+  const onProven = () => onAnswer(true);
+  return (
+    <Dialog opened title={t('confirm.title')} onClose={() => onAnswer(false)}>
+      <Stack>
+        <Text size="sm">{t('confirm.lead')}</Text>
+        {method === 'provider' ? (
+          <AtProvider onProven={onProven} />
+        ) : (
+          <ProofForm signsIn={false} offersPasskey={Boolean(factors?.passkeys.length)} onProven={onProven} />
+        )}
+      </Stack>
+    </Dialog>
+  );
+}
+
+/** In another tab: this one keeps what was typed, and the call that waits. */
+function AtProvider({ onProven }: { onProven(): void }) {
+  const { t } = useTranslation();
+  const [isAway, setAway] = useState(false);
+  const trip = useQuery({
+    queryKey: ['trip'],
+    queryFn: () => beginTrip(true),
+    staleTime: 'static',
+    gcTime: 0,
+  });
+  const { data: isRecent } = useQuery({
+    queryKey: ['is-recent'],
+    queryFn: async () => (await api.session.current.query())?.isRecent ?? false,
+    enabled: isAway,
+    gcTime: 0,
+    refetchInterval: POLL_MS,
+    refetchIntervalInBackground: true,
+  });
+  useEffect(() => {
+    if (isRecent) onProven();
+  }, [isRecent, onProven]);
+  return (
+    <>
+      <ErrorNotice error={trip.error} />
+      {trip.data && (
+        <Button component="a" href={trip.data} target="_blank" onClick={() => setAway(true)}>
+          {t('confirm.atProvider')}
+        </Button>
+      )}
+    </>
+  );
+}

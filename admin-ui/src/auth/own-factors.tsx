@@ -1,0 +1,138 @@
+/** One's own second factors: which there are, another one, one less, new recovery codes. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../api/client.ts';
+import { SESSION_KEY } from '../api/query-client.ts';
+import { Dialog } from '../components/dialog.tsx';
+import { ErrorNotice } from '../components/notice.tsx';
+import { Surface } from '../components/surface.tsx';
+import { dayOf } from '../components/time.tsx';
+import { Waiting } from '../components/waiting.tsx';
+import { AppDialog, PasskeyDialog, RecoveryCodes } from './factor-dialogs.tsx';
+import { hasPasskeys } from './passkeys.ts';
+import { ACCOUNT_KEY, useFactors } from './use-factors.ts';
+
+type Factors = NonNullable<ReturnType<typeof useFactors>['data']>;
+
+/** `onSetUp`: a factor is there, and its recovery codes have been seen. */
+export function OwnFactors({ onSetUp }: { onSetUp?(): void }) {
+  const { t } = useTranslation();
+  return (
+    <Waiting query={useFactors()}>
+      {(factors) => (
+        <Surface title={t('factors.title')} flush>
+          <FactorList factors={factors} onSetUp={onSetUp ?? (() => {})} />
+        </Surface>
+      )}
+    </Waiting>
+  );
+}
+
+function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void }) {
+  const { t, i18n } = useTranslation();
+  const client = useQueryClient();
+  const [codes, setCodes] = useState<readonly string[]>([]);
+  const [addsPasskey, setAddsPasskey] = useState(false);
+  const app = useMutation({
+    mutationFn: () => api.session.beginApp.mutate({ host: location.hostname }),
+    gcTime: 0,
+  });
+  const onClose = (): void => {
+    app.reset();
+    setAddsPasskey(false);
+  };
+  const refresh = () =>
+    Promise.all([ACCOUNT_KEY, SESSION_KEY].map((queryKey) => client.invalidateQueries({ queryKey })));
+  const onAdded = async ({ recoveryCodes }: { recoveryCodes: readonly string[] }): Promise<void> => {
+    await refresh();
+    onClose();
+    setCodes(recoveryCodes);
+    if (recoveryCodes.length === 0) onSetUp();
+  };
+  const onKept = (): void => {
+    setCodes([]);
+    onSetUp();
+  };
+  const { appSinceMs, passkeys, recoveryCodes: count } = factors;
+  const since = (atMs: number): string => t('factors.since', { day: dayOf(atMs, i18n.language) });
+  const remove = (factor: string) => () => api.session.removeFactor.mutate({ factor }).then(refresh);
+  const renew = () => api.session.renewRecoveryCodes.mutate().then(onAdded);
+  return (
+    <>
+      {appSinceMs !== null && (
+        <Line name={t('factors.app')} about={since(appSinceMs)} does="remove" act={remove('app')} />
+      )}
+      {passkeys.map(({ id, name, page, sinceMs }) => (
+        <Line
+          key={id}
+          name={name}
+          about={`${t('factors.passkey')} · ${page} · ${since(sinceMs)}`}
+          does="remove"
+          act={remove(id)}
+        />
+      ))}
+      {(appSinceMs !== null || passkeys.length > 0) && (
+        <Line name={t('factors.recovery')} about={t('factors.left', { count })} does="renew" act={renew} />
+      )}
+      <Stack className="sg-row" gap="sm">
+        <Text size="sm" c="dimmed">
+          {t('factors.lead')} {!hasPasskeys() && t('factors.noPasskeysHere')}
+        </Text>
+        <ErrorNotice error={app.error} />
+        <Group gap="sm">
+          {appSinceMs === null && (
+            <Button variant="default" loading={app.isPending} onClick={() => app.mutate()}>
+              {t('factors.addApp')}
+            </Button>
+          )}
+          <Button variant="default" disabled={!hasPasskeys()} onClick={() => setAddsPasskey(true)}>
+            {t('factors.addPasskey')}
+          </Button>
+        </Group>
+      </Stack>
+      {app.data && <AppDialog begun={app.data} {...{ onAdded, onClose }} />}
+      {addsPasskey && <PasskeyDialog known={passkeys.map(({ id }) => id)} {...{ onAdded, onClose }} />}
+      {codes.length > 0 && <RecoveryCodes codes={codes} onClose={onKept} />}
+    </>
+  );
+}
+
+interface LineProps {
+  readonly name: string;
+  readonly about: ReactNode;
+  readonly does: 'remove' | 'renew';
+  act(): Promise<unknown>;
+}
+
+function Line({ name, about, does, act }: LineProps) {
+  const { t } = useTranslation();
+  const [asks, setAsks] = useState(false);
+  const acting = useMutation({ mutationFn: act, onSuccess: () => setAsks(false) });
+  const title = `${name}: ${t(`factors.${does}`)}`;
+  return (
+    <Group className="sg-row" justify="space-between" gap="sm">
+      <div className="sg-long">
+        <Text size="sm" fw={600}>
+          {name}
+        </Text>
+        <Text size="xs" c="dimmed">
+          {about}
+        </Text>
+      </div>
+      <Button variant="subtle" size="compact-sm" aria-label={title} onClick={() => setAsks(true)}>
+        {t(`factors.${does}`)}
+      </Button>
+      <Dialog opened={asks} title={title} onClose={() => setAsks(false)}>
+        <Stack>
+          <Text size="sm">{t(`factors.${does}Text`)}</Text>
+          <ErrorNotice error={acting.error} />
+          <Button loading={acting.isPending} onClick={() => acting.mutate()}>
+            {t(`factors.${does}`)}
+          </Button>
+        </Stack>
+      </Dialog>
+    </Group>
+  );
+}

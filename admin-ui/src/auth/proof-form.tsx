@@ -1,0 +1,129 @@
+/** Password, then code or passkey; or a passkey alone. For the sign-in, and for proving again who one is. */
+import { Button, PasswordInput, Stack, Text, TextInput } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { type FormEvent, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../api/client.ts';
+import { ErrorNotice, Notice } from '../components/notice.tsx';
+import { hasPasskeys, signWithPasskey } from './passkeys.ts';
+
+type Answer = Awaited<ReturnType<typeof api.session.signIn.mutate | typeof api.session.confirm.mutate>>;
+type SecondStep = Extract<Answer, { kind: 'second-step' }>;
+
+interface ProofFormProps {
+  /** False: the operator is signed in already. */
+  readonly signsIn: boolean;
+  readonly offersPasskey: boolean;
+  onProven(): unknown;
+}
+
+function useProof({ signsIn, onProven }: ProofFormProps) {
+  const [typed, setTyped] = useState({ name: '', password: '', code: '' });
+  const [step, setStep] = useState<SecondStep | null>(null);
+  const send = useMutation({
+    async mutationFn(by: 'typed' | 'passkey'): Promise<Answer> {
+      const passkey = by === 'passkey' ? await signWithPasskey(step?.passkeys ?? null) : null;
+      const isAlone = passkey !== null && step === null;
+      const proof = {
+        ...(!isAlone && { password: typed.password }),
+        ...(passkey ? { passkey } : step && { code: typed.code }),
+      };
+      if (!signsIn) return api.session.confirm.mutate(proof);
+      return api.session.signIn.mutate({ ...proof, ...(!isAlone && { name: typed.name }) });
+    },
+    async onSuccess(answer) {
+      if (answer.kind === 'second-step') setStep(answer);
+      else if (answer.kind === 'wrong') setStep(null);
+      const staysAtSecond = answer.kind === 'second-step' || (step !== null && answer.kind !== 'wrong');
+      setTyped({ ...typed, code: '', password: staysAtSecond ? typed.password : '' });
+      if (answer.kind === 'signed-in' || answer.kind === 'confirmed') await onProven();
+    },
+  });
+  const field = (name: keyof typeof typed) => ({
+    value: typed[name],
+    required: true,
+    onChange: ({ currentTarget: { value } }: FormEvent<HTMLInputElement>) =>
+      setTyped({ ...typed, [name]: value }),
+  });
+  return { step, send, field, back: () => setStep(null) };
+}
+
+export function ProofForm(props: ProofFormProps) {
+  const { t } = useTranslation();
+  const { signsIn, offersPasskey } = props;
+  const { step, send, field, back } = useProof(props);
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    send.mutate('typed');
+  };
+  const isBy = (by: string): boolean => send.isPending && send.variables === by;
+  return (
+    <form onSubmit={submit}>
+      <Stack>
+        {step === null && signsIn && (
+          <TextInput
+            label={t('signIn.name')}
+            autoComplete="username"
+            autoCapitalize="none"
+            autoFocus
+            {...field('name')}
+          />
+        )}
+        {step === null ? (
+          <PasswordInput
+            label={t('signIn.password')}
+            autoComplete="current-password"
+            data-autofocus
+            {...field('password')}
+          />
+        ) : (
+          <>
+            <Text size="sm">{t(step.app ? 'secondStep.withApp' : 'secondStep.withoutApp')}</Text>
+            <TextInput
+              label={t('secondStep.code')}
+              autoComplete="one-time-code"
+              autoCapitalize="none"
+              autoFocus
+              {...field('code')}
+            />
+          </>
+        )}
+        {send.data && (
+          <Refused answer={send.data} isPasskey={send.variables === 'passkey'} signsIn={signsIn} />
+        )}
+        <ErrorNotice error={send.error} />
+        <Button type="submit" loading={isBy('typed')}>
+          {t(signsIn ? 'signIn.action' : 'confirm.action')}
+        </Button>
+        {hasPasskeys() && (step ? step.passkeys.length > 0 : offersPasskey) && (
+          <Button variant="default" loading={isBy('passkey')} onClick={() => send.mutate('passkey')}>
+            {t('secondStep.usePasskey')}
+          </Button>
+        )}
+        {step && signsIn && (
+          <Button variant="subtle" onClick={back}>
+            {t('provider.back')}
+          </Button>
+        )}
+      </Stack>
+    </form>
+  );
+}
+
+function Refused({ answer, isPasskey, signsIn }: { answer: Answer; isPasskey: boolean; signsIn: boolean }) {
+  const { t } = useTranslation();
+  switch (answer.kind) {
+    case 'wait':
+      return <Notice tone="warn">{t('signIn.wait', { count: Math.ceil(answer.waitMs / 1000) })}</Notice>;
+    case 'wrong':
+    case 'wrong-second-step': {
+      const typed = answer.kind !== 'wrong' ? 'secondStep.wrong' : signsIn ? 'signIn.wrong' : 'confirm.wrong';
+      return <Notice tone="bad">{t(isPasskey ? 'secondStep.wrongPasskey' : typed)}</Notice>;
+    }
+    case 'use-provider':
+    case 'no-codes-now':
+      return <Notice tone="warn">{t(`secondStep.${answer.kind}`)}</Notice>;
+    default:
+      return null;
+  }
+}

@@ -1,0 +1,38 @@
+/** Where the identity provider sends the browser back to: goes on, or says why not. */
+import { Anchor, Center, Loader, Stack, Title } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { ErrorNotice, Notice } from '../components/notice.tsx';
+import { ShownPassword } from '../components/shown-password.tsx';
+import { endTrip } from './provider-trip.ts';
+
+export default function ProviderReturnPage({ query }: { query: string }) {
+  const { t } = useTranslation();
+  // The answer of the provider is good once.
+  const trip = useQuery({
+    queryKey: ['trip'],
+    queryFn: () => endTrip(query),
+    staleTime: 'static',
+    retry: false,
+  });
+  const result = trip.data;
+  const goesOn = trip.isPending || result?.kind === 'signed-in';
+  return (
+    <Center mih="100vh" p="md" component="main">
+      <Stack w="100%" maw={480}>
+        <Title order={1}>{t('signIn.title')}</Title>
+        {goesOn && <Loader aria-label={t('loading')} />}
+        <ErrorNotice error={trip.error} />
+        {result && !goesOn && (
+          <Notice tone={result.kind === 'confirmed' ? 'good' : 'bad'}>
+            {result.kind === 'wait'
+              ? t('signIn.wait', { count: Math.ceil(result.waitMs / 1000) })
+              : t(`provider.${result.kind}`)}
+          </Notice>
+        )}
+        {result?.kind === 'not-bound' && <ShownPassword password={result.subject} />}
+        {!goesOn && result?.kind !== 'confirmed' && <Anchor href="/">{t('provider.back')}</Anchor>}
+      </Stack>
+    </Center>
+  );
+}

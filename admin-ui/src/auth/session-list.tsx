@@ -1,0 +1,47 @@
+/** Sessions of operators, each with the way to end it. */
+import { Button, Group, Text } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import type { api } from '../api/client.ts';
+import { Mark } from '../components/mark.tsx';
+import { RowList } from '../components/row-list.tsx';
+import { fullTime } from '../components/time.tsx';
+
+type Row = Awaited<ReturnType<typeof api.signIn.sessions.query>>[number] & { readonly isThis?: boolean };
+
+export function SessionList({ rows, onEnd }: { rows: readonly Row[]; onEnd: ((row: Row) => void) | null }) {
+  const { t, i18n } = useTranslation();
+  const methodOf = (row: Row): string => t(`sessions.method.${row.method}`);
+  const time = (atMs: number): string => fullTime(atMs, i18n.language);
+  return (
+    <RowList
+      name={t('sessions.title')}
+      rows={rows}
+      empty={<Text className="sg-row">{t('sessions.none')}</Text>}
+      columns={[
+        { label: t('sessions.operator'), value: (row) => row.operator, filter: true },
+        { label: t('sessions.by'), value: methodOf, filter: true },
+        { label: t('sessions.address'), value: (row) => row.address },
+        { label: t('sessions.opened'), value: (row) => row.openedAtMs, isTime: true },
+        { label: t('sessions.used'), value: (row) => row.usedAtMs, isTime: true },
+      ]}
+      line={(row) => (
+        <Group key={row.id} className="sg-row" justify="space-between" gap="sm">
+          <div className="sg-long">
+            <Text size="sm" fw={600}>
+              {row.operator} · {row.address} · {methodOf(row)}
+            </Text>
+            <Text size="xs" c="dimmed">
+              {t('sessions.opened')}: {time(row.openedAtMs)} · {t('sessions.used')}: {time(row.usedAtMs)}
+            </Text>
+          </div>
+          {row.isThis && <Mark tone="good">{t('sessions.this')}</Mark>}
+          {!row.isThis && onEnd && (
+            <Button variant="subtle" size="compact-sm" onClick={() => onEnd(row)}>
+              {t('sessions.end')}
+            </Button>
+          )}
+        </Group>
+      )}
+    />
+  );
+}

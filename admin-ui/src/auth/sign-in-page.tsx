@@ -1,0 +1,55 @@
+/** Sign-in: with a password, a passkey, or at the company's identity provider. */
+import { Button, Center, Group, Stack, Text, Title } from '@mantine/core';
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useEffect } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../api/client.ts';
+import { SESSION_KEY } from '../api/query-client.ts';
+import { LogoSign } from '../components/logo.tsx';
+import { ErrorNotice } from '../components/notice.tsx';
+import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
+import { ProofForm } from './proof-form.tsx';
+import { beginTrip } from './provider-trip.ts';
+
+export function SignInPage() {
+  const { t } = useTranslation();
+  const client = useQueryClient();
+  const ways = useQuery({ queryKey: ['ways'], queryFn: () => api.session.ways.query(), staleTime: 0 }).data;
+  const trip = useMutation({ mutationFn: async () => location.assign(await beginTrip(false)) });
+  useEffect(() => {
+    document.title = `${t('signIn.action')} · Sealgate`;
+  }, [t]);
+  return (
+    <Center mih="100vh" p="md" component="main">
+      <Stack w="100%" maw={400} gap="lg">
+        <Stack gap="xs" align="center">
+          <LogoSign size={52} />
+          <Title order={1}>{t('signIn.title')}</Title>
+          <Text c="dimmed" ta="center">
+            {t('signIn.lead')}
+          </Text>
+        </Stack>
+        {ways?.provider && (
+          <Button variant="default" loading={trip.isPending} onClick={() => trip.mutate()}>
+            {t('provider.signIn', { name: ways.provider })}
+          </Button>
+        )}
+        <ErrorNotice error={trip.error} />
+        <div className="sg-surface" style={{ padding: 'var(--mantine-spacing-lg)' }}>
+          <ProofForm
+            signsIn
+            offersPasskey={ways?.passkeys ?? false}
+            onProven={() => client.invalidateQueries({ queryKey: SESSION_KEY })}
+          />
+        </div>
+        <Text size="sm" c="dimmed" ta="center">
+          {t('signIn.first')}
+        </Text>
+        <Group justify="center" gap="xs">
+          <ColourSchemeSwitch />
+          <LanguageSelect />
+        </Group>
+      </Stack>
+    </Center>
+  );
+}

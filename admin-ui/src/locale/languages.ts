@@ -1,0 +1,52 @@
+/**
+ * Languages of the page. Each has all texts (test/system/e2e/translations.test.ts), so that a visitor fetches only the one that is chosen.
+ */
+import i18next from 'i18next';
+import { initReactI18next } from 'react-i18next';
+
+export const LANGUAGES = { en: 'English', de: 'Deutsch', nl: 'Nederlands' } as const;
+export type Language = keyof typeof LANGUAGES;
+
+const STORED = 'sealgate-language';
+const CATALOGUES = import.meta.glob<{ default: object }>('../../../locales/*/admin/*.json');
+
+const isLanguage = (text: string | null): text is Language => text !== null && Object.hasOwn(LANGUAGES, text);
+
+function wished(): Language {
+  let stored: string | null = null;
+  try {
+    stored = localStorage.getItem(STORED);
+  } catch {
+    // Storage is switched off: the browser's language decides.
+  }
+  if (isLanguage(stored)) return stored;
+  return navigator.languages.map((l) => l.slice(0, 2)).find(isLanguage) ?? 'en';
+}
+
+async function load(language: Language): Promise<void> {
+  if (i18next.hasResourceBundle(language, 'translation')) return;
+  const files = Object.entries(CATALOGUES).filter(([path]) => path.includes(`/locales/${language}/`));
+  for (const file of await Promise.all(files.map(([, read]) => read())))
+    i18next.addResourceBundle(language, 'translation', file.default);
+}
+
+export async function setLanguage(language: Language): Promise<void> {
+  await load(language);
+  await i18next.changeLanguage(language);
+  document.documentElement.lang = language;
+  try {
+    localStorage.setItem(STORED, language);
+  } catch {
+    // Then it lasts for this visit.
+  }
+}
+
+export async function startLanguages(): Promise<void> {
+  await i18next.use(initReactI18next).init({
+    fallbackLng: false,
+    resources: {},
+    interpolation: { escapeValue: false }, // React escapes.
+    nsSeparator: false, // Reasons that are looked up may hold a colon.
+  });
+  await setLanguage(wished());
+}

@@ -1,0 +1,19 @@
+/** How pages for partners look: from the template of a mail domain. */
+import type { Language } from '#domain/kernel/language.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { Look } from './port.ts';
+
+const DEFAULT_COLOUR = '#1c5d99'; // Of the built-in template's pages.
+
+export function lookOfDomain(models: ReadModels, domain: string, language: Language): Look {
+  const { company, logo, accent, texts } = models.pdf.templateOf(
+    domain,
+    models.people.organisationOf(`@${domain}`),
+  );
+  return {
+    organisation: company || domain,
+    logo,
+    colour: accent ?? DEFAULT_COLOUR,
+    footer: texts[language].footer,
+  };
+}
