@@ -38,9 +38,8 @@ function compressedCopies(): Plugin {
  * pages come in one file when the first of them is opened.
  */
 const GROUPS = [
-  { name: (id: string) => /\/locales\/(\w+)\//.exec(id)?.[1] ?? null },
   { name: 'frame', tags: ['$initial' as const] },
-  { name: 'pages', test: /\.(tsx?|m?js|css)$/ },
+  { name: 'pages', test: /(?<!\/locale\/[a-z]{2})\.(tsx?|m?js|css)$/ },
 ];
 
 export default defineConfig({

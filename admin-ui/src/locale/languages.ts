@@ -8,7 +8,7 @@ export const LANGUAGES = { en: 'English', de: 'Deutsch', nl: 'Nederlands' } as c
 export type Language = keyof typeof LANGUAGES;
 
 const STORED = 'sealgate-language';
-const CATALOGUES = import.meta.glob<{ default: object }>('../../../locales/*/admin/*.json');
+const CATALOGUES = { en: () => import('./en.ts'), de: () => import('./de.ts'), nl: () => import('./nl.ts') };
 
 const isLanguage = (text: string | null): text is Language => text !== null && Object.hasOwn(LANGUAGES, text);
 
@@ -25,9 +25,8 @@ function wished(): Language {
 
 async function load(language: Language): Promise<void> {
   if (i18next.hasResourceBundle(language, 'translation')) return;
-  const files = Object.entries(CATALOGUES).filter(([path]) => path.includes(`/locales/${language}/`));
-  for (const file of await Promise.all(files.map(([, read]) => read())))
-    i18next.addResourceBundle(language, 'translation', file.default);
+  const { default: files } = await CATALOGUES[language]();
+  for (const texts of Object.values(files)) i18next.addResourceBundle(language, 'translation', texts);
 }
 
 export async function setLanguage(language: Language): Promise<void> {

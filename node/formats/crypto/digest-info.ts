@@ -1,5 +1,5 @@
 /** RFC 8017 §9.2 note 1: DigestInfo up to the digest, for RSA signatures that are made of a digest. */
-import type { HashName } from './private-key-operations.ts';
+import type { HashName } from './key-operations/port.ts';
 
 const hex = (text: string): Buffer => Buffer.from(text, 'hex');
 

@@ -6,7 +6,7 @@
  * expected meaning, and nothing is searched for.
  */
 import { constants, createHash, type KeyObject, privateDecrypt, randomBytes } from 'node:crypto';
-import type { HashName, KeyTransport } from './private-key-operations.ts';
+import type { HashName, KeyTransport } from './key-operations/port.ts';
 import { withPadding } from './rsa-padding.ts';
 
 /** RFC 8017 §7.2.1: at least eight octets of padding. */

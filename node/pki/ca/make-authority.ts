@@ -13,7 +13,7 @@ import {
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
-import type { Signer } from '#node/formats/crypto/private-key-operations.ts';
+import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';

@@ -12,7 +12,7 @@ import {
   ROOT_AUTHORITY_ID,
 } from '#domain/pki/certificates/authority.ts';
 import { ISSUING_STREAM, type IssuingAuthorities, issuingDecider } from '#domain/pki/certificates/issuing.ts';
-import type { Signer } from '#node/formats/crypto/private-key-operations.ts';
+import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { CaPorts } from './ca-ports.ts';
 import { certificateAddress } from './published-addresses.ts';

@@ -9,7 +9,7 @@
  * key: a `make…`, `take…` or `generate` that is called again answers with what is there.
  */
 
-import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 
 export type HsmErrorCode =

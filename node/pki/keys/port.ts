@@ -9,7 +9,7 @@
  * key is never given out (`key-stays`).
  */
 
-import type { PrivateKeyOperations, SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { PrivateKeyOperations, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { BoxSecret } from '#node/storage/spool/sealed-box.ts';
 import type { ClusterKeyPort } from './cluster-key-port.ts';
 import type { PasswordsPort } from './passwords-port.ts';

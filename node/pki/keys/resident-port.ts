@@ -6,7 +6,7 @@
  * nothing is passed on to a third gateway.
  */
 
-import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { KeyAlgorithm, MadeInHsm } from './port.ts';
 
 /** As the methods of KeysPort with these names. */

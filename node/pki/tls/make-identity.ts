@@ -3,7 +3,7 @@
  * interest, and nobody has to renew it.
  */
 import { generateKeyPairSync, type KeyObject, sign, X509Certificate } from 'node:crypto';
-import type { Signer } from '#node/formats/crypto/private-key-operations.ts';
+import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import {
   issueNodeAuthority,
   issueNodeCertificate,

@@ -12,7 +12,7 @@ import {
 } from '#node/cluster/membership/certificate-names.ts';
 import type { MemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import { nodeUri } from '#node/cluster/peer/link/peer-identity.ts';
-import type { Signer } from '#node/formats/crypto/private-key-operations.ts';
+import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import {
   issueNodeAuthority,

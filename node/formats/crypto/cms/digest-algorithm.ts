@@ -2,7 +2,7 @@
  * Digest algorithms of CMS, with what policy says of each (SHA-1 never 'valid', MD5 refused).
  */
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { HashName } from '../private-key-operations.ts';
+import type { HashName } from '../key-operations/port.ts';
 
 export interface DigestAlgorithm {
   readonly hash: HashName | 'md5';

@@ -17,7 +17,7 @@ import {
   sequence,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { HashName } from '../private-key-operations.ts';
+import type { HashName } from '../key-operations/port.ts';
 
 interface Scheme {
   readonly kdf: 'x963' | 'hkdf';

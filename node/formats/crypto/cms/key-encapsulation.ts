@@ -16,7 +16,7 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
-import type { HashName } from '../private-key-operations.ts';
+import type { HashName } from '../key-operations/port.ts';
 import { type CertificateName, readCertificateName } from './issuer-and-serial.ts';
 import { WRAP_IV, WRAPS } from './key-agreement.ts';
 

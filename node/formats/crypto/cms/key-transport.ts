@@ -10,7 +10,7 @@ import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, explicit, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import type { HashName, KeyTransport } from '../private-key-operations.ts';
+import type { HashName, KeyTransport } from '../key-operations/port.ts';
 import { digestNamed, digestOf } from './digest-algorithm.ts';
 
 /** What is sent; OAEP with one hash for label and mask, the only pair that is found in the field. */

@@ -11,7 +11,7 @@ import { bitString, encodeDer, sequence } from '#node/formats/crypto/asn1/der-wr
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import type { PrivateKeyOperations } from '../private-key-operations.ts';
+import type { PrivateKeyOperations } from '../key-operations/port.ts';
 import {
   type CertificateName,
   isRecipient,

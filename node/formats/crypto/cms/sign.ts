@@ -25,7 +25,7 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
-import type { HashName, SignatureScheme, Signer } from '../private-key-operations.ts';
+import type { HashName, SignatureScheme, Signer } from '../key-operations/port.ts';
 import type { Content } from './content.ts';
 import { digestNamed, WHOLE_DIGEST } from './digest-algorithm.ts';
 import { issuerAndSerial } from './issuer-and-serial.ts';

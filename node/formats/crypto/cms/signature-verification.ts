@@ -5,7 +5,7 @@ import { type KeyObject, verify } from 'node:crypto';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readSignatureAlgorithm, verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
-import type { HashName, SignatureScheme } from '../private-key-operations.ts';
+import type { HashName, SignatureScheme } from '../key-operations/port.ts';
 import { brokenDigest, type DigestAlgorithm, digestNamed, digestOf } from './digest-algorithm.ts';
 import type { NamedStrength } from './key-strength.ts';
 

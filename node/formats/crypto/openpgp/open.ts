@@ -7,7 +7,7 @@
  */
 import { type Key, LiteralDataPacket, type Message, OnePassSignaturePacket, readMessage } from 'openpgp';
 import type { LayerReport } from '#domain/mail/verdict.ts';
-import type { OpenPgpSessionKey, PrivateKeyOperations } from '../private-key-operations.ts';
+import type { OpenPgpSessionKey, PrivateKeyOperations } from '../key-operations/port.ts';
 import { decryptAead, hasNativeAead } from './aead-data.ts';
 import {
   cipherOfNumber,

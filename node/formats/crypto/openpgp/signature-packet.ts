@@ -5,7 +5,7 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { type AnyKeyPacket, enums } from 'openpgp';
-import type { HashName, PrivateKeyOperations } from '../private-key-operations.ts';
+import type { HashName, PrivateKeyOperations } from '../key-operations/port.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packet, TAG } from './packets.ts';
 import { SUBPACKET, secondsOctets, subpacket, subpacketArea } from './subpackets.ts';

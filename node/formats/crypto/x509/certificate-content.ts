@@ -22,7 +22,7 @@ import {
   time,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { SignatureScheme, Signer } from '../private-key-operations.ts';
+import type { SignatureScheme, Signer } from '../key-operations/port.ts';
 import { readCertificate, type X509Certificate } from './certificate.ts';
 import { KEY_USAGE, type KeyUsageBit } from './extensions.ts';
 import { schemeFor } from './issuer-scheme.ts';

@@ -15,7 +15,7 @@ import {
   utf8String,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { SignatureScheme, Signer } from '../private-key-operations.ts';
+import type { SignatureScheme, Signer } from '../key-operations/port.ts';
 import { writeSignatureAlgorithm } from './signature-algorithm.ts';
 
 export interface CertificateRequest {

@@ -15,7 +15,7 @@ import {
   utf8String,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { Signer } from '../private-key-operations.ts';
+import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
 import { distributionPoint, extension, issueBelow, issuerAccess, usageBits } from './certificate-content.ts';
 import { type NameAttribute, writeName } from './distinguished-name.ts';

@@ -15,7 +15,7 @@ import {
   sequence,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { Signer } from '../private-key-operations.ts';
+import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
 import {
   certificateContent,

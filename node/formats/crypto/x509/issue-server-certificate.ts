@@ -8,7 +8,7 @@
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { ia5String, implicit, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { Signer } from '../private-key-operations.ts';
+import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
 import { distributionPoint, extension, issueBelow, issuerAccess, usageBits } from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';

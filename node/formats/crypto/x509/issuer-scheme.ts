@@ -2,7 +2,7 @@
  * How an authority signs: the scheme that its key asks for (CA/Browser Forum S/MIME BR §7.1.3.2).
  */
 import type { KeyObject } from 'node:crypto';
-import type { SignatureScheme } from '../private-key-operations.ts';
+import type { SignatureScheme } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
 import { X509Error } from './x509-error.ts';
 

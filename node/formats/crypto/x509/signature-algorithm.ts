@@ -8,7 +8,7 @@ import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, explicit, integer, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import type { HashName, SignatureScheme } from '../private-key-operations.ts';
+import type { HashName, SignatureScheme } from '../key-operations/port.ts';
 
 export interface SignatureAlgorithm {
   /** For display: `RSA with SHA-256`. */

@@ -8,7 +8,7 @@ import {
   randomBytes,
   verify,
 } from 'node:crypto';
-import type { SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { HsmCheck, HsmKey } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { Token } from './token.ts';

@@ -7,7 +7,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import pkcs11, { type Handle, type Mechanism } from 'pkcs11js';
-import type { KeyTransport } from '#node/formats/crypto/private-key-operations.ts';
+import type { KeyTransport } from '#node/formats/crypto/key-operations/port.ts';
 import { unpadKey } from '#node/formats/crypto/rsa-unwrap.ts';
 import { HsmError } from '#node/pki/hsm/hsm-error.ts';
 import { HASH_PARAMETERS } from './hash-parameters.ts';

@@ -1,6 +1,6 @@
 /** A hash and its mask function, as the parameters of RSA-PSS and RSA-OAEP name them. */
 import pkcs11 from 'pkcs11js';
-import type { HashName } from '#node/formats/crypto/private-key-operations.ts';
+import type { HashName } from '#node/formats/crypto/key-operations/port.ts';
 
 export const HASH_PARAMETERS: Readonly<Record<HashName, { readonly hashAlg: number; readonly mgf: number }>> =
   {

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import pkcs11, { type Handle, type Mechanism } from 'pkcs11js';
 import { encodeDer, integer, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { DIGEST_INFO } from '#node/formats/crypto/digest-info.ts';
-import type { HashName, SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { HashName, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { HsmError } from '#node/pki/hsm/hsm-error.ts';
 import { HASH_PARAMETERS } from './hash-parameters.ts';
 import { privateKeyOf } from './key-pairs.ts';

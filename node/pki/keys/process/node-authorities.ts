@@ -3,7 +3,7 @@
  * the vault, and are used here only. A series is one key; a new one is begun with each renewal and each generation.
  */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
-import type { SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { NodeAuthorityName } from '#node/pki/keys/port.ts';
 import { signWith } from './private-operations.ts';
 import type { VaultKeys } from './vault-keys.ts';

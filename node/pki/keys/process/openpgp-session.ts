@@ -15,7 +15,7 @@ import {
   type PrivateKey,
   PublicKeyEncryptedSessionKeyPacket,
 } from 'openpgp';
-import type { OpenPgpSessionKey } from '#node/formats/crypto/private-key-operations.ts';
+import type { OpenPgpSessionKey } from '#node/formats/crypto/key-operations/port.ts';
 import { keyObjectOf } from './openpgp-key-object.ts';
 import { openPackets, type SecretPacket } from './openpgp-packet.ts';
 import { unpadSessionKey } from './openpgp-unpad.ts';

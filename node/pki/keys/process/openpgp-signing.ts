@@ -4,7 +4,7 @@
 import { constants, createHash, type KeyObject, privateEncrypt } from 'node:crypto';
 import { enums } from 'openpgp';
 import { DIGEST_INFO } from '#node/formats/crypto/digest-info.ts';
-import type { HashName } from '#node/formats/crypto/private-key-operations.ts';
+import type { HashName } from '#node/formats/crypto/key-operations/port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { signAsync } from './sign-async.ts';
 

@@ -2,7 +2,7 @@
  * What one opened private key does: sign, unwrap, agree. Signing runs in libuv's pool.
  */
 import { constants, createPublicKey, decapsulate, diffieHellman, type KeyObject } from 'node:crypto';
-import type { SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { OpenedKey } from './opened-keys.ts';
 import { signAsync } from './sign-async.ts';

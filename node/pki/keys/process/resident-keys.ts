@@ -7,7 +7,7 @@
  */
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
 import type { Residence } from '#domain/pki/keys/key-record.ts';
-import type { SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';

@@ -15,7 +15,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import {
   type MemoryLedger,

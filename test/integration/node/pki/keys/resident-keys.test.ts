@@ -15,7 +15,7 @@ import {
   type ResidentKeyRoute,
   residentKeyRoute,
 } from '#node/cluster/peer/resident-key-route.ts';
-import type { SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { HsmError } from '#node/pki/hsm/hsm-error.ts';
 import type { MadeInHsm } from '#node/pki/keys/port.ts';
 import { ResidentKeys, residentKey } from '#node/pki/keys/process/resident-keys.ts';

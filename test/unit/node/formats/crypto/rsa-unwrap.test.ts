@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { constants, createPublicKey, generateKeyPairSync, publicEncrypt, randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
-import type { HashName, KeyTransport } from '#node/formats/crypto/private-key-operations.ts';
+import type { HashName, KeyTransport } from '#node/formats/crypto/key-operations/port.ts';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 
 const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });

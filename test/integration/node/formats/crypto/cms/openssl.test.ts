@@ -10,7 +10,7 @@ import type { ContentAlgorithm } from '#node/formats/crypto/cms/content-cipher.t
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import type { SendTransport } from '#node/formats/crypto/cms/key-transport.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
-import type { SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import {
   contentOf,
   MAIL,

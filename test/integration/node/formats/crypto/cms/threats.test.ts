@@ -25,7 +25,7 @@ import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { RecipientKeyError } from '#node/formats/crypto/cms/recipient-info.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
-import type { SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import {
   contentOf,

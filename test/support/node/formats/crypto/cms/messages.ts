@@ -7,7 +7,7 @@ import type { Content } from '#node/formats/crypto/cms/content.ts';
 import { type OpenReport, openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-signed.ts';
 import type { SignRequest } from '#node/formats/crypto/cms/sign.ts';
-import type { SignatureScheme } from '#node/formats/crypto/private-key-operations.ts';
+import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { People, Person } from './people.ts';
 
 export const MAIL = Buffer.from(

@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
 import type { DecryptionKey, UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
-import type { Signer } from '#node/formats/crypto/private-key-operations.ts';
+import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 

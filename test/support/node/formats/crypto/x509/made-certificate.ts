@@ -23,7 +23,7 @@ import {
   utf8String,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import type { SignatureScheme, Signer } from '#node/formats/crypto/private-key-operations.ts';
+import type { SignatureScheme, Signer } from '#node/formats/crypto/key-operations/port.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { writeName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { KEY_USAGE, type KeyUsageBit } from '#node/formats/crypto/x509/extensions.ts';
