@@ -1,4 +1,4 @@
-/** Runs checks and tests, and ends with the line `N passed, N failed`. See docs/developing.md. */
+/** Runs checks and tests, and ends with the line `N passed, N failed`. See docs/development/developing.md. */
 import { join } from 'node:path';
 import { measureCoverage } from './support/runner/coverage.ts';
 import { ensurePackages, missingPackages } from './support/runner/packages.ts';

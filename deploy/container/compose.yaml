@@ -1,4 +1,4 @@
-# Sealgate in containers: docs/container.md
+# Sealgate in containers: docs/install/container.md
 #
 #   docker compose up -d                      one gateway
 #   docker compose --profile cluster up -d    with a second gateway and a witness

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A second verifier of an exported Sealgate log. It follows docs/audit-export.md and shares no code with the gateway.
+"""A second verifier of an exported Sealgate log. It follows docs/reference/audit-export.md and shares no code with the gateway.
 
     python3 verify-export.py log.jsonl [clock-root.pem]
 

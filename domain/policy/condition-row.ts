@@ -2,7 +2,7 @@
  * What a kind of condition consists of: what may be asked, how a mail answers, and how people read it. A row without one of
  * them does not compile.
  *
- * A new kind is a row, its line in docs/rules.md and its test; and a fact (`facts.ts`, `classify.ts`) when none answers it yet.
+ * A new kind is a row, its line in docs/guides/rules.md and its test; and a fact (`facts.ts`, `classify.ts`) when none answers it yet.
  */
 import { z } from 'zod';
 import type { BookNames } from './book-names.ts';

@@ -1,6 +1,6 @@
 /**
  * Subject commands that every rule book has: `{send_keys}`, `{send_keys_pgp}` and `{send_keys_smime}` let the sender's keys
- * and certificates go along. A book may rename them among its own commands (docs/rules.md).
+ * and certificates go along. A book may rename them among its own commands (docs/guides/rules.md).
  */
 import { commandWord, wordsInBraces } from '#domain/formats/mime/subject.ts';
 import { typoTarget } from './commands-given.ts';

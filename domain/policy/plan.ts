@@ -215,7 +215,9 @@ function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, rea
   const verify = find('verify');
   const attachKeys = find('attachKeys');
   if (mail.isCalendar && (encryption.method ?? signature.method) !== null)
-    reasons.push('a meeting request: many calendars cannot accept it signed or encrypted (docs/rules.md)');
+    reasons.push(
+      'a meeting request: many calendars cannot accept it signed or encrypted (docs/guides/rules.md)',
+    );
   return {
     copy: {
       deliverTo,

@@ -2,7 +2,7 @@
  * The rule book: an ordered list of rules; for each recipient the first rule whose condition holds decides.
  *
  * A rule is a concatenation of passes; each pass ends in one copy of the mail. This schema is the
- * storage format of a published rule book (`version`) and the reference of the rule language (docs/rules.md).
+ * storage format of a published rule book (`version`) and the reference of the rule language (docs/guides/rules.md).
  */
 import { Buffer } from 'node:buffer';
 import { z } from 'zod';

@@ -1,5 +1,5 @@
 /**
- * `sealgate-container`, the program of the image: what a service manager and an administrator do on a machine (docs/container.md).
+ * `sealgate-container`, the program of the image: what a service manager and an administrator do on a machine (docs/install/container.md).
  *
  * Exit codes: 0 done, 1 refused or not well, 2 wrong use; `start` ends with the code of the gateway.
  */

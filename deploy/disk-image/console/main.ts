@@ -1,4 +1,4 @@
-/** `sealgate-console`: the screen and the serial console of the disk image. It runs as root (docs/disk-image.md). */
+/** `sealgate-console`: the screen and the serial console of the disk image. It runs as root (docs/install/disk-image.md). */
 import { changeNetwork } from './change-network.ts';
 import { showScreen } from './show-screen.ts';
 import { atTerminal } from './terminal.ts';

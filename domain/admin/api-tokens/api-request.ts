@@ -1,6 +1,6 @@
 /**
  * One change that a machine asks for under an idempotency key: begun, and ended. The stream's version decides which of two
- * gateways does it (docs/adr/0015-idempotency-keys.md).
+ * gateways does it (docs/development/adr/0015-idempotency-keys.md).
  *
  * Stream `api-request/<digest of token and key>`.
  */

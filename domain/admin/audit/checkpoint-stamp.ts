@@ -16,7 +16,7 @@ export interface StampedHead {
   readonly hash: string;
 }
 
-/** What the authority stamps the SHA-256 of (docs/audit-export.md). */
+/** What the authority stamps the SHA-256 of (docs/reference/audit-export.md). */
 export const stampedText = (clusterId: string, { position, hash }: StampedHead): string =>
   `sealgate stamp 1\n${clusterId}\n${position}\n${hash}\n`;
 

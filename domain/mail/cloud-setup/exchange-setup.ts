@@ -1,7 +1,7 @@
 /**
  * What Exchange Online needs beside a gateway: connectors and mail flow rules, as the settings of its commands.
  *
- * Each rule has a reason in docs/cloud-mail.md. Commands and their parameters: learn.microsoft.com/powershell/module/exchangepowershell.
+ * Each rule has a reason in docs/guides/cloud-mail.md. Commands and their parameters: learn.microsoft.com/powershell/module/exchangepowershell.
  */
 import { MARKS } from '#domain/mail/cloud/mark-names.ts';
 import type { PowerShellValue } from './powershell-value.ts';

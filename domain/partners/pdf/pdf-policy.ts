@@ -37,7 +37,7 @@ export const pdfPolicySchema = z.strictObject({
   expiresAfterDays: z.number().int().min(1).max(3650).nullable().default(null),
   /** How a made password gets to the partner: told to the sender, or by an external messenger. */
   delivery: z.enum(['sender', 'messenger']).default('sender'),
-  /** Where the messenger takes its orders (docs/pdfmail.md). */
+  /** Where the messenger takes its orders (docs/guides/pdfmail.md). */
   messengerUrl: webAddress.nullable().default(null),
   /** The partner chooses the password before the first mail goes out: for PDFs in the portal, for webmail there. */
   selfRegistration: z.boolean().default(false),

@@ -1,5 +1,5 @@
 /**
- * The file of `sealgate apply` as a whole: checked against a running gateway and turned into steps, or written from one (docs/api.md).
+ * The file of `sealgate apply` as a whole: checked against a running gateway and turned into steps, or written from one (docs/reference/api.md).
  *
  * A section that the file does not have is never touched. Nothing here changes the gateway: the steps do, when they are run.
  */

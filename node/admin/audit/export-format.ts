@@ -1,6 +1,6 @@
 /**
  * An exported log: JSON lines that say by themselves what they are, readable by a person and checkable by any program.
- * docs/audit-export.md is its specification.
+ * docs/reference/audit-export.md is its specification.
  *
  *   {"format":"sealgate-log-export","version":1,"clusterId":…,"keys":{node: raw Ed25519 base64url}}
  *   {"event":{…}}                             one a line, in order

@@ -45,7 +45,7 @@ type HsmSettings = NonNullable<Settings['hsm']>;
 
 export function hsmSettingsOf(settings: Settings): HsmSettings {
   if (settings.hsm) return settings.hsm;
-  throw new CommandFailed('there is no `hsm` in sealgate.yaml: see docs/hsm.md');
+  throw new CommandFailed('there is no `hsm` in sealgate.yaml: see docs/guides/hsm.md');
 }
 
 export async function askHsm<T>(

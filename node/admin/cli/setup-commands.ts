@@ -34,7 +34,7 @@ const setupShow: Command = {
 
 const setupAnswer: Command = {
   usage: 'setup answer FILE',
-  does: 'keeps the answers of a YAML file (docs/first-run.md); nothing changes before `setup apply`',
+  does: 'keeps the answers of a YAML file (docs/install/first-run.md); nothing changes before `setup apply`',
   async run({ admin, print, words: [file] }) {
     if (!file) throw new UsageError('a file is needed');
     const yaml = readYaml(readWrittenText(file).text);

@@ -132,7 +132,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
   const taking = takeUp(parts);
   const cloud = cloudPort(parts, cloudTests(parts, askTraces));
   const alarmSources: AlarmSources = {
-    // One line for each topic that has alarms of its own (docs/developing.md).
+    // One line for each topic that has alarms of its own (docs/development/developing.md).
     checkpointStamps: checkpointStampAlarms(models),
     channels: channelAlarms(parts),
     backup: backupAlarms(parts),

@@ -1,4 +1,4 @@
-/** How other machines reach this gateway, from its settings (docs/configuration.md, `cluster`). */
+/** How other machines reach this gateway, from its settings (docs/reference/configuration.md, `cluster`). */
 import type { MemberAddresses } from '#domain/cluster/cluster-messages.ts';
 import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
 import { bracketed } from '#node/platform/config/bracketed.ts';

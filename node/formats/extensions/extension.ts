@@ -1,5 +1,5 @@
 /**
- * What a file that `sealgate.yaml` names under `extensions` may add to the gateway (docs/adr/0010-extensions.md).
+ * What a file that `sealgate.yaml` names under `extensions` may add to the gateway (docs/development/adr/0010-extensions.md).
  *
  * Shape:  one ES module without imports but those of Node, such as `node:crypto`; its default export is an `Extension`.
  * Reach:  the file runs where mails are open: in the workers of `protect`, and in `web` for its names. It must start without any

@@ -1,6 +1,6 @@
 /**
  * `sealgate network serve --root / --socket PATH`: the one part of Sealgate that runs as root. It changes host name, addresses,
- * routes, DNS and time servers for the gateway, and nothing else (docs/system.md).
+ * routes, DNS and time servers for the gateway, and nothing else (docs/operations/system.md).
  *
  * It reads nothing that the gateway's user can write, not even `sealgate.yaml`, and checks every request itself.
  */

@@ -69,7 +69,7 @@ export function lacksVersion({ name, facts }: SurveyedMember, version: string): 
   return `${version} is not on offer on ${name}: run apt-get update there, or put the package into /var/cache/sealgate-upgrade`;
 }
 
-/** By their leading numbers, on which Debian and npm agree; of two packages also by the number of the commit (docs/building.md). */
+/** By their leading numbers, on which Debian and npm agree; of two packages also by the number of the commit (docs/development/building.md). */
 function isOlder(version: string, than: string): boolean {
   const ofPackage = /^[\d.]+\+\d+(?=\.g)/;
   const numbers = ofPackage.test(version) && ofPackage.test(than) ? ofPackage : /^[\d.]*/;

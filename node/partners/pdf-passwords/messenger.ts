@@ -3,7 +3,7 @@
  *
  * The request: POST, JSON; `Sealgate-Timestamp` (seconds since 1970), `Sealgate-Order` (the same for the same password,
  * so that a repeated order is known) and `Sealgate-Signature`, Ed25519 over `timestamp.order.body`, base64url. Only a
- * 2xx answer counts. docs/pdfmail.md is the messenger's side.
+ * 2xx answer counts. docs/guides/pdfmail.md is the messenger's side.
  */
 import type { Language } from '#domain/kernel/language.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';

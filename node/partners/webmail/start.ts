@@ -37,7 +37,7 @@ export const start: StartProcess = async (given) => {
   const own = settings.webmail;
   if (!own)
     throw new SettingsError(
-      `${settings.file}: there is no 'webmail' in it. docs/webmail.md shows what to write`,
+      `${settings.file}: there is no 'webmail' in it. docs/guides/webmail.md shows what to write`,
     );
   if (!given.settings.webmail)
     console.log(`A try-out: for this machine only, http://${own.address}:${own.port}/`);

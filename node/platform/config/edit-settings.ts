@@ -48,7 +48,7 @@ export function settingsText(running: Running): string {
   if (!existsSync(file)) {
     const inside = relative(dirname(file), running.data);
     const data = JSON.stringify(inside.startsWith('..') ? running.data : inside || '.');
-    return `# Settings of this machine. All keys: docs/configuration.md\n\ndata: ${data}\ntryOut: true\n`;
+    return `# Settings of this machine. All keys: docs/reference/configuration.md\n\ndata: ${data}\ntryOut: true\n`;
   }
   const written = readSettingsText(file, file);
   // What cannot be read now is mended by hand: nobody knows what it means.

@@ -1,6 +1,6 @@
 /**
  * Addresses behind which anybody can stand: where ports are mapped, as for a container, a stranger's connection can seem to come from
- * the router of its network. A listener that took them for inside would be an open relay that signs (docs/container.md).
+ * the router of its network. A listener that took them for inside would be an open relay that signs (docs/install/container.md).
  */
 import { peersIn } from '#node/platform/auth/peer-list.ts';
 import type { Settings } from './settings.ts';

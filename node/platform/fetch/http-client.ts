@@ -3,7 +3,7 @@
  * passes the address guard.
  *
  * Errors: rejects with `Refused` for an address that was not tried, with `Silence` or `ProxyError`, or with the error of the network or of TLS.
- * See:    docs/adr/0021-one-http-client.md
+ * See:    docs/development/adr/0021-one-http-client.md
  */
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect, type Socket } from 'node:net';

@@ -1,5 +1,5 @@
 /**
- * The container image and its compose file, as docs/container.md tells an administrator to use them. Run by hand: it takes
+ * The container image and its compose file, as docs/install/container.md tells an administrator to use them. Run by hand: it takes
  * minutes, and needs root, mmdebstrap, umoci, skopeo, podman, runc, curl and Postfix's smtp-sink.
  */
 import assert from 'node:assert/strict';

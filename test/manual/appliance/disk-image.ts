@@ -1,6 +1,6 @@
 /**
  * The disk image in QEMU, as its owner meets it. Run by hand: it takes minutes, and needs root, the tools of
- * docs/disk-image.md, qemu-system-x86, ovmf and Chromium.
+ * docs/install/disk-image.md, qemu-system-x86, ovmf and Chromium.
  *
  * SEALGATE_TEST_IMAGE: an image that is built already. SEALGATE_TEST_SCREENSHOTS: a folder for pictures. SHOW_CONSOLE=1.
  */

@@ -3,7 +3,7 @@
  */
 
 export interface BenchRow {
-  /** Of docs/benchmarks.md. */
+  /** Of docs/reference/benchmarks.md. */
   readonly id: string;
   readonly measure: string;
   readonly product: number;

@@ -1,11 +1,11 @@
-/** The table of a run: on the terminal, and as the measured part of docs/benchmarks.md. */
+/** The table of a run: on the terminal, and as the measured part of docs/reference/benchmarks.md. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { cpus, totalmem } from 'node:os';
 import type { BenchRow } from './bench-row.ts';
 import { reaches, targetOf } from './targets.ts';
 
-const FILE = 'docs/benchmarks.md';
+const FILE = 'docs/reference/benchmarks.md';
 const BEGIN = '<!-- measured: written by `npm run bench -- --write` -->';
 const END = '<!-- end of measured -->';
 

@@ -1,6 +1,6 @@
 /**
  * `npm run bench [-- NAME …] [--write] [--against COMMIT]`: the short set, or some of it, as one table; `--write` puts it into
- * docs/benchmarks.md; `--against` compares with an earlier version instead. `growth` stands for all names that begin with it.
+ * docs/reference/benchmarks.md; `--against` compares with an earlier version instead. `growth` stands for all names that begin with it.
  * Needs Postfix (with smtp-source and smtp-sink), OpenSSL, GnuPG, qpdf, etcd and root, and npm for Haraka.
  */
 import { parseArgs } from 'node:util';

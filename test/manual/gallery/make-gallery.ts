@@ -1,5 +1,5 @@
 /**
- * The pictures of docs/pdf-gallery.md: the mails of test/support/fixtures/gallery as PDFs by both renderers, the first pages of
+ * The pictures of docs/reference/pdf-gallery.md: the mails of test/support/fixtures/gallery as PDFs by both renderers, the first pages of
  * the mail side by side. Needs Debian's chromium and poppler-utils.
  *
  *   node deploy/run.mjs test/manual/gallery/make-gallery.ts [beginning of a name]

@@ -1,11 +1,11 @@
-/** The table of who may call what, as docs/role-matrix.md has it. Run by itself, it writes that file. */
+/** The table of who may call what, as docs/reference/role-matrix.md has it. Run by itself, it writes that file. */
 import { writeFileSync } from 'node:fs';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { mayCall } from '#node/admin/server/api/may-call.ts';
 import { areaOf } from '#node/admin/server/api/permissions.ts';
 import { PROCEDURE_ACCESS } from '#node/admin/server/api/roles.ts';
 
-export const MATRIX_FILE = 'docs/role-matrix.md';
+export const MATRIX_FILE = 'docs/reference/role-matrix.md';
 
 export function roleMatrix(): string {
   const head = [

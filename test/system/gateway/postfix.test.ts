@@ -1,4 +1,4 @@
-/** Postfix around the gateway, with the settings that docs/mail-flow.md shows: only ports and addresses are the test's. */
+/** Postfix around the gateway, with the settings that docs/guides/mail-flow.md shows: only ports and addresses are the test's. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
@@ -24,7 +24,7 @@ const BOOK: RuleBook = {
 
 /** The files below a heading of the page, by the name in their first line. */
 function filesBelow(heading: string): Record<string, string> {
-  const page = readFileSync('docs/mail-flow.md', 'utf8');
+  const page = readFileSync('docs/guides/mail-flow.md', 'utf8');
   const [, after = ''] = page.split(`#### ${heading}\n`);
   const [below = ''] = after.split(/\n#{2,4} [A-Z]/);
   const blocks = [...below.matchAll(/```\w+\n# (\S+)\n([\s\S]*?)```/g)];

@@ -1,4 +1,4 @@
-/** docs/asvs.tsv is whole and names files that exist; and the sources lack what it says they lack. */
+/** docs/security/asvs.tsv is whole and names files that exist; and the sources lack what it says they lack. */
 import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 /** Of version 5.0.0, by level. */
 const REQUIREMENTS = { 1: 70, 2: 183 };
 
-const rows = readFileSync('docs/asvs.tsv', 'utf8')
+const rows = readFileSync('docs/security/asvs.tsv', 'utf8')
   .split('\n')
   .filter(Boolean)
   .map((line) => line.split('\t'));
@@ -20,7 +20,7 @@ const having = (files: string, pattern: RegExp): string[] => {
   return all.filter((file) => pattern.test(readFileSync(file, 'utf8')));
 };
 
-describe('docs/asvs.tsv', () => {
+describe('docs/security/asvs.tsv', () => {
   it('has each requirement of levels 1 and 2 once, a file for each Yes and a note for all others', () => {
     assert.deepEqual(counted(1), REQUIREMENTS);
     assert.equal(new Set(rows.map(([id]) => id)).size, rows.length);
@@ -34,8 +34,8 @@ describe('docs/asvs.tsv', () => {
     }
   });
 
-  it('is counted rightly in docs/asvs.md', () => {
-    const text = readFileSync('docs/asvs.md', 'utf8');
+  it('is counted rightly in docs/security/asvs.md', () => {
+    const text = readFileSync('docs/security/asvs.md', 'utf8');
     for (const [state, count] of Object.entries(counted(3)))
       assert.ok(text.includes(`| ${state} | ${count} |`), `${state}: ${count}`);
   });

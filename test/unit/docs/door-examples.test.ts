@@ -12,7 +12,7 @@ import type { DoorQuestion } from '#node/admin/features/mail/connection-rules/do
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
-const page = readFileSync('docs/mail-flow.md', 'utf8');
+const page = readFileSync('docs/guides/mail-flow.md', 'utf8');
 const section = page.slice(page.indexOf('## Who may connect'), page.indexOf('## What counts as inside'));
 const blocks = [...section.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, block = '']) => block);
 const examples = blocks.flatMap((source) =>
@@ -40,7 +40,7 @@ async function explain(source: string, words: string): Promise<string> {
   return told;
 }
 
-describe('docs/mail-flow.md, connections', () => {
+describe('docs/guides/mail-flow.md, connections', () => {
   for (const { source, words, told } of examples)
     it(`${words} → ${told}`, async () => {
       const said = await explain(source, words);

@@ -16,8 +16,8 @@ describe('comments, titles of tests and pages', () => {
     'a file': 'see `node/mail/receive/gone.ts`',
     'a page': 'as plans.md says',
     'a folder': 'all of `node/nowhere/`',
-    'a heading behind a link': '[rules](docs/rules.md#who-sings)',
-    'a heading by its name': 'as it is told (docs/rules.md,\n * Who sings)',
+    'a heading behind a link': '[rules](docs/guides/rules.md#who-sings)',
+    'a heading by its name': 'as it is told (docs/guides/rules.md,\n * Who sings)',
     'a row of a list': 'hardened (threat 20)',
     'a number of an issue': 'mended with issue #7',
     'a section of no standard': 'as §5.4 wants it',
@@ -37,7 +37,8 @@ describe('comments, titles of tests and pages', () => {
     });
 
   it('may refer to what is here', () => {
-    const text = 'RFC 5322 §3.4, `node/main.ts`, [rules](docs/rules.md#who-signs) (docs/rules.md, Who signs)';
+    const text =
+      'RFC 5322 §3.4, `node/main.ts`, [rules](docs/guides/rules.md#who-signs) (docs/guides/rules.md, Who signs)';
     assert.deepEqual(openReferences('README.md', text, repository), []);
   });
 });

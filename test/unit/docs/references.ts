@@ -14,7 +14,7 @@ const STANDARD =
   /\b(?:RFC \d|draft-[a-z]+-|ISO |ITU-T|X\.\d{3}|CSS |HTML Standard|WCAG|OWASP|NIST|Baseline|S\/MIME BR|MS-OX|GIF89a|W3C|Web Authentication|YAML|Exif|Autocrypt Level 1)/;
 /** Paper sizes, levels of headings, a JavaScript engine, a kind of store, rules of Unicode: these look like ids of features. */
 const NO_IDS = /\bA[45]\b|\bH[1-6]\b|\bV8\b|\bS3\b|\bUAX #9 L\d\b.*?\bL\d\b/g;
-const IDS_AT_HOME = /^(?:docs\/(?:features\.tsv|benchmarks\.md)|test\/manual\/bench\/.*)$/;
+const IDS_AT_HOME = /^(?:docs\/reference\/(?:features\.tsv|benchmarks\.md)|test\/manual\/bench\/.*)$/;
 
 interface Repository {
   /** The files to read, with their text. */

@@ -5,9 +5,9 @@ import { describe, it } from 'node:test';
 import { ACTION_WORDS } from '#domain/policy/actions.ts';
 import { CONDITION_WORDS, decide, examplesOf } from './rule-examples.ts';
 
-const examples = examplesOf(readFileSync('docs/rules.md', 'utf8'));
+const examples = examplesOf(readFileSync('docs/guides/rules.md', 'utf8'));
 
-describe('docs/rules.md', () => {
+describe('docs/guides/rules.md', () => {
   for (const example of examples)
     it(`line ${example.line}: ${example.words} ${example.result ?? ''}`, async () => {
       const { rule, told } = await decide(example);

@@ -1,5 +1,5 @@
 /**
- * The examples in docs/rules.md: a mail in the words of `sealgate policy explain`, and what becomes of it. They are decided as
+ * The examples in docs/guides/rules.md: a mail in the words of `sealgate policy explain`, and what becomes of it. They are decided as
  * that command decides them: by the mail line's own stages.
  */
 import { parseArgs } from 'node:util';

@@ -16,9 +16,9 @@ function rowsOf(file: string, columns: number): string[][] {
   return rows;
 }
 
-describe('docs/features.tsv', () => {
+describe('docs/reference/features.tsv', () => {
   it('tells Yes, Partial or No for each feature once, with the test that shows it', () => {
-    const rows = rowsOf('docs/features.tsv', 5);
+    const rows = rowsOf('docs/reference/features.tsv', 5);
     assert.equal(new Set(rows.map((r) => r[0])).size, rows.length);
     for (const [id, title, state, test, note] of rows) {
       assert.match(id ?? '', /^[A-Z]\d+$/);
@@ -31,7 +31,7 @@ describe('docs/features.tsv', () => {
 
   it('has a test that CI runs in every area', () => {
     const inCi = new Set(testFiles(['test/unit/', 'test/smoke/', ...ciPaths()]));
-    const areas = Map.groupBy(rowsOf('docs/features.tsv', 5), ([id = '']) => id.charAt(0));
+    const areas = Map.groupBy(rowsOf('docs/reference/features.tsv', 5), ([id = '']) => id.charAt(0));
     const untested = [...areas].filter(([, rows]) => !rows.some(([, , , test = '']) => inCi.has(test)));
     assert.deepEqual(
       untested.map(([area]) => area),
@@ -40,18 +40,20 @@ describe('docs/features.tsv', () => {
   });
 });
 
-describe('docs/rfc.tsv', () => {
+describe('docs/reference/rfc.tsv', () => {
   it('names files that exist', () => {
-    for (const [rfc, state, file] of rowsOf('docs/rfc.tsv', 4)) {
+    for (const [rfc, state, file] of rowsOf('docs/reference/rfc.tsv', 4)) {
       assert.match(state ?? '', /^(Yes|Partial|No)$/, rfc);
       if (state !== 'No') assert.ok(file && existsSync(file), `RFC ${rfc}: ${file}`);
     }
   });
 });
 
-describe('docs/benchmarks.md', () => {
+describe('docs/reference/benchmarks.md', () => {
   it('names each measure whose id a benchmark says', () => {
-    const named = readFileSync('docs/benchmarks.md', 'utf8').matchAll(/^\| ([PR]\d+) +\| [^|]*\w/gm);
+    const named = readFileSync('docs/reference/benchmarks.md', 'utf8').matchAll(
+      /^\| ([PR]\d+) +\| [^|]*\w/gm,
+    );
     const ids = new Set([...named].map((row) => row[1]));
     for (const file of readdirSync('test/manual/bench'))
       for (const [id] of readFileSync(`test/manual/bench/${file}`, 'utf8').matchAll(/\b[PR]\d+\b/g))
@@ -59,9 +61,9 @@ describe('docs/benchmarks.md', () => {
   });
 });
 
-describe('docs/dependencies.md', () => {
+describe('docs/development/dependencies.md', () => {
   it('has a line for every direct dependency, and for none that is gone', () => {
-    const text = readFileSync('docs/dependencies.md', 'utf8');
+    const text = readFileSync('docs/development/dependencies.md', 'utf8');
     const listed = [...text.matchAll(/^\| `([^`]+)` \|/gm)].map((m) => m[1] as string);
     const names = ['package.json', 'admin-ui/package.json'].flatMap((file) => {
       const json = JSON.parse(readFileSync(file, 'utf8')) as Record<string, Record<string, string>>;
@@ -73,9 +75,9 @@ describe('docs/dependencies.md', () => {
   });
 });
 
-describe('docs/adr', () => {
+describe('docs/development/adr', () => {
   it('numbers its records without a gap or a double', () => {
-    const numbers = readdirSync('docs/adr')
+    const numbers = readdirSync('docs/development/adr')
       .sort()
       .map((name) => Number(name.slice(0, 4)));
     assert.deepEqual(

@@ -1,5 +1,5 @@
 /**
- * The procedures before which operators prove again who they are (docs/sign-in.md): whoever finds an unlocked screen or steals a
+ * The procedures before which operators prove again who they are (docs/operations/sign-in.md): whoever finds an unlocked screen or steals a
  * cookie must not take secrets along, destroy anything for good, or leave a way back in.
  */
 import { AdminRefusal } from './admin-request.ts';

@@ -1,6 +1,6 @@
 /**
  * Does a change once for each idempotency key, whichever gateway is asked, and gives its answer again
- * (docs/adr/0015-idempotency-keys.md).
+ * (docs/development/adr/0015-idempotency-keys.md).
  *
  * The procedure never runs a second time after it has recorded something: one that makes a password would answer with a password
  * that the log does not have. Errors: `Problem`, `AdminRefusal` when the log takes nothing, and whatever `run` rejects with.

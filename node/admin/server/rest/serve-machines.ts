@@ -1,5 +1,5 @@
 /**
- * The API for machines: `POST /api/v1/<topic>/<procedure>` with JSON and a token, over the procedures of the page (docs/api.md).
+ * The API for machines: `POST /api/v1/<topic>/<procedure>` with JSON and a token, over the procedures of the page (docs/reference/api.md).
  *
  * It never looks at a cookie, so another site cannot make a browser call it. The token is checked before a body is read.
  */

@@ -1,6 +1,6 @@
 /**
  * Tells the cluster where this gateway is reached, and where it stands, when its settings name another address than the
- * log. The members of the engine keep theirs: its certificates and its own list name them (docs/clustering.md, Move a
+ * log. The members of the engine keep theirs: its certificates and its own list name them (docs/operations/clustering.md, Move a
  * gateway).
  */
 import { randomUUID } from 'node:crypto';

@@ -230,7 +230,7 @@ function tagForOwnProgram(
   return tagSubject === 'problems' && !left && isForOthers ? false : tagSubject;
 }
 
-/** By the gateway that a listener of ours is behind (docs/hybrid.md). Anywhere else a status is a stranger's. */
+/** By the gateway that a listener of ours is behind (docs/guides/hybrid.md). Anywhere else a status is a stranger's. */
 async function isToldBefore(
   version: Version,
   { header }: PlannedMail,

@@ -1,4 +1,4 @@
-/** Hands the password of a webmail account to the messenger, where the policy has one (docs/pdfmail.md); recorded once. */
+/** Hands the password of a webmail account to the messenger, where the policy has one (docs/guides/pdfmail.md); recorded once. */
 
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
 import type { Outbox } from '#node/mail/protect/answers/outbox.ts';

@@ -159,7 +159,7 @@ async function takeAnswer(
       sizeBytes: octets.sizeBytes,
       messageIdMade: null,
     };
-    // The same on each gateway: should two of them take it (docs/webmail.md), mailboxes can tell that it is one mail.
+    // The same on each gateway: should two of them take it (docs/guides/webmail.md), mailboxes can tell that it is one mail.
     const domain = recipients[0]?.split('@').at(-1);
     const mail = { header, octets, messageId: `<${id}@${domain}>`, from: 'webmail' };
     await spoolPartnerMail(ports, mail, ports.secondCopy.whileSpooling(spoolId));

@@ -1,4 +1,4 @@
-/** Time travel: the ports of the management, built a second time over the log as it was (docs/adr/0017-time-travel.md). */
+/** Time travel: the ports of the management, built a second time over the log as it was (docs/development/adr/0017-time-travel.md). */
 
 import { LogFold } from '#node/admin/audit/log-fold.ts';
 import { type Moment, MomentError, momentText, readMoment } from '#node/admin/audit/moment.ts';

@@ -1,4 +1,4 @@
-/** What a channel is told of an alarm: the fields for programs (docs/monitoring.md), and the same in English for people. Pure. */
+/** What a channel is told of an alarm: the fields for programs (docs/operations/monitoring.md), and the same in English for people. Pure. */
 import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type AlarmNotice, type AlarmRecord, keyOf } from './alarm-book.ts';

@@ -5,7 +5,7 @@ import type { Alarm, AlarmCode } from './alarms.ts';
 const counted = (count: unknown, one: string, more: string): string =>
   `${count} ${Number(count) === 1 ? one : more}`;
 
-/** docs/monitoring.md says more. */
+/** docs/operations/monitoring.md says more. */
 export const SENTENCES: Readonly<Record<AlarmCode, (facts: Alarm['facts']) => string>> = {
   'process-down': ({ name, detail }) =>
     `the process ${name} is not running (${detail}); it is started again automatically; if it does not come back, read its log messages`,

@@ -20,7 +20,8 @@ import { handleSearch } from './find-handles.ts';
 import type { ResidentKeyRow, ResidentKeysPort } from './resident-keys-port.ts';
 import { tokenLack } from './token-lacks.ts';
 
-const NO_HSM = 'This gateway has no HSM. Enter it as `hsm` in sealgate.yaml first: docs/hsm.md says how.';
+const NO_HSM =
+  'This gateway has no HSM. Enter it as `hsm` in sealgate.yaml first: docs/guides/hsm.md says how.';
 
 export function residentKeysPort(
   parts: PortParts & { readonly cluster: Pick<ClusterClient, 'view'> },

@@ -1,4 +1,4 @@
-/** Everything that is held about one address: what an erasure takes, and what it has to leave. docs/erasure.md says why. */
+/** Everything that is held about one address: what an erasure takes, and what it has to leave. docs/operations/erasure.md says why. */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { exportStream } from '#domain/pki/keys/key-export.ts';
 import type { Erasable, ErasedKind, Remaining, RemainingKind } from '#domain/users/erasure/erasure.ts';

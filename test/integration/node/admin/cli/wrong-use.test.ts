@@ -191,7 +191,7 @@ describe('the program', () => {
   });
   it('has every command that the pages in docs/ write down', () => {
     const known = run('help').stdout.split('\n');
-    const written = globSync('docs/*.md').flatMap(
+    const written = globSync('docs/**/*.md').flatMap(
       (page) => readFileSync(page, 'utf8').match(/^ *sealgate [a-z].*$/gm) ?? [],
     );
     assert.ok(written.length > 80);

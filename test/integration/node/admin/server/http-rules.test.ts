@@ -1,4 +1,4 @@
-/** What holds for every request and answer of the management, as docs/asvs.tsv tells it. */
+/** What holds for every request and answer of the management, as docs/security/asvs.tsv tells it. */
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';

@@ -1,6 +1,6 @@
 /**
  * What waits for a PDF password, with a clock moved by hand: reminders, the end of an invitation, the messenger, a log
- * that is back (docs/pdfmail.md).
+ * that is back (docs/guides/pdfmail.md).
  * @story
  */
 import assert from 'node:assert/strict';

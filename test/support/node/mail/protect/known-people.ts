@@ -1,5 +1,5 @@
 /**
- * The people of the examples in docs/rules.md: Alice writes from example.org, Bob has a certificate, Pat an OpenPGP key, and nobody else
+ * The people of the examples in docs/guides/rules.md: Alice writes from example.org, Bob has a certificate, Pat an OpenPGP key, and nobody else
  * has either.
  */
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
