@@ -1,26 +1,26 @@
 /**
- * Looks again and again, each time a while after the look before has ended. Gives the function that stops it; it resolves when nothing is
- * under way any more.
+ * Calls `run` now, and again `intervalMs` after each call has ended. Returns a function that stops the polling and resolves once the
+ * call in progress has ended.
  */
 export function poll(
-  pauseMs: number,
-  look: (stopped: AbortSignal) => Promise<void>,
+  intervalMs: number,
+  run: (signal: AbortSignal) => Promise<void>,
   onError: (error: Error) => void,
 ): () => Promise<void> {
-  const stop = new AbortController();
-  const { signal } = stop;
+  const controller = new AbortController();
+  const { signal } = controller;
   let timer: NodeJS.Timeout | undefined;
   let running: Promise<void> = Promise.resolve();
-  const again = (): void => {
-    running = look(signal)
+  const next = (): void => {
+    running = run(signal)
       .catch(onError)
       .finally(() => {
-        if (!signal.aborted) timer = setTimeout(again, pauseMs);
+        if (!signal.aborted) timer = setTimeout(next, intervalMs);
       });
   };
-  again();
+  next();
   return async () => {
-    stop.abort();
+    controller.abort();
     clearTimeout(timer);
     await running;
   };
