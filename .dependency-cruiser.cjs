@@ -5,9 +5,31 @@ const only = (name, from, allowed) => ({
   from: { path: `^${from}/` },
   to: { path: '^(node|consensus|domain|projections|admin-ui|test)/', pathNot: `^(${allowed.join('|')})/` },
 });
+
+/** The layers of a top-level folder, lowest first. A layer imports only from itself and the layers below it. */
+const LAYERS = {
+  node: ['platform', 'formats', 'storage', 'pki', 'cluster', 'partners', 'mail', 'host', 'admin'],
+  domain: ['kernel', 'formats', 'users', 'pki', 'policy', 'partners', 'mail', 'admin', 'cluster'],
+};
+const layerRules = Object.entries(LAYERS).flatMap(([root, layers]) => [
+  ...layers.map((layer, index) => ({
+    name: `layer-${root}-${layer}`,
+    severity: 'error',
+    from: { path: `^${root}/${layer}/` },
+    to: { path: `^${root}/`, pathNot: `^${root}/(${layers.slice(0, index + 1).join('|')})/` },
+  })),
+  {
+    name: `${root}-folder-is-a-layer`,
+    severity: 'error',
+    from: {},
+    to: { path: `^${root}/[^/]+/`, pathNot: `^${root}/(${layers.join('|')})/` },
+  },
+]);
+
 module.exports = {
   forbidden: [
     { name: 'no-cycle', severity: 'error', from: {}, to: { circular: true } },
+    ...layerRules,
     only('domain-is-pure', 'domain', ['domain']),
     only('consensus-knows-bytes', 'consensus', ['consensus']),
     only('projections-fold-domain', 'projections', ['projections', 'domain']),

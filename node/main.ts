@@ -24,7 +24,7 @@ import { isAbandoned, isSupervised, isUnit, STOP_WAIT_MS } from '#node/platform/
 
 /** Each process loads only its own code: what `receive` does not import it cannot be tricked into using. */
 const PROCESSES: Record<ProcessName, () => Promise<{ start: StartProcess }>> = {
-  ledger: () => import('#node/storage/ledger/process/start.ts'),
+  ledger: () => import('#node/cluster/ledger-process/start.ts'),
   hsm: () => import('#node/pki/hsm/process/start.ts'),
   keys: () => import('#node/pki/keys/process/start.ts'),
   peer: () => import('#node/cluster/peer/start.ts'),

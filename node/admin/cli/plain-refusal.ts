@@ -1,5 +1,5 @@
 /** ClusterError is a refusal that says what to do; here it ends a command as any other refusal. */
-import { ClusterError } from '#node/storage/ledger/cluster-error.ts';
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { CommandFailed } from './admin-client.ts';
 
 export async function refusedPlainly<T>(doing: Promise<T>): Promise<T> {

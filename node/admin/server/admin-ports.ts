@@ -84,6 +84,7 @@ import type { AlarmSources } from '#node/admin/server/api/alarm-source.ts';
 import type { AdminPorts } from '#node/admin/server/api/context.ts';
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
 import { tokensPort } from '#node/admin/server/rest/tokens-adapter.ts';
+import type { clusterClient } from '#node/cluster/administration/client.ts';
 import type { othersClient } from '#node/cluster/peer/others-client.ts';
 import { installerAt } from '#node/host/upgrade/installer.ts';
 import { askedPeople } from '#node/mail/protect/answers/asked-people.ts';
@@ -92,7 +93,6 @@ import { caSettingsOf } from '#node/pki/ca/ca-settings.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { validateClient } from '#node/pki/revocation/client.ts';
 import type { fetchClient } from '#node/platform/fetch/client.ts';
-import type { clusterClient } from '#node/storage/ledger/cluster-client.ts';
 import type { openJournal } from '#node/storage/trace/journal.ts';
 
 /** What the ports are made of: one set of read models, one clock, and the clients that the process keeps open. */

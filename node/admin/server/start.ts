@@ -23,6 +23,7 @@ import { keepSynchronised } from '#node/admin/features/users/directory-sync/keep
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { otherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import { clusterClient } from '#node/cluster/administration/client.ts';
 import { othersClient } from '#node/cluster/peer/others-client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { heldLooksClient } from '#node/mail/protect/held-looks-client.ts';
@@ -35,7 +36,6 @@ import { validateClient } from '#node/pki/revocation/client.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
-import { clusterClient } from '#node/storage/ledger/cluster-client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { textFile } from '#node/storage/ledger/text-file.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';

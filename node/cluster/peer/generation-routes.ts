@@ -2,10 +2,11 @@
  * `GET generation`: which one this gateway is in, and whether the gateway `?about=` was removed; told to anybody, so that a gateway which was removed meanwhile learns
  * that it must not go on. `POST generation`: a member of an older one wants to go on in this one.
  */
+
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { readmitRequestSchema } from '#node/cluster/membership/readmit-protocol.ts';
 import { jsonAnswer, jsonBody, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
 
 const BODY_BYTES_MAX = 64 * 1024; // Four public keys.
 

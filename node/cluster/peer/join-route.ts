@@ -5,6 +5,7 @@
  * WRONG_MS, so that nobody tries many.
  */
 import { setTimeout as wait } from 'node:timers/promises';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import {
   JOIN_BODY_BYTES_MAX,
   type JoinRefusal,
@@ -12,7 +13,6 @@ import {
 } from '#node/cluster/membership/join-protocol.ts';
 import { jsonAnswer, jsonBody, type PeerAnswer, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
 
 const JOINS_MAX = 8;
 const WRONG_MS = 1000;

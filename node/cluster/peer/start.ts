@@ -5,6 +5,7 @@
  * starts it when `cluster/cluster.json` appears. It reads what other gateways send, after TLS has proven who they are.
  */
 
+import { clusterClient } from '#node/cluster/administration/client.ts';
 import { formerCertificates } from '#node/cluster/membership/authorities/former-certificates.ts';
 import { gatewayTls } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
@@ -14,13 +15,12 @@ import { peerServer } from '#node/cluster/peer/link/peer-server.ts';
 import { askDrain } from '#node/cluster/shadow/ask-drain.ts';
 import { startShadow } from '#node/cluster/shadow/start-shadow.ts';
 import { askUncopied } from '#node/cluster/shadow/uncopied.ts';
+import { pushTraces } from '#node/cluster/trace-replication/push-traces.ts';
+import { traceCopies } from '#node/cluster/trace-replication/trace-copies.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
-import { clusterClient } from '#node/storage/ledger/cluster-client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { pushTraces } from '#node/storage/trace/push-traces.ts';
-import { traceCopies } from '#node/storage/trace/trace-copies.ts';
 import { generationRoutes } from './generation-routes.ts';
 import { joinRoute } from './join-route.ts';
 import type { OthersCalls } from './others-wire.ts';

@@ -5,6 +5,7 @@
 
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { clusterClient } from '#node/cluster/administration/client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { importDemoPartner } from '#node/mail/bootstrap/demo-partner.ts';
 import { ensureFoundations } from '#node/mail/bootstrap/foundations.ts';
@@ -56,7 +57,6 @@ import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { keepRecords } from '#node/storage/decisions/keep-records.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
-import { clusterClient } from '#node/storage/ledger/cluster-client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { textFile } from '#node/storage/ledger/text-file.ts';
 import { keepSpares } from '#node/storage/spool/spare-files.ts';

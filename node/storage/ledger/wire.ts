@@ -1,10 +1,5 @@
 /** What the `ledger` process and its client say to each other over node/platform/ipc: names, parameters and answers in one place. */
 import type { Draft, Expect, Head, Position, StoredEvent } from '#consensus/event-log.ts';
-import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
-import type { JoinRequest } from '#node/cluster/membership/join-protocol.ts';
-import type { ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
-import type { RecoverRequest, RemoveRequest } from './cluster-administration.ts';
-import type { CommandMeta } from './execute.ts';
 
 export interface LedgerCalls {
   append: { batch: readonly Draft[]; expect: Expect };
@@ -26,13 +21,6 @@ export interface LedgerCalls {
   'cluster.claimSpool': { node: string; epoch: number };
   'cluster.renewSpool': { epoch: number };
   'cluster.leads': { job: string };
-  'cluster.form': { meta: CommandMeta };
-  'cluster.token': { role: GatewayRole | 'auto'; meta: CommandMeta };
-  'cluster.admit': JoinRequest;
-  'cluster.remove': { request: RemoveRequest; meta: CommandMeta };
-  'cluster.readmit': { node: string; request: ReadmitRequest };
-  'cluster.recover': { request: RecoverRequest; meta: CommandMeta };
-  'cluster.details': null;
 }
 
 export interface LedgerStreams {

@@ -1,5 +1,5 @@
 /** The gateways that hold keys, today or at a past moment. A witness holds none. */
-import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { PortParts } from './port-parts.ts';
 
 export async function gatewaysOf(

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { type EtcdVersion, judgeVersion, readEtcdVersion } from '#consensus/etcd/version-rules.ts';
-import { ClusterError } from '#node/storage/ledger/cluster-error.ts';
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 
 const VERSION_MS = 10_000;
 const run = promisify(execFile);

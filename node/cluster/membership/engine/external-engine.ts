@@ -10,9 +10,9 @@ import type { ClientCredentials } from '#consensus/etcd/endpoint.ts';
 import { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
 import { decodeMeta, META } from '#consensus/replicated/quorum-keys.ts';
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { ClusterError } from '#node/storage/ledger/cluster-error.ts';
 import { type ExternalSettings, whereOf } from './external-settings.ts';
 
 const ASK_MS = 10_000; // An election of theirs is in it.

@@ -8,6 +8,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { type MemberAddress, startEnvironment, startLine } from '#consensus/etcd/start-line.ts';
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import {
   authorityFile,
   certificateFile,
@@ -20,7 +21,6 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { ClusterError } from '#node/storage/ledger/cluster-error.ts';
 import { engineProgram } from './engine-program.ts';
 import { type EtcdProcess, ensureEtcd, runningEtcd } from './etcd-process.ts';
 

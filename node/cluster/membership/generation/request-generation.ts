@@ -3,10 +3,10 @@
  * off: the operator names the dead and confirms it; whoever answers is not dead.
  */
 
+import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
+import type { RecoverRequest } from '#node/cluster/administration/port.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import type { RecoverRequest } from '#node/storage/ledger/cluster-administration.ts';
-import { ClusterError, refusedBecause } from '#node/storage/ledger/cluster-error.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
 import { generationOf } from './newer-generation.ts';

@@ -5,6 +5,7 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect as connectTls, type DetailedPeerCertificate } from 'node:tls';
+import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import {
   type JoinAnswer,
   type JoinRefusal,
@@ -16,7 +17,6 @@ import { exchange, PeerError, splitAddress } from '#node/cluster/peer/link/peer-
 import { nodeOf } from '#node/cluster/peer/link/peer-identity.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import { ClusterError, refusedBecause } from '#node/storage/ledger/cluster-error.ts';
 import type { JoinToken } from './join-token.ts';
 
 const POLL_MS = 10_000;

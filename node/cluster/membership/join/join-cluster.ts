@@ -12,6 +12,7 @@ import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { rawEd25519 } from '#consensus/signing.ts';
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import {
   ensureNodeKeys,
   gatewayTls,
@@ -45,7 +46,6 @@ import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { RELEASE } from '#node/platform/runtime/version.ts';
-import { ClusterError } from '#node/storage/ledger/cluster-error.ts';
 import { newNodeId, writeIdentity } from '#node/storage/ledger/log/identity.ts';
 import { readsFormat } from '#node/storage/ledger/log/own-format.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';

@@ -12,6 +12,7 @@ import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { rawEd25519 } from '#consensus/signing.ts';
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import {
   ensureNodeKeys,
   writeAuthorities,
@@ -42,7 +43,6 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { RELEASE } from '#node/platform/runtime/version.ts';
-import { ClusterError } from '#node/storage/ledger/cluster-error.ts';
 import { newNodeId } from '#node/storage/ledger/log/identity.ts';
 import { readsFormat } from '#node/storage/ledger/log/own-format.ts';
 import { askToJoin } from './ask-to-join.ts';

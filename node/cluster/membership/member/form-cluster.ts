@@ -10,6 +10,7 @@ import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { MemberFacts } from '#domain/cluster/cluster-messages.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
+import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import {
   type AuthorityKeys,
   issueCertificates,
@@ -38,7 +39,6 @@ import {
 } from '#node/cluster/membership/engine/own-engine.ts';
 import { hostsOfMember, ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { ClusterError, refusedBecause } from '#node/storage/ledger/cluster-error.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

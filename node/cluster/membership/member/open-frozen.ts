@@ -1,14 +1,14 @@
 /** A member of a cluster that must record nothing now: a new generation is being made, or it was removed. */
 import type { LogObstacle } from '#consensus/event-log.ts';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
+import type { OpenedLedger } from '#node/cluster/administration/opened-ledger.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { ClusterError } from '#node/storage/ledger/cluster-error.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { frozenLog } from '#node/storage/ledger/log/frozen-log.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
-import type { OpenedLedger } from '#node/storage/ledger/log/opened-ledger.ts';
 
 export interface FrozenLedger extends OpenedLedger {
   /** The local log itself. */

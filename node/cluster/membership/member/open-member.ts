@@ -7,6 +7,9 @@
  *   otherwise ───────────────────────────▶ run-member.ts
  */
 
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
+import type { OpenedLedger } from '#node/cluster/administration/opened-ledger.ts';
+import type { RecoverRequest } from '#node/cluster/administration/port.ts';
 import { gatewayTls } from '#node/cluster/membership/authorities/node-certificates.ts';
 import {
   type ClusterFile,
@@ -20,11 +23,8 @@ import { newerGeneration } from '#node/cluster/membership/generation/newer-gener
 import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import type { RecoverRequest } from '#node/storage/ledger/cluster-administration.ts';
-import { ClusterError } from '#node/storage/ledger/cluster-error.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
-import type { OpenedLedger } from '#node/storage/ledger/log/opened-ledger.ts';
 import { foldLog } from './member-log.ts';
 import { type FrozenLedger, openFrozen } from './open-frozen.ts';
 import { runMember } from './run-member.ts';

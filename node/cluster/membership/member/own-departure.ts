@@ -9,9 +9,9 @@ import { randomUUID } from 'node:crypto';
 import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterCommand } from '#domain/cluster/cluster-messages.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
+import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import { type DrainState, isDrained } from '#node/cluster/shadow/drain-protocol.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { refusedBecause } from '#node/storage/ledger/cluster-error.ts';
 import { type Execution, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 

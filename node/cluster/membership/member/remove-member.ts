@@ -6,11 +6,11 @@
  * by the others once it is silent.
  */
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
+import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
+import type { RemoveRequest } from '#node/cluster/administration/port.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { askDrain } from '#node/cluster/shadow/ask-drain.ts';
 import { type DrainState, isDrained } from '#node/cluster/shadow/drain-protocol.ts';
-import type { RemoveRequest } from '#node/storage/ledger/cluster-administration.ts';
-import { ClusterError, refusedBecause } from '#node/storage/ledger/cluster-error.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

@@ -9,6 +9,7 @@ import { formLog } from '#consensus/replicated/form-log.ts';
 import { ReplicatedEventLog } from '#consensus/replicated/replicated-event-log.ts';
 import { CLUSTER_STREAM, type ClusterMemberState, clusterDecider } from '#domain/cluster/cluster.ts';
 import { LOG_FORMAT_STREAM } from '#domain/kernel/log-format.ts';
+import type { OpenedLedger } from '#node/cluster/administration/opened-ledger.ts';
 import { type ClusterFile, knownMemberOf, writeClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import {
   credentialsOf,
@@ -29,7 +30,6 @@ import { gatedAppend } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
-import type { OpenedLedger } from '#node/storage/ledger/log/opened-ledger.ts';
 import { formatReached, readsFormat } from '#node/storage/ledger/log/own-format.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { ExternalChores } from './external-chores.ts';

@@ -1,6 +1,6 @@
 /** The members of the cluster as they are now, out of the ledger's view, the log and the engine. Pure. */
 import type { LogStatus } from '#consensus/event-log.ts';
-import type { ClusterDetails, EngineMember } from '#node/storage/ledger/cluster-administration.ts';
+import type { ClusterDetails, EngineMember } from '#node/cluster/administration/port.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 export interface ClusterFacts {

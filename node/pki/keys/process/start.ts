@@ -5,15 +5,16 @@
  * It reads nothing from outside, listens on a Unix socket only, and should run with RLIMIT_CORE 0 and its own user.
  * Fails to start, with a clear error, when the node key does not open the cluster key.
  */
+
 import { hsmClient } from '#node/pki/hsm/client.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
-import { clusterClient } from '#node/storage/ledger/cluster-client.ts';
+import { leaderClient } from '#node/storage/ledger/leader-client.ts';
 import { runKeys } from './run-keys.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const ledger = ledgerClient(layout.ledgerSocket);
-  const cluster = clusterClient(layout.ledgerSocket);
+  const cluster = leaderClient(layout.ledgerSocket);
   const hsm = settings.hsm ? hsmClient(layout) : null;
   const token = hsm && { hsm, append: ledger.append, leads: cluster.leads };
   const running = await runKeys(layout, ledger, log, settings.statusKeyFile, hsm, token);

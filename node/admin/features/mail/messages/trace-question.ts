@@ -2,7 +2,7 @@
  * What one gateway's management asks another's about traces, through both `peer` processes: `GET trace?q=<question>`,
  * JSON both ways, checked on arrival.
  *
- * A gateway answers for itself and for those whose copies it has (node/storage/trace/trace-copies.ts); who asks uses a copy only
+ * A gateway answers for itself and for those whose copies it has (node/cluster/trace-replication/trace-copies.ts); who asks uses a copy only
  * for a gateway that gave no answer. Roles are looked at where the operator is: a question between gateways has none.
  */
 

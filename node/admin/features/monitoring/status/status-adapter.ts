@@ -8,6 +8,7 @@ import { clusterGlance } from '#node/admin/features/system/cluster/cluster-glanc
 import { directoryConcerns } from '#node/admin/features/users/directory-sync/directory-concerns.ts';
 import { type AlarmSources, askSources } from '#node/admin/server/api/alarm-source.ts';
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import { isUp, isWanted, PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
@@ -18,7 +19,6 @@ import { hsmConsole } from '#node/pki/hsm/client.ts';
 import { wrongCertificateFiles } from '#node/pki/tls/given-certificate.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
 import { listQueue } from '#node/storage/queue/queue-tools.ts';
 import { heldMails, isDamaged } from '#node/storage/spool/hold-folder.ts';

@@ -9,12 +9,12 @@ import {
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { gatewaysOf } from '#node/admin/server/api/gateways-of.ts';
 import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/port-parts.ts';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-settings.ts';
 import { readKeyResidence } from '#node/pki/ca/generate-key.ts';
 import { profileFor } from '#node/pki/ca/profile-in-use.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import { handleSearch } from './find-handles.ts';
 import type { ResidentKeyRow, ResidentKeysPort } from './resident-keys-port.ts';

@@ -12,8 +12,8 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { gatewaysOf } from '#node/admin/server/api/gateways-of.ts';
 import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
-import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
 import type { KeyHomePort } from './key-home-port.ts';
 
 const sha256Of = ({ wrappingKey }: GatewayToken): string => keyFingerprint(fromBase64Url(wrappingKey));

@@ -4,9 +4,9 @@
  */
 
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
+import type { ClusterDetails } from '#node/cluster/administration/port.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
-import type { ClusterDetails } from '#node/storage/ledger/cluster-administration.ts';
-import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
 import { conditionOf, memberRows } from './cluster-members.ts';
 import type { ClusterGlance } from './cluster-port.ts';
 

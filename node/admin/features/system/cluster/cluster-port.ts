@@ -2,10 +2,10 @@
 import type { DepartureAim } from '#domain/cluster/departure.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { EngineRoom } from '#node/cluster/administration/port.ts';
 import type { ReplacementPlan, ReplacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import type { Uncopied } from '#node/cluster/shadow/uncopied.ts';
-import type { EngineRoom } from '#node/storage/ledger/cluster-administration.ts';
 import type { ClusterCondition } from './cluster-condition.ts';
 
 /** The cluster as health needs it. */

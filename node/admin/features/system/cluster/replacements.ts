@@ -5,13 +5,13 @@ import { rolesAfterRemoval } from '#domain/cluster/voters.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
+import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import {
   type ReplacementRow,
   replacementPlan,
   replacementRow,
   votersOf,
 } from '#node/cluster/membership/member/replacement-steps.ts';
-import { refusedBecause } from '#node/storage/ledger/cluster-error.ts';
 import type { ClusterAdminPort, ClusterMemberRow, ClusterStatus } from './cluster-port.ts';
 
 type SeenStatus = Omit<ClusterStatus, 'replacement' | 'uncopied'>;

@@ -5,12 +5,12 @@ import { isReady } from '#node/admin/features/monitoring/status/alarms.ts';
 import type { GatewayStatus, StatusPort } from '#node/admin/features/monitoring/status/status-port.ts';
 import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { type SeenMember, seenMembers } from '#node/cluster/membership/member/seen-members.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { type GatewayFacts, gatewayFacts, type Survey } from '#node/host/upgrade/gateway-facts.ts';
 import type { Installer } from '#node/host/upgrade/installer.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
 import { departureBy, isDrainedByOperator } from './upgrade-drain.ts';
 
 const FACTS_MS = 30_000; // The other one asks apt.

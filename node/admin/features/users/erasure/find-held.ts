@@ -4,8 +4,8 @@ import { exportStream } from '#domain/pki/keys/key-export.ts';
 import type { Erasable, ErasedKind, Remaining, RemainingKind } from '#domain/users/erasure/erasure.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
-import type { ClusterClient } from '#node/storage/ledger/cluster-client.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type HeldKeys, heldKeys } from './held-keys.ts';
 

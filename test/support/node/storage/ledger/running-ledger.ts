@@ -3,11 +3,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
+import { start } from '#node/cluster/ledger-process/start.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { type LedgerClient, ledgerClient } from '#node/storage/ledger/client.ts';
-import { start } from '#node/storage/ledger/process/start.ts';
 
 export interface RunningLedger {
   readonly layout: Layout;

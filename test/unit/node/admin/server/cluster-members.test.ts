@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { LogStatus } from '#consensus/event-log.ts';
 import { memberRows } from '#node/admin/features/system/cluster/cluster-members.ts';
-import type { EngineMember } from '#node/storage/ledger/cluster-administration.ts';
+import type { EngineMember } from '#node/cluster/administration/port.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const member = (node: string, over: Partial<ClusterMember> = {}): ClusterMember => ({

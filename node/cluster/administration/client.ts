@@ -3,10 +3,15 @@
 import type { IpcStream } from '#node/platform/ipc/client.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import type { ClusterAdministration } from './cluster-administration.ts';
-import type { ClusterPort, ClusterView } from './cluster-port.ts';
-import { LEDGER_WAIT_MS, pause, RETRY_MAX_MS, RETRY_MIN_MS, repeated } from './repeated-call.ts';
-import type { LedgerCalls } from './wire.ts';
+import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import {
+  LEDGER_WAIT_MS,
+  pause,
+  RETRY_MAX_MS,
+  RETRY_MIN_MS,
+  repeated,
+} from '#node/storage/ledger/repeated-call.ts';
+import type { ClusterAdministration, ClusterCalls } from './port.ts';
 
 export interface ClusterClient extends ClusterPort, Omit<ClusterAdministration, 'close'> {
   close(): void;
@@ -16,7 +21,7 @@ export function clusterClient(socketPath: string, waitMs: number = LEDGER_WAIT_M
   const ipc = ipcClient(socketPath, tokenFileOf(socketPath));
   const closed = new AbortController();
 
-  function call<M extends keyof LedgerCalls, T>(method: M, params: LedgerCalls[M]): Promise<T> {
+  function call<M extends keyof ClusterCalls, T>(method: M, params: ClusterCalls[M]): Promise<T> {
     return repeated(() => ipc.call<T>(method, params), waitMs, closed.signal);
   }
 

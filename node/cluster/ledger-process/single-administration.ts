@@ -1,8 +1,8 @@
 /** ClusterAdministration of a gateway on its own: it can become a cluster, and nothing else. */
 
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
+import type { ClusterAdministration } from '#node/cluster/administration/port.ts';
 import type { FormPorts } from '#node/cluster/membership/member/form-cluster.ts';
-import type { ClusterAdministration } from '#node/storage/ledger/cluster-administration.ts';
-import { ClusterError } from '#node/storage/ledger/cluster-error.ts';
 
 export function singleAdministration(ports: FormPorts, reopen: () => void): ClusterAdministration {
   const notMember = async (): Promise<never> => {

@@ -18,9 +18,9 @@ import { Readable } from 'node:stream';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import pino from 'pino';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { type PushTraces, pushTraces } from '#node/cluster/trace-replication/push-traces.ts';
+import { type TraceCopies, traceCopies } from '#node/cluster/trace-replication/trace-copies.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { type PushTraces, pushTraces } from '#node/storage/trace/push-traces.ts';
-import { type TraceCopies, traceCopies } from '#node/storage/trace/trace-copies.ts';
 
 const log = pino({ level: 'silent' });
 

@@ -2,10 +2,12 @@
  * What operators may do with the cluster, and what joiners ask: served by the `ledger` process, which alone has the
  * engine's administrator on voters. Rejects with ClusterError; its words travel as IpcError codes.
  */
+
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { Admission, JoinRequest, NewToken } from '#node/cluster/membership/join-protocol.ts';
 import type { Readmission, ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
-import type { CommandMeta } from './execute.ts';
+import type { CommandMeta } from '#node/storage/ledger/execute.ts';
+import type { LedgerCalls } from '#node/storage/ledger/wire.ts';
 
 /** A member of the engine as the engine sees it. */
 export interface EngineMember {
@@ -80,4 +82,15 @@ export interface ClusterAdministration {
   recover(request: RecoverRequest, meta: CommandMeta): Promise<void>;
   details(): Promise<ClusterDetails>;
   close(): Promise<void>;
+}
+
+/** The calls that the `ledger` process serves, including those for cluster administration. */
+export interface ClusterCalls extends LedgerCalls {
+  'cluster.form': { meta: CommandMeta };
+  'cluster.token': { role: GatewayRole | 'auto'; meta: CommandMeta };
+  'cluster.admit': JoinRequest;
+  'cluster.remove': { request: RemoveRequest; meta: CommandMeta };
+  'cluster.readmit': { node: string; request: ReadmitRequest };
+  'cluster.recover': { request: RecoverRequest; meta: CommandMeta };
+  'cluster.details': null;
 }

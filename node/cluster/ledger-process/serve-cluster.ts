@@ -1,9 +1,8 @@
 /** What the ledger answers about the cluster, and what it does for operators and joiners. */
 
+import type { ClusterAdministration, ClusterCalls } from '#node/cluster/administration/port.ts';
 import type { IpcService } from '#node/platform/ipc/server.ts';
-import type { ClusterAdministration } from '#node/storage/ledger/cluster-administration.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import type { LedgerCalls } from '#node/storage/ledger/wire.ts';
 
 export function clusterCalls(
   cluster: ClusterPort,
@@ -11,18 +10,18 @@ export function clusterCalls(
 ): IpcService['calls'] {
   return {
     'cluster.view': () => cluster.view(),
-    'cluster.claimSpool': ({ node, epoch }: LedgerCalls['cluster.claimSpool']) =>
+    'cluster.claimSpool': ({ node, epoch }: ClusterCalls['cluster.claimSpool']) =>
       cluster.claimSpool(node, epoch),
-    'cluster.renewSpool': ({ epoch }: LedgerCalls['cluster.renewSpool']) => cluster.renewSpool(epoch),
-    'cluster.leads': ({ job }: LedgerCalls['cluster.leads']) => cluster.leads(job),
-    'cluster.form': ({ meta }: LedgerCalls['cluster.form']) => administration.form(meta),
-    'cluster.token': ({ role, meta }: LedgerCalls['cluster.token']) => administration.token(role, meta),
-    'cluster.admit': (request: LedgerCalls['cluster.admit']) => administration.admit(request),
-    'cluster.remove': ({ request, meta }: LedgerCalls['cluster.remove']) =>
+    'cluster.renewSpool': ({ epoch }: ClusterCalls['cluster.renewSpool']) => cluster.renewSpool(epoch),
+    'cluster.leads': ({ job }: ClusterCalls['cluster.leads']) => cluster.leads(job),
+    'cluster.form': ({ meta }: ClusterCalls['cluster.form']) => administration.form(meta),
+    'cluster.token': ({ role, meta }: ClusterCalls['cluster.token']) => administration.token(role, meta),
+    'cluster.admit': (request: ClusterCalls['cluster.admit']) => administration.admit(request),
+    'cluster.remove': ({ request, meta }: ClusterCalls['cluster.remove']) =>
       administration.remove(request, meta),
-    'cluster.readmit': ({ node, request }: LedgerCalls['cluster.readmit']) =>
+    'cluster.readmit': ({ node, request }: ClusterCalls['cluster.readmit']) =>
       administration.readmit(node, request),
-    'cluster.recover': ({ request, meta }: LedgerCalls['cluster.recover']) =>
+    'cluster.recover': ({ request, meta }: ClusterCalls['cluster.recover']) =>
       administration.recover(request, meta),
     'cluster.details': () => administration.details(),
   };

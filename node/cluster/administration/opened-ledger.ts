@@ -1,8 +1,8 @@
 /** What an open log consists of, whichever engine is behind it. */
 import type { LocalLog } from '#consensus/local-log.ts';
-import type { ClusterAdministration } from '#node/storage/ledger/cluster-administration.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { ClusterAdministration } from './port.ts';
 
 export interface OpenedLedger {
   readonly log: LocalLog;

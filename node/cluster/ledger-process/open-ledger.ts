@@ -4,13 +4,13 @@
  */
 
 import { LevelEventLog } from '#consensus/level-event-log.ts';
+import type { OpenedLedger } from '#node/cluster/administration/opened-ledger.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { gatedAppend } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
-import type { OpenedLedger } from '#node/storage/ledger/log/opened-ledger.ts';
 import { refuseNewerLog } from '#node/storage/ledger/log/own-format.ts';
 import { singleAdministration } from './single-administration.ts';
 import { singleCluster } from './single-cluster.ts';

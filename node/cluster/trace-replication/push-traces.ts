@@ -10,8 +10,8 @@ import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { holdersFor } from '#node/cluster/shadow/holder-choice.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { JOURNALS, type JournalName } from './journal.ts';
-import { newLines, type TailCheckpoint } from './journal-tail.ts';
+import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';
+import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 
 const PUSH_MS = 1000; // What a lost gateway's copy lacks.
 const PIECE_MS = 10_000; // A megabyte over a slow line.

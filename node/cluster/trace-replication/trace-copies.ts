@@ -20,7 +20,7 @@ import {
 import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { type RotatedFile, rotatedFile } from '#node/platform/files/rotated-file.ts';
-import { JOURNALS, type JournalName } from './journal.ts';
+import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';
 
 const PIECE_BYTES_MAX = 8 * 1024 * 1024; // A piece of a megabyte, and a line of a mail to thousands.
 const KEPT_MS = KEPT_DAYS_MAX * 86_400_000;

@@ -7,10 +7,10 @@
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
 import { encodeRecordList } from '#consensus/record-list.ts';
+import type { OpenedLedger } from '#node/cluster/administration/opened-ledger.ts';
 import type { IpcService } from '#node/platform/ipc/server.ts';
 import { collectGarbage } from '#node/platform/runtime/collect-garbage.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
-import type { OpenedLedger } from '#node/storage/ledger/log/opened-ledger.ts';
 import {
   type LedgerCalls,
   type LedgerStreams,

@@ -1,7 +1,7 @@
 /** What a gateway on its own tells about its cluster. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { type ClusterClient, clusterClient } from '#node/storage/ledger/cluster-client.ts';
+import { type ClusterClient, clusterClient } from '#node/cluster/administration/client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
