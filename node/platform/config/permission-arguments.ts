@@ -18,7 +18,7 @@ import { SETTINGS_FILE } from './settings-path.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 /** Never the whole root: the try-out's data folder may lie in it. */
-const CODE = ['package.json', 'dist/*', 'node/*', 'domain/*', 'node_modules/*'].map(
+const CODE = ['package.json', 'dist/*', 'node/*', 'domain/*', 'locales/*', 'node_modules/*'].map(
   (path) => `${ROOT}${path}`,
 );
 /** Where npm puts the packages of an installed one: beside it. */
