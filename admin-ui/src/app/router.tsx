@@ -9,7 +9,7 @@ import {
 } from '@tanstack/react-router';
 import { AT } from '../api/past.ts';
 import { FirstSystemPage } from '../pages/system/system-tabs.tsx';
-import { Gate } from './gate.tsx';
+import { Gate } from './auth-gate.tsx';
 import { NotFound } from './not-found.tsx';
 import { Unexpected } from './unexpected.tsx';
 
@@ -52,7 +52,7 @@ const mails = createRoute({
     ...given('order')(search),
     ...mailFilters(search),
   }),
-  component: lazy(() => import('../pages/mails/mails-page.tsx'), 'MailsPage'),
+  component: lazy(() => import('../pages/messages/messages-page.tsx'), 'MailsPage'),
 });
 const certificates = createRoute({
   getParentRoute: () => root,
@@ -61,13 +61,13 @@ const certificates = createRoute({
     search: text(search.search) || undefined,
     kind: text(search.kind) || undefined,
   }),
-  component: lazy(() => import('../pages/certificates/certificates-page.tsx'), 'CertificatesPage'),
+  component: lazy(() => import('../pages/certificates/list/certificates-page.tsx'), 'CertificatesPage'),
 });
 const recovery = createRoute({
   getParentRoute: () => root,
   path: '/certificates/recovery',
   validateSearch: (search: Record<string, unknown>) => ({ address: text(search.address) || undefined }),
-  component: lazy(() => import('../pages/certificates/recovery-page.tsx'), 'RecoveryPage'),
+  component: lazy(() => import('../pages/certificates/recovery/recovery-page.tsx'), 'RecoveryPage'),
 });
 const systemSetup = createRoute({
   getParentRoute: () => root,
@@ -78,31 +78,31 @@ const systemSetup = createRoute({
     to: text(search.to) || undefined,
     since: typeof search.since === 'number' ? search.since : undefined,
   }),
-  component: lazy(() => import('../pages/setup/setup-page.tsx'), 'SetupPage'),
+  component: lazy(() => import('../pages/system/setup/setup-page.tsx'), 'SetupPage'),
 });
 const log = createRoute({
   getParentRoute: () => root,
   path: '/log',
   validateSearch: given('search', 'actor', 'kind', 'from', 'to'),
-  component: lazy(() => import('../pages/log/log-page.tsx'), 'LogPage'),
+  component: lazy(() => import('../pages/audit-log/audit-log-page.tsx'), 'LogPage'),
 });
 const logDifference = createRoute({
   getParentRoute: () => root,
   path: '/log/difference',
   validateSearch: given('from', 'to'),
-  component: lazy(() => import('../pages/log/difference-page.tsx'), 'DifferencePage'),
+  component: lazy(() => import('../pages/audit-log/changes-page.tsx'), 'DifferencePage'),
 });
 const logHistory = createRoute({
   getParentRoute: () => root,
   path: '/log/history',
   validateSearch: given('of', 'id', 'organisation'),
-  component: lazy(() => import('../pages/log/history-page.tsx'), 'HistoryPage'),
+  component: lazy(() => import('../pages/audit-log/history-page.tsx'), 'HistoryPage'),
 });
 const queue = createRoute({
   getParentRoute: () => root,
   path: '/mail-flow/queue',
   validateSearch: given('search', 'state'),
-  component: lazy(() => import('../pages/mail-flow/queue-page.tsx'), 'QueuePage'),
+  component: lazy(() => import('../pages/mail-flow/queue/queue-page.tsx'), 'QueuePage'),
 });
 
 /** One that takes nothing from the search of its address. */
@@ -118,16 +118,16 @@ export const router = createRouter({
     mails,
     page(
       '/mails/held',
-      lazy(() => import('../pages/mails/held-page.tsx'), 'HeldPage'),
+      lazy(() => import('../pages/messages/quarantine-page.tsx'), 'HeldPage'),
     ),
     page(
       '/mails/$spoolId',
-      lazy(() => import('../pages/mails/mail-page.tsx'), 'MailPage'),
+      lazy(() => import('../pages/messages/message-page.tsx'), 'MailPage'),
     ),
     certificates,
     page(
       '/certificates/$technology/$fingerprint',
-      lazy(() => import('../pages/certificates/certificate-page.tsx'), 'CertificatePage'),
+      lazy(() => import('../pages/certificates/list/certificate-page.tsx'), 'CertificatePage'),
     ),
     page(
       '/approvals',
@@ -135,72 +135,75 @@ export const router = createRouter({
     ),
     page(
       '/certificates/servers',
-      lazy(() => import('../pages/key-servers/key-servers-page.tsx'), 'KeyServersPage'),
+      lazy(() => import('../pages/certificates/key-servers/key-servers-page.tsx'), 'KeyServersPage'),
     ),
     page(
       '/certificates/authorities',
-      lazy(() => import('../pages/certificates/authorities-page.tsx'), 'AuthoritiesPage'),
+      lazy(() => import('../pages/certificates/authorities/authorities-page.tsx'), 'AuthoritiesPage'),
     ),
     recovery,
     page(
       '/certificates/conflicts',
-      lazy(() => import('../pages/certificates/conflicts-page.tsx'), 'ConflictsPage'),
+      lazy(() => import('../pages/certificates/conflicts/conflicts-page.tsx'), 'ConflictsPage'),
     ),
     page(
       '/certificates/import',
-      lazy(() => import('../pages/certificates/import-many-page.tsx'), 'ImportManyPage'),
+      lazy(() => import('../pages/certificates/bulk-import/bulk-import-page.tsx'), 'ImportManyPage'),
     ),
     page(
       '/certificates/ending',
-      lazy(() => import('../pages/certificates/ending-page.tsx'), 'EndingPage'),
+      lazy(() => import('../pages/certificates/expiring/expiring-page.tsx'), 'EndingPage'),
     ),
     page(
       '/certificates/time-stamps',
-      lazy(() => import('../pages/certificates/time-stamps-page.tsx'), 'TimeStampsPage'),
+      lazy(() => import('../pages/certificates/time-stamps/time-stamps-page.tsx'), 'TimeStampsPage'),
     ),
     page(
       '/system/backup',
-      lazy(() => import('../pages/backup/backup-page.tsx'), 'BackupPage'),
+      lazy(() => import('../pages/system/backup/backup-page.tsx'), 'BackupPage'),
     ),
     page(
       '/mail-flow/tls',
-      lazy(() => import('../pages/mail-flow/tls-page.tsx'), 'TlsPage'),
+      lazy(() => import('../pages/mail-flow/tls/tls-page.tsx'), 'TlsPage'),
     ),
     page(
       '/mail-flow/door',
-      lazy(() => import('../pages/mail-flow/door-page.tsx'), 'DoorPage'),
+      lazy(() => import('../pages/mail-flow/connection-rules/connection-rules-page.tsx'), 'DoorPage'),
     ),
     page(
       '/mail-flow/devices',
-      lazy(() => import('../pages/mail-flow/devices-page.tsx'), 'DevicesPage'),
+      lazy(() => import('../pages/mail-flow/devices/devices-page.tsx'), 'DevicesPage'),
     ),
     page(
       '/mail-flow/dkim',
-      lazy(() => import('../pages/mail-flow/dkim-page.tsx'), 'DkimPage'),
+      lazy(() => import('../pages/mail-flow/dkim/dkim-page.tsx'), 'DkimPage'),
     ),
     page(
       '/system/machines',
-      lazy(() => import('../pages/system/machines-page.tsx'), 'MachinesPage'),
+      lazy(() => import('../pages/system/machines/machines-page.tsx'), 'MachinesPage'),
     ),
     page(
       '/system/certificates',
-      lazy(() => import('../pages/system/server-certificates-page.tsx'), 'ServerCertificatesPage'),
+      lazy(
+        () => import('../pages/system/server-certificates/server-certificates-page.tsx'),
+        'ServerCertificatesPage',
+      ),
     ),
     page(
       '/system/network',
-      lazy(() => import('../pages/system/network-page.tsx'), 'NetworkPage'),
+      lazy(() => import('../pages/system/network/network-page.tsx'), 'NetworkPage'),
     ),
     page(
       '/system/alarms',
-      lazy(() => import('../pages/alarms/alarms-page.tsx'), 'AlarmsPage'),
+      lazy(() => import('../pages/system/alerts/alerts-page.tsx'), 'AlarmsPage'),
     ),
     page(
       '/people',
-      lazy(() => import('../pages/people/people-page.tsx'), 'PeoplePage'),
+      lazy(() => import('../pages/users/users-page.tsx'), 'PeoplePage'),
     ),
     page(
       '/rules',
-      lazy(() => import('../pages/rules/rules-page.tsx'), 'RulesPage'),
+      lazy(() => import('../pages/policy/policy-page.tsx'), 'RulesPage'),
     ),
     page(
       '/pdf',
@@ -212,28 +215,28 @@ export const router = createRouter({
     ),
     page(
       '/mail-flow',
-      lazy(() => import('../pages/mail-flow/flow-pages.tsx'), 'FirstFlowPage'),
+      lazy(() => import('../pages/mail-flow/mail-flow-tabs.tsx'), 'FirstFlowPage'),
     ),
     queue,
     page(
       '/system/settings',
-      lazy(() => import('../pages/settings/settings-page.tsx'), 'SettingsPage'),
+      lazy(() => import('../pages/system/settings/settings-page.tsx'), 'SettingsPage'),
     ),
     systemSetup,
     page(
       '/mail-flow/cloud',
-      lazy(() => import('../pages/cloud/cloud-page.tsx'), 'CloudPage'),
+      lazy(() => import('../pages/mail-flow/cloud/cloud-page.tsx'), 'CloudPage'),
     ),
     page(
       '/mail-flow/cloud/$name',
-      lazy(() => import('../pages/cloud/cloud-server-page.tsx'), 'CloudServerPage'),
+      lazy(() => import('../pages/mail-flow/cloud/cloud-server-page.tsx'), 'CloudServerPage'),
     ),
     log,
     logDifference,
     logHistory,
     page(
       '/operators/tokens',
-      lazy(() => import('../pages/tokens/tokens-page.tsx'), 'TokensPage'),
+      lazy(() => import('../pages/operators/tokens/tokens-page.tsx'), 'TokensPage'),
     ),
     page(
       '/operators',
@@ -258,7 +261,7 @@ export const router = createRouter({
     ),
     page(
       '/operators/sign-in',
-      lazy(() => import('../pages/sign-in/sign-in-settings-page.tsx'), 'SignInSettingsPage'),
+      lazy(() => import('../pages/operators/sign-in/sign-in-settings-page.tsx'), 'SignInSettingsPage'),
     ),
     page(
       '/password',

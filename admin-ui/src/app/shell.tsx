@@ -26,7 +26,7 @@ import { useSession, useSignOut } from '../auth/use-session.ts';
 import { Logo } from '../components/logo.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
 import { SYSTEM_TABS } from '../pages/system/system-tabs.tsx';
-import { NotYours } from './not-yours.tsx';
+import { NotYours } from './forbidden.tsx';
 import { PastButton } from './past-button.tsx';
 import { usePhoneMenu } from './use-phone-menu.ts';
 

@@ -7,7 +7,7 @@ import { api } from '../api/client.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
 import { ProofForm } from './proof-form.tsx';
-import { beginTrip } from './provider-trip.ts';
+import { beginTrip } from './provider-redirect.ts';
 import { useFactors } from './use-factors.ts';
 import { useSession } from './use-session.ts';
 

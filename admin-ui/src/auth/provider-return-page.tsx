@@ -4,7 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
 import { ShownPassword } from '../components/shown-password.tsx';
-import { endTrip } from './provider-trip.ts';
+import { endTrip } from './provider-redirect.ts';
 
 export default function ProviderReturnPage({ query }: { query: string }) {
   const { t } = useTranslation();

@@ -9,7 +9,7 @@ import { LogoSign } from '../components/logo.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
 import { ProofForm } from './proof-form.tsx';
-import { beginTrip } from './provider-trip.ts';
+import { beginTrip } from './provider-redirect.ts';
 
 export function SignInPage() {
   const { t } = useTranslation();

@@ -7,12 +7,12 @@ import { Box, Group, NativeSelect, Text } from '@mantine/core';
 import { IconSearchOff } from '@tabler/icons-react';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { Teaching } from './empty-state.tsx';
 import { ExportButton } from './export-button.tsx';
 import { type Column, type ListView, textOf, viewed } from './list-view.ts';
 import { OrderChoice } from './order-choice.tsx';
 import { Pager } from './pager.tsx';
 import { SearchField } from './search-field.tsx';
-import { Teaching } from './teaching.tsx';
 
 const PAGE_ROWS = 25;
 const GLANCE_ROWS_MAX = 7; // So many fit on a phone.

@@ -6,14 +6,14 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { allPages } from './all-pages.ts';
+import { Teaching } from './empty-state.tsx';
 import { ExportButton } from './export-button.tsx';
 import type { Column } from './list-view.ts';
 import { OrderChoice } from './order-choice.tsx';
 import { Pager } from './pager.tsx';
+import { Waiting } from './query-result.tsx';
 import { SearchField } from './search-field.tsx';
 import { Surface } from './surface.tsx';
-import { Teaching } from './teaching.tsx';
-import { Waiting } from './waiting.tsx';
 
 const TYPING_MS = 250;
 const PAGE_ROWS = 25;

@@ -103,7 +103,7 @@ describe('the texts of the page', () => {
   });
 
   it('are there for every result of a dry run', async () => {
-    const { resultWords } = await import(pathToFileURL('admin-ui/src/pages/rules/result-words.ts').href);
+    const { resultWords } = await import(pathToFileURL('admin-ui/src/pages/policy/result-words.ts').href);
     const t = (key: string, otherwise: unknown): string => english.get(key) ?? `?${key} ${String(otherwise)}`;
     const copies = [null, 'smime', 'openpgp', 'pdf', 'webmail'].flatMap((encrypt) =>
       [null, 'smime', 'openpgp'].flatMap((sign) => [

@@ -6,15 +6,15 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ApprovalRow } from '../../api/types.ts';
+import { Teaching } from '../../components/empty-state.tsx';
 import { PageHead } from '../../components/page-head.tsx';
+import { Waiting } from '../../components/query-result.tsx';
 import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { Teaching } from '../../components/teaching.tsx';
 import { useToast } from '../../components/toast.tsx';
-import { Waiting } from '../../components/waiting.tsx';
-import { type ApprovalDecision, ApprovalLine } from './approval-line.tsx';
-import { ConsentPolicyCard } from './consent-policy-card.tsx';
+import { ConsentPolicyCard } from './approval-policy-card.tsx';
+import { type ApprovalDecision, ApprovalLine } from './approval-row.tsx';
 
 const REFRESH_MS = 10_000; // Who asked waits for the other one on this page.
 const PAST_ROWS = 50; // The gateway gives no more.

@@ -6,7 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { errorText } from '../../api/error-text.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { DropArea } from './drop-area.tsx';
+import { DropArea } from './dropzone.tsx';
 import { ReportList } from './report-list.tsx';
 import { type ImportedFile, useImport } from './use-import.ts';
 

@@ -1,8 +1,8 @@
 /** The dialog of the page Cluster that is open, if one is. */
 import type { ClusterStatus } from '../../api/types.ts';
-import { CallOffDialog, EndReplacementDialog } from './call-off-dialogs.tsx';
+import { CallOffDialog, EndReplacementDialog } from './cancel-dialogs.tsx';
+import { FormDialog } from './create-cluster-dialog.tsx';
 import { DrainDialog } from './drain-dialog.tsx';
-import { FormDialog } from './form-dialog.tsx';
 import { RecoverDialog } from './recover-dialog.tsx';
 import { RemoveDialog } from './remove-dialog.tsx';
 import { ReplaceDialog } from './replace-dialog.tsx';

@@ -12,7 +12,7 @@ import { ClusterFacts } from './cluster-facts.tsx';
 import { ConditionNotice } from './condition-notice.tsx';
 import { CopiesCard } from './copies-card.tsx';
 import { DepartureNotice } from './departure-notice.tsx';
-import { MemberLine } from './member-line.tsx';
+import { MemberLine } from './member-row.tsx';
 import { ReplacementNotice } from './replacement-notice.tsx';
 
 interface MembersProps {

@@ -4,8 +4,8 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterMember } from '../../api/types.ts';
+import { Waiting } from '../../components/query-result.tsx';
 import { ReasonDialog } from '../../components/reason-dialog.tsx';
-import { Waiting } from '../../components/waiting.tsx';
 import { StepList } from './step-list.tsx';
 import { useChanged } from './use-changed.ts';
 

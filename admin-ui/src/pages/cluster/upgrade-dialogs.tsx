@@ -7,8 +7,8 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { UpgradePlan, UpgradeRow } from '../../api/types.ts';
 import { Notice } from '../../components/notice.tsx';
+import { Waiting } from '../../components/query-result.tsx';
 import { ReasonDialog } from '../../components/reason-dialog.tsx';
-import { Waiting } from '../../components/waiting.tsx';
 import { StepList } from './step-list.tsx';
 import { useChanged } from './use-changed.ts';
 

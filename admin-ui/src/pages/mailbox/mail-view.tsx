@@ -7,10 +7,10 @@ import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { Mark } from '../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { Waiting } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { bytesText } from '../../components/time.tsx';
 import { useToast } from '../../components/toast.tsx';
-import { Waiting } from '../../components/waiting.tsx';
 import { PROTECTION_TONES } from './protection-tones.ts';
 import { ReadingView } from './reading.tsx';
 

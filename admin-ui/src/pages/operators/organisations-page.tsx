@@ -8,10 +8,10 @@ import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { Notice } from '../../components/notice.tsx';
 import { PageHead } from '../../components/page-head.tsx';
+import { Waiting } from '../../components/query-result.tsx';
 import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { Waiting } from '../../components/waiting.tsx';
 import { OperatorTabs } from './operator-tabs.tsx';
 import { organisationsQuery, organisationText } from './organisations.ts';
 

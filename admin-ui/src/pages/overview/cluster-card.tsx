@@ -7,7 +7,7 @@ import { useMay } from '../../auth/use-session.ts';
 import { Mark } from '../../components/mark.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { CONDITION_TONES, goneOf } from '../cluster/condition-notice.tsx';
-import { Presence } from '../cluster/member-line.tsx';
+import { Presence } from '../cluster/member-row.tsx';
 
 export function ClusterCard({ cluster: { condition, members } }: { cluster: ClusterGlance }) {
   const { t } = useTranslation();

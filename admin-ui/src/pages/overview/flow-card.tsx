@@ -5,8 +5,8 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Notice } from '../../components/notice.tsx';
+import { Waiting } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { Waiting } from '../../components/waiting.tsx';
 import { Plot, type Series } from './plot.tsx';
 
 type Flow = Awaited<ReturnType<typeof api.mails.flow.query>>;

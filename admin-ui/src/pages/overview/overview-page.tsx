@@ -8,18 +8,18 @@ import type { Overview } from '../../api/types.ts';
 import { useMay, useSession } from '../../auth/use-session.ts';
 import { Notice } from '../../components/notice.tsx';
 import { PageHead } from '../../components/page-head.tsx';
-import { Waiting } from '../../components/waiting.tsx';
-import { AlarmLink } from '../alarms/alarm-words.tsx';
-import { BackupCard } from '../backup/backup-card.tsx';
-import { SetupOffer } from '../setup/setup-offer.tsx';
-import { AlarmList } from './alarm-list.tsx';
+import { Waiting } from '../../components/query-result.tsx';
+import { AlarmLink } from '../system/alerts/alert-words.tsx';
+import { BackupCard } from '../system/backup/backup-card.tsx';
+import { SetupOffer } from '../system/setup/setup-offer.tsx';
+import { AlarmList } from './alert-list.tsx';
 import { ClusterCard } from './cluster-card.tsx';
-import { EndingsCard } from './endings-card.tsx';
+import { EndingsCard } from './expiring-card.tsx';
 import { Figures } from './figures.tsx';
 import { FirstSteps } from './first-steps.tsx';
 import { FlowCard } from './flow-card.tsx';
-import { LastMails } from './last-mails.tsx';
 import { ProcessList } from './process-list.tsx';
+import { LastMails } from './recent-messages.tsx';
 
 const REFRESH_MS = 5_000;
 

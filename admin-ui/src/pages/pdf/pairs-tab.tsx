@@ -6,11 +6,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfPairRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { Teaching } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { SearchedList } from '../../components/searched-list.tsx';
-import { Teaching } from '../../components/teaching.tsx';
 import { useToast } from '../../components/toast.tsx';
-import { type PairAction, PairLine } from './pair-line.tsx';
+import { type PairAction, PairLine } from './pair-row.tsx';
 import { PdfFigures } from './pdf-figures.tsx';
 import { ShowDialog } from './show-dialog.tsx';
 

@@ -5,8 +5,8 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfStatistics } from '../../api/types.ts';
 import { Figure } from '../../components/figure.tsx';
+import { Waiting } from '../../components/query-result.tsx';
 import { dayOf } from '../../components/time.tsx';
-import { Waiting } from '../../components/waiting.tsx';
 
 export function PdfFigures() {
   const { t } = useTranslation();

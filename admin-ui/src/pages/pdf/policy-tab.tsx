@@ -5,8 +5,8 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { PolicyForm } from '../../components/policy-form.tsx';
+import { Waiting } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { Waiting } from '../../components/waiting.tsx';
 import { PasswordFields, RegistrationFields, SendingFields } from './policy-fields.tsx';
 
 const KEY = ['pdf', 'policy'];

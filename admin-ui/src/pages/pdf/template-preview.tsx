@@ -6,7 +6,7 @@ import { useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfTemplate } from '../../api/types.ts';
-import { Waiting } from '../../components/waiting.tsx';
+import { Waiting } from '../../components/query-result.tsx';
 
 const TYPING_MS = 400;
 const SHEETS = ['cover', 'last', 'mail', 'notice', 'invitation'] as const;

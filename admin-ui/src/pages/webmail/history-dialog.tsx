@@ -4,8 +4,8 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Dialog } from '../../components/dialog.tsx';
+import { Waiting } from '../../components/query-result.tsx';
 import { fullTime } from '../../components/time.tsx';
-import { Waiting } from '../../components/waiting.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 /** `address` null: closed. */

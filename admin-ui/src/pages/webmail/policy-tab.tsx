@@ -3,8 +3,8 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { PolicyForm } from '../../components/policy-form.tsx';
+import { Waiting } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { Waiting } from '../../components/waiting.tsx';
 import { AnswerFields, MailboxFields, PlaceFields } from './policy-fields.tsx';
 import { useWebmailPolicy, WEBMAIL_KEY } from './use-webmail.ts';
 

@@ -4,8 +4,8 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Figure } from '../../components/figure.tsx';
+import { Waiting } from '../../components/query-result.tsx';
 import { bytesText } from '../../components/time.tsx';
-import { Waiting } from '../../components/waiting.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 export function WebmailFigures() {

@@ -1,0 +1,75 @@
+/** Nothing before the sign-in; then a password of one's own, and a second factor where it is demanded; then the pages. */
+
+import { Center, Loader, Stack } from '@mantine/core';
+import { Outlet } from '@tanstack/react-router';
+import { lazy, Suspense, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { AT } from '../api/past.ts';
+import { Confirmations } from '../auth/confirmations.tsx';
+import { NewPasswordPage } from '../auth/new-password-page.tsx';
+import { RETURNED } from '../auth/provider-redirect.ts';
+import { SignInPage } from '../auth/sign-in-page.tsx';
+import { SessionContext, useSessionQuery } from '../auth/use-session.ts';
+import { ErrorNotice } from '../components/notice.tsx';
+import { Shell } from './shell.tsx';
+
+const PastPages = lazy(() => import('./past-pages.tsx'));
+const ProviderReturnPage = lazy(() => import('../auth/provider-return-page.tsx'));
+const SetUpFactorPage = lazy(() => import('../auth/set-up-factor-page.tsx'));
+
+export function Gate() {
+  const { t } = useTranslation();
+  const session = useSessionQuery();
+  if (RETURNED !== null) {
+    return (
+      <Suspense>
+        <ProviderReturnPage query={RETURNED} />
+      </Suspense>
+    );
+  }
+  if (session.isPending) {
+    return (
+      <Center mih="100vh">
+        <Loader aria-label={t('loading')} />
+      </Center>
+    );
+  }
+  if (session.error && session.data === undefined) {
+    return (
+      <Stack maw={480} mx="auto" p="xl">
+        <ErrorNotice error={session.error} />
+      </Stack>
+    );
+  }
+  if (!session.data) return <SignInPage />;
+  if (session.data.mustChange) return <NewPasswordPage />;
+  return (
+    <SessionContext value={session.data}>
+      <Pages mustSetUpFactor={session.data.mustSetUpFactor} />
+      <Confirmations />
+    </SessionContext>
+  );
+}
+
+function Pages({ mustSetUpFactor }: { mustSetUpFactor: boolean }) {
+  // The gateway is content as soon as there is a factor; the page stays until the recovery codes have been seen.
+  const [setsUp, setSetsUp] = useState(false);
+  if (mustSetUpFactor && !setsUp) setSetsUp(true);
+  if (setsUp)
+    return (
+      <Suspense>
+        <SetUpFactorPage onSetUp={() => setSetsUp(false)} />
+      </Suspense>
+    );
+  if (AT !== null)
+    return (
+      <Suspense>
+        <PastPages at={AT} />
+      </Suspense>
+    );
+  return (
+    <Shell>
+      <Outlet />
+    </Shell>
+  );
+}

@@ -1,0 +1,94 @@
+/** For what two persons have to agree: offered to a company that has two, and changed with a reason. */
+import { Button, Checkbox, Group, Stack, Text } from '@mantine/core';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api, isApiError } from '../../api/client.ts';
+import type { ConsentPolicy } from '../../api/types.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Notice } from '../../components/notice.tsx';
+import { Waiting } from '../../components/query-result.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { useToast } from '../../components/toast.tsx';
+
+export function ConsentPolicyCard() {
+  const { t } = useTranslation();
+  const query = useQuery({
+    queryKey: ['approvals', 'policy'],
+    queryFn: () => api.approvals.policy.query(),
+  });
+  return (
+    <Surface title={t('consentPolicy.title')}>
+      <Waiting query={query}>{(policy) => <Policy policy={policy} />}</Waiting>
+    </Surface>
+  );
+}
+
+function Policy({ policy }: { policy: ConsentPolicy }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const toast = useToast();
+  const [wanted, setWanted] = useState<ConsentPolicy['demandedFor'] | null>(null);
+  const { demandedFor, acts, ownActs, persons } = policy;
+  const shown = wanted ?? demandedFor;
+  const isChanged = acts.some((act) => shown.includes(act) !== demandedFor.includes(act));
+  const [saving, setSaving] = useState(false);
+  const canDemand = (act: string): boolean => (persons[act] ?? 0) > 1;
+
+  const perform = async (reason: string): Promise<void> => {
+    try {
+      await api.approvals.setPolicy.mutate({ acts: [...shown], reason });
+      toast(t('consentPolicy.done'));
+    } catch (error) {
+      if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
+      toast(t('approvals.asked'));
+    }
+    setWanted(null);
+    await client.invalidateQueries({ queryKey: ['approvals'] });
+  };
+  return (
+    <Stack gap="sm">
+      <Text size="sm">{t('consentPolicy.text')}</Text>
+      {!acts.some(canDemand) && <Notice tone="calm">{t('consentPolicy.alone')}</Notice>}
+      {acts.map((act) => (
+        <Checkbox
+          key={act}
+          label={t(`guardedAct.${act}`)}
+          checked={shown.includes(act)}
+          description={!canDemand(act) && acts.some(canDemand) && t('consentPolicy.noSecond')}
+          disabled={
+            !may('approvals.setPolicy') ||
+            !ownActs.includes(act) ||
+            (!canDemand(act) && !demandedFor.includes(act))
+          }
+          onChange={({ currentTarget: { checked } }) =>
+            setWanted(checked ? [...shown, act] : shown.filter((one) => one !== act))
+          }
+        />
+      ))}
+      {isChanged && (
+        <Group>
+          <Button onClick={() => setSaving(true)}>{t('consentPolicy.save')}</Button>
+          <Button variant="default" onClick={() => setWanted(null)}>
+            {t('cancel')}
+          </Button>
+          <Text size="sm" role="status">
+            {t('consentPolicy.unsaved')}
+          </Text>
+        </Group>
+      )}
+      <ReasonDialog
+        opened={saving}
+        title={t('consentPolicy.saveTitle')}
+        explanation={t(
+          demandedFor.some((act) => !shown.includes(act)) ? 'consentPolicy.less' : 'consentPolicy.more',
+        )}
+        action={t('consentPolicy.save')}
+        onClose={() => setSaving(false)}
+        onConfirm={perform}
+      />
+    </Stack>
+  );
+}

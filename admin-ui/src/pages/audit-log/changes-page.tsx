@@ -1,0 +1,174 @@
+/** What differs between two moments, with who changed it and why. */
+import { Anchor, Box, Button, Group, SimpleGrid, Stack, Text } from '@mantine/core';
+import { IconHistory } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { getRouteApi } from '@tanstack/react-router';
+import { type FormEvent, useRef, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { addressAt } from '../../api/past.ts';
+import { Teaching } from '../../components/empty-state.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { Mark } from '../../components/mark.tsx';
+import { MomentFields } from '../../components/moment-fields.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { PageHead } from '../../components/page-head.tsx';
+import { Waiting } from '../../components/query-result.tsx';
+import { ReadingLog } from '../../components/reading-log.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { fullTime } from '../../components/time.tsx';
+import { DraftDifference } from '../policy/draft-diff.tsx';
+import { LogTabs } from './audit-log-tabs.tsx';
+import '../policy/policy.css';
+
+type Difference = Extract<Awaited<ReturnType<typeof api.audit.difference.query>>, { state: 'ready' }>;
+type Row = Difference['rows'][number];
+
+const AGAIN_MS = 100; // The gateway itself waits a second before it says that it is still reading.
+const TONES = { added: 'good', removed: 'bad', changed: 'warn' } as const;
+const route = getRouteApi('/log/difference');
+
+export function DifferencePage() {
+  const { t } = useTranslation();
+  const { from = '', to = '' } = route.useSearch();
+  const [asked, setAsked] = useState(0);
+  return (
+    <>
+      <PageHead title={t('past.difference.title')} lead={t('past.difference.lead')} />
+      <LogTabs />
+      <MomentsForm key={`${from} ${to}`} from={from} to={to} onAsk={() => setAsked(asked + 1)} />
+      {from === '' ? (
+        <Teaching icon={<IconHistory />} title={t('past.difference.choose.title')}>
+          {t('past.difference.choose.text')}
+        </Teaching>
+      ) : (
+        <Compared key={`${from} ${to} ${asked}`} from={from} to={to || 'now'} />
+      )}
+    </>
+  );
+}
+
+function MomentsForm({ onAsk, ...given }: { from: string; to: string; onAsk(): void }) {
+  const { t } = useTranslation();
+  const navigate = route.useNavigate();
+  const [from, setFrom] = useState(given.from);
+  const [to, setTo] = useState(given.to);
+  const compare = (event: FormEvent): void => {
+    event.preventDefault();
+    if (from === given.from && to === given.to)
+      onAsk(); // `now` has gone on.
+    else void navigate({ search: { from, to: to || undefined } });
+  };
+  return (
+    <form onSubmit={compare}>
+      <SimpleGrid cols={{ base: 1, md: 2 }} spacing="xl" verticalSpacing="sm">
+        <MomentFields label={t('past.difference.from')} initial={from} onChange={setFrom} />
+        <MomentFields label={t('past.difference.to')} initial={to} onChange={setTo} />
+      </SimpleGrid>
+      <Button type="submit" mt="sm" disabled={from === ''}>
+        {t('past.difference.compare')}
+      </Button>
+    </form>
+  );
+}
+
+function Compared({ from, to }: { from: string; to: string }) {
+  const until = useRef(to);
+  const query = useQuery({
+    queryKey: ['difference', from, to],
+    async queryFn() {
+      const found = await api.audit.difference.query({ from, to: until.current });
+      until.current = found.until;
+      return found;
+    },
+    staleTime: Infinity,
+    refetchOnMount: 'always',
+    refetchInterval: ({ state }) => state.data?.state === 'reading' && !state.error && AGAIN_MS,
+  });
+  return (
+    <Waiting query={query}>
+      {(found) =>
+        found.state === 'ready' ? <Differences found={found} /> : !query.error && <ReadingLog {...found} />
+      }
+    </Waiting>
+  );
+}
+
+function Differences({ found: { from, to, events, total, rows } }: { found: Difference }) {
+  const { t } = useTranslation();
+  const columns: Column<Row>[] = [
+    { label: t('past.difference.section'), value: (row) => t(`past.section.${row.section}`), filter: true },
+    { label: t('log.column.about'), value: (row) => `${row.name} ${row.id}`.trim() },
+    { label: t('past.difference.kind'), value: (row) => t(`past.kind.${row.kind}`), filter: true },
+    { label: t('log.column.time'), value: (row) => row.events.at(-1)?.atMs ?? null, isTime: true },
+    {
+      label: t('log.actor'),
+      value: (row) => [...new Set(row.events.map(({ actor }) => actor))].join(', '),
+      filter: true,
+    },
+    {
+      label: t('log.column.why'),
+      value: (row) => row.events.flatMap(({ reason }) => reason || []).join('; '),
+    },
+    { label: t('past.difference.before'), value: (row) => row.before },
+    { label: t('past.difference.after'), value: (row) => row.after },
+  ];
+  return (
+    <>
+      <Text size="sm" c="dimmed">
+        {t('past.difference.between', { from: from.position, to: to.position, events, total })}
+      </Text>
+      {total > rows.length && (
+        <Notice tone="warn">{t('past.difference.more', { shown: rows.length, total })}</Notice>
+      )}
+      <Surface flush>
+        <RowList
+          name={t('past.difference.title')}
+          rows={rows}
+          columns={columns}
+          line={(row) => <DifferenceLine key={`${row.section} ${row.id}`} row={row} />}
+          empty={
+            <Teaching icon={<IconHistory />} title={t('past.difference.none.title')}>
+              {t('past.difference.none.text')}
+            </Teaching>
+          }
+        />
+      </Surface>
+    </>
+  );
+}
+
+function DifferenceLine({ row }: { row: Row }) {
+  const { t, i18n } = useTranslation();
+  return (
+    <Stack className="sg-row" gap={6}>
+      <Group justify="space-between" wrap="nowrap" align="flex-start" gap="sm">
+        <Text size="sm" className="sg-long" miw={0}>
+          {t(`past.section.${row.section}`)}: <strong>{row.name || row.id}</strong>
+        </Text>
+        <Mark tone={TONES[row.kind]}>{t(`past.kind.${row.kind}`)}</Mark>
+      </Group>
+      {row.earlierEvents > 0 && (
+        <Text size="xs" c="dimmed">
+          {t('past.difference.earlier', { events: row.earlierEvents })}
+        </Text>
+      )}
+      {row.events.map(({ position, kind, atMs, actor, reason }) => (
+        <Text key={position} size="xs" c="dimmed" className="sg-long">
+          <Anchor inherit underline="always" href={addressAt(position, '/log')} title={t('past.atPosition')}>
+            #{position}
+          </Anchor>{' '}
+          · {fullTime(atMs, i18n.language)} · {t(`event.${kind}`, kind)} · {actor}
+          {reason !== '' && ` · ${reason}`}
+        </Text>
+      ))}
+      <details className="sg-details" open={row.kind === 'changed'}>
+        <summary>{t('past.difference.details')}</summary>
+        <Box mt={6}>
+          <DraftDifference before={row.before} after={row.after} />
+        </Box>
+      </details>
+    </Stack>
+  );
+}

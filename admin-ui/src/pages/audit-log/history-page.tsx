@@ -1,0 +1,141 @@
+/** All that happened to one certificate, key, person, rule or operator, the newest first. */
+import { Anchor, Button, Group, NativeSelect, Text, TextInput } from '@mantine/core';
+import { IconHistory } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { getRouteApi, Link } from '@tanstack/react-router';
+import { type FormEvent, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { Thing } from '../../auth/history-link.tsx';
+import { useSession } from '../../auth/use-session.ts';
+import { Teaching } from '../../components/empty-state.tsx';
+import { OrganisationChoice } from '../../components/organisation-choice.tsx';
+import { PageHead } from '../../components/page-head.tsx';
+import { Waiting } from '../../components/query-result.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { DraftDifference } from '../policy/draft-diff.tsx';
+import { LogTabs } from './audit-log-tabs.tsx';
+import { eventColumns } from './event-columns.ts';
+import { EventLine } from './event-row.tsx';
+import '../policy/policy.css';
+
+const THINGS: readonly Thing['of'][] = ['rule', 'person', 'operator', 'certificate', 'key'];
+const route = getRouteApi('/log/history');
+
+export function HistoryPage() {
+  const { t } = useTranslation();
+  const search = route.useSearch();
+  const thing = {
+    of: THINGS.find((one) => one === search.of) ?? 'rule',
+    id: search.id ?? '',
+    organisation: search.organisation,
+  };
+  return (
+    <>
+      <PageHead title={t('past.history.title')} lead={t('past.history.lead')} />
+      <LogTabs />
+      <ThingForm key={JSON.stringify(thing)} thing={thing} />
+      {thing.id === '' ? (
+        <Teaching icon={<IconHistory />} title={t('past.history.choose.title')}>
+          {t('past.history.choose.text')}
+        </Teaching>
+      ) : (
+        <History thing={thing} />
+      )}
+    </>
+  );
+}
+
+function ThingForm({ thing }: { thing: Thing }) {
+  const { t } = useTranslation();
+  const navigate = route.useNavigate();
+  const [{ of, id, organisation }, setTyped] = useState(thing);
+  const type = (change: Partial<Thing>): void => setTyped({ of, id, organisation, ...change });
+  const show = (event: FormEvent): void => {
+    event.preventDefault();
+    void navigate({ search: { of, id: id.trim(), organisation: of === 'rule' ? organisation : undefined } });
+  };
+  return (
+    <form onSubmit={show}>
+      <Group align="flex-end" gap="sm">
+        <NativeSelect
+          flex="1 1 140px"
+          label={t('past.history.what')}
+          data={THINGS.map((value) => ({ value, label: t(`past.thing.${value}`) }))}
+          value={of}
+          onChange={(event) => type({ of: event.currentTarget.value as Thing['of'] })}
+        />
+        <TextInput
+          flex="3 1 220px"
+          label={t('past.history.id')}
+          maxLength={320}
+          value={id}
+          onChange={(event) => type({ id: event.currentTarget.value })}
+        />
+        {of === 'rule' && (
+          <OrganisationChoice
+            label={t('organisation.whoseRules')}
+            none={t('organisation.commonRules')}
+            value={organisation ?? ''}
+            onChange={(name) => type({ organisation: name || undefined })}
+          />
+        )}
+        <Button type="submit" disabled={id.trim() === ''}>
+          {t('past.show')}
+        </Button>
+      </Group>
+    </form>
+  );
+}
+
+function History({ thing }: { thing: Thing }) {
+  const { t } = useTranslation();
+  const organisation = useSession().organisation ?? thing.organisation;
+  const query = useQuery({
+    queryKey: ['events', 'history', thing],
+    queryFn: () => api.audit.history.query({ ...thing, organisation }),
+  });
+  return (
+    <Waiting query={query}>
+      {(rows) => (
+        <>
+          <Surface flush>
+            <RowList
+              name={t('past.history.title')}
+              rows={rows.toReversed()}
+              columns={eventColumns<(typeof rows)[number]>(t)}
+              line={({ rule, ...row }) => (
+                <EventLine
+                  key={row.position}
+                  row={row}
+                  title={rule && t(`past.history.rule.${rule.kind}`, { place: rule.place })}
+                >
+                  {rule && rule.kind !== 'moved' && (
+                    <DraftDifference before={rule.before} after={rule.after} />
+                  )}
+                </EventLine>
+              )}
+              empty={
+                <Teaching icon={<IconHistory />} title={t('past.history.none.title')}>
+                  {t('past.history.none.text')}
+                </Teaching>
+              }
+            />
+          </Surface>
+          {thing.of === 'operator' && (
+            <Text size="sm">
+              <Anchor
+                renderRoot={(props) => (
+                  <Link to="/log" search={{ actor: `operator/${thing.id}` }} {...props} />
+                )}
+              >
+                {t('past.history.doneBy', { name: thing.id })}
+              </Anchor>
+            </Text>
+          )}
+        </>
+      )}
+    </Waiting>
+  );
+}

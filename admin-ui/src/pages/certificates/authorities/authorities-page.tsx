@@ -1,0 +1,89 @@
+/** Our own certification authorities: the root, what issues below it, and their revocation lists. */
+
+import { Button, Stack } from '@mantine/core';
+import { IconPlus } from '@tabler/icons-react';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { useToast } from '../../../components/toast.tsx';
+import { KeyPages } from '../certificate-tabs.tsx';
+import { AuthorityLine } from './authority-row.tsx';
+import { CompanyRootCard } from './company-root-card.tsx';
+import { DomainKeysCard } from './domain-keys-card.tsx';
+import { ResidentKeysCard } from './hsm-keys-card.tsx';
+import { IssuersCard } from './issuers-card.tsx';
+import { ProfilesCard } from './profiles-card.tsx';
+import { ReissueCard } from './reissue-card.tsx';
+import { RootKeyCard } from './root-key-card.tsx';
+import { UndecidedCard } from './undecided-card.tsx';
+
+export function AuthoritiesPage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const toast = useToast();
+  const [isMaking, setIsMaking] = useState(false);
+  const query = useQuery({ queryKey: ['authorities'], queryFn: () => api.authorities.list.query() });
+  const make = async (reason: string): Promise<void> => {
+    await api.authorities.createIssuing.mutate({ reason });
+    toast(t('authorities.make.done'));
+    await client.invalidateQueries({ queryKey: ['authorities'] });
+  };
+  return (
+    <>
+      <PageHead
+        title={t('authorities.title')}
+        lead={t('authorities.lead')}
+        actions={
+          may('authorities.createIssuing') && (
+            <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setIsMaking(true)}>
+              {t('authorities.make.action')}
+            </Button>
+          )
+        }
+      />
+      <KeyPages />
+      <Waiting query={query}>
+        {(rows) => (
+          <Stack gap="lg">
+            <Surface flush>
+              <RowList
+                name={t('certificates.tab.authorities')}
+                rows={rows}
+                columns={[
+                  { label: t('list.name'), value: (row) => row.name },
+                  { label: t('list.issuer'), value: (row) => row.issuer, filter: true },
+                  { label: t('list.until'), value: (row) => row.notAfterMs, isTime: true },
+                ]}
+                line={(row) => <AuthorityLine key={row.authorityId} row={row} />}
+              />
+            </Surface>
+            <UndecidedCard />
+            {may('domainKeys.list') && <DomainKeysCard />}
+            <ProfilesCard />
+            <IssuersCard />
+            <ReissueCard authorities={rows} />
+            {may('residentKeys.read') && <ResidentKeysCard />}
+            {may('authorities.saveKey') && <RootKeyCard place={rows[0]?.key ?? 'here'} />}
+            {may('authorities.requestAuthority') && <CompanyRootCard />}
+          </Stack>
+        )}
+      </Waiting>
+      <ReasonDialog
+        opened={isMaking}
+        title={t('authorities.make.title')}
+        explanation={t('authorities.make.text')}
+        action={t('authorities.make.action')}
+        onClose={() => setIsMaking(false)}
+        onConfirm={make}
+      />
+    </>
+  );
+}

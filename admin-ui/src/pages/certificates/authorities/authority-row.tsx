@@ -1,0 +1,47 @@
+/** One authority of our own: what it issues now, until when, and how its revocation list is. */
+import { Group, Text } from '@mantine/core';
+import { Link } from '@tanstack/react-router';
+import { useTranslation } from 'react-i18next';
+import type { AuthorityRow } from '../../../api/types.ts';
+import { Mark } from '../../../components/mark.tsx';
+import { dayOf } from '../../../components/time.tsx';
+
+export function AuthorityLine({ row }: { row: AuthorityRow }) {
+  const { t, i18n } = useTranslation();
+  const [technology = '', fingerprint = ''] = row.certificate.split('/');
+  const day = (atMs: number): string => dayOf(atMs, i18n.language);
+  const facts = [
+    row.purpose === 'root' ? t('authorities.root') : t('authorities.below', { name: row.issuer }),
+    t('certificates.until', { day: day(row.notAfterMs) }),
+    t('authorities.inUse', { count: row.inUse }),
+    row.list === null
+      ? t('authorities.noList')
+      : t('authorities.list', { count: row.list.lines, day: day(row.list.nextUpdateMs) }),
+  ];
+  return (
+    <Link
+      to="/certificates/$technology/$fingerprint"
+      params={{ technology, fingerprint }}
+      className="sg-row-link"
+    >
+      <Group justify="space-between" gap="xs">
+        <Text size="sm" fw={600} className="sg-long">
+          {row.name}
+        </Text>
+        <AuthorityState row={row} />
+      </Group>
+      <Text size="xs" c="dimmed" className="sg-long">
+        {facts.join(' · ')}
+      </Text>
+    </Link>
+  );
+}
+
+function AuthorityState({ row }: { row: AuthorityRow }) {
+  const { t } = useTranslation();
+  if (row.revoked) return <Mark tone="bad">{t('authorities.state.revoked')}</Mark>;
+  if (row.key === 'away') return <Mark tone="good">{t('authorities.state.away')}</Mark>;
+  if (row.issues.length === 0) return <Mark tone="none">{t('authorities.state.rests')}</Mark>;
+  const what = row.issues.length > 1 ? 'all' : (row.issues[0] ?? 'people');
+  return <Mark tone="good">{t(`authorities.state.${what}`)}</Mark>;
+}

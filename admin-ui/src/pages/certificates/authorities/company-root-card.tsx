@@ -1,0 +1,99 @@
+/** An issuing authority below the company's own root: its request goes out, and the certificate comes in. */
+import { Button, FileInput, Group, Text } from '@mantine/core';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
+import { Surface } from '../../../components/surface.tsx';
+import { useToast } from '../../../components/toast.tsx';
+
+export function CompanyRootCard() {
+  const { t } = useTranslation();
+  const client = useQueryClient();
+  const toast = useToast();
+  const [step, setStep] = useState<'ask' | 'install' | 'drop' | null>(null);
+  const [file, setFile] = useState<File | null>(null);
+  const requests = useQuery({
+    queryKey: ['authorities', 'requests'],
+    queryFn: () => api.authorities.requests.query(),
+  });
+  const waiting = requests.data?.[0];
+  const close = (): void => setStep(null);
+  const download = (pem: string): void =>
+    saveFile({ fileName: 'issuing-ca.csr', mediaType: 'application/pkcs10', base64: btoa(pem) });
+  const refresh = () => client.invalidateQueries({ queryKey: ['authorities'] });
+  return (
+    <Surface title={t('authorities.company.title')}>
+      <Text size="sm" mb="md">
+        {t(waiting ? 'authorities.company.waiting' : 'authorities.company.text')}
+      </Text>
+      <Group>
+        {waiting ? (
+          <>
+            <Button onClick={() => setStep('install')}>{t('authorities.company.install.action')}</Button>
+            <Button variant="default" onClick={() => download(waiting.pem)}>
+              {t('authorities.company.download')}
+            </Button>
+            <Button variant="subtle" onClick={() => setStep('drop')}>
+              {t('authorities.company.drop.action')}
+            </Button>
+          </>
+        ) : (
+          <Button variant="default" onClick={() => setStep('ask')}>
+            {t('authorities.company.ask.action')}
+          </Button>
+        )}
+      </Group>
+      <ReasonDialog
+        opened={step === 'ask'}
+        title={t('authorities.company.ask.action')}
+        explanation={t('authorities.company.ask.text')}
+        action={t('authorities.company.ask.action')}
+        onClose={close}
+        onConfirm={async (reason) => {
+          download((await api.authorities.requestAuthority.mutate({ reason })).pem);
+          await refresh();
+        }}
+      />
+      <ReasonDialog
+        opened={step === 'install'}
+        title={t('authorities.company.install.action')}
+        explanation={t('authorities.company.install.text')}
+        action={t('authorities.company.install.action')}
+        blocked={file === null}
+        onClose={close}
+        onConfirm={async (reason) => {
+          if (!file) return;
+          await api.authorities.installAuthority.mutate({ base64: await fileAsBase64(file), reason });
+          setFile(null);
+          toast(t('authorities.make.done'));
+          await refresh();
+        }}
+      >
+        <FileInput
+          label={t('authorities.company.file')}
+          placeholder="issuing-ca.p7b"
+          accept=".pem,.crt,.cer,.der,.p7b,.p7c"
+          value={file}
+          onChange={setFile}
+          required
+        />
+      </ReasonDialog>
+      <ReasonDialog
+        opened={step === 'drop'}
+        title={t('authorities.company.drop.action')}
+        explanation={t('authorities.company.drop.text')}
+        action={t('authorities.company.drop.action')}
+        dangerous
+        onClose={close}
+        onConfirm={async (reason) => {
+          const authorityId = waiting?.authorityId ?? '';
+          await api.authorities.dropRequest.mutate({ authorityId, reason });
+          await refresh();
+        }}
+      />
+    </Surface>
+  );
+}

@@ -1,0 +1,136 @@
+/** Keys of whole mail domains, for partners who have a gateway, and the key of the company: until when, and their public parts. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { IconDownload } from '@tabler/icons-react';
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { SharedKeys } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { saveFile } from '../../../components/save-file.ts';
+import { Surface } from '../../../components/surface.tsx';
+import { dayOf } from '../../../components/time.tsx';
+
+const TECHNOLOGIES = ['smime', 'openpgp'] as const;
+type Technology = (typeof TECHNOLOGIES)[number];
+type Step = { readonly domain: string; readonly does: Technology | 'retire' };
+
+export function DomainKeysCard() {
+  const { t } = useTranslation();
+  const client = useQueryClient();
+  const mayChange = useMay()('domainKeys.renew');
+  const [step, setStep] = useState<Step | null>(null);
+  const query = useQuery({ queryKey: ['domain-keys'], queryFn: () => api.domainKeys.list.query() });
+  const confirm = async (reason: string): Promise<void> => {
+    const { domain = '', does = 'retire' } = step ?? {};
+    if (does === 'retire') await api.domainKeys.retire.mutate({ domain, reason });
+    else await api.domainKeys.renew.mutate({ domain, technology: does, reason });
+    await client.invalidateQueries({ queryKey: ['domain-keys'] });
+  };
+  const { company = null, domains = [] } = query.data ?? {};
+  const text = step?.does === 'retire' ? 'retire' : 'renew';
+  return (
+    <Surface title={t('domainKeys.title')}>
+      <Text size="sm" mb="md">
+        {t('domainKeys.text')}
+      </Text>
+      <Stack gap="md">
+        {domains.map(({ domain, keys }) => (
+          <div key={domain}>
+            <Text size="sm" fw={600}>
+              {domain}
+            </Text>
+            {keys.length === 0 && (
+              <Text size="sm" c="dimmed">
+                {t('domainKeys.none')}
+              </Text>
+            )}
+            {keys.map((one) => (
+              <KeyLine key={one.id} shared={one} owner={domain} />
+            ))}
+            {mayChange && (
+              <Group gap="xs" mt="xs">
+                {TECHNOLOGIES.map((does) => (
+                  <Button
+                    key={does}
+                    variant="default"
+                    size="compact-sm"
+                    onClick={() => setStep({ domain, does })}
+                  >
+                    {t(
+                      keys.some(({ technology }) => technology === does)
+                        ? 'domainKeys.anew'
+                        : 'domainKeys.make',
+                      {
+                        technology: t(`technology.${does}`),
+                      },
+                    )}
+                  </Button>
+                ))}
+                {keys.length > 0 && (
+                  <Button
+                    variant="subtle"
+                    size="compact-sm"
+                    onClick={() => setStep({ domain, does: 'retire' })}
+                  >
+                    {t('domainKeys.retire.action')}
+                  </Button>
+                )}
+              </Group>
+            )}
+          </div>
+        ))}
+        {company && (
+          <div>
+            <Text size="sm" fw={600}>
+              {t('domainKeys.company')}
+            </Text>
+            <KeyLine shared={company} owner={t('domainKeys.company')} />
+          </div>
+        )}
+      </Stack>
+      <ReasonDialog
+        opened={step !== null}
+        title={t(`domainKeys.${text}.title`, { domain: step?.domain })}
+        explanation={t(`domainKeys.${text}.text`)}
+        action={t(`domainKeys.${text}.action`)}
+        onClose={() => setStep(null)}
+        onConfirm={confirm}
+      />
+    </Surface>
+  );
+}
+
+type SharedKey = SharedKeys['domains'][number]['keys'][number];
+
+function KeyLine({ shared, owner }: { shared: SharedKey; owner: string }) {
+  const { t, i18n } = useTranslation();
+  const { id, technology, endsAtMs } = shared;
+  const format = technology === 'smime' ? 'pem' : 'openpgp-armored';
+  const saving = useMutation({
+    mutationFn: async () => saveFile(await api.certificates.export.query({ id, format })),
+  });
+  const name = t(`technology.${technology}`);
+  return (
+    <Group gap="sm">
+      <Text size="sm">
+        {endsAtMs === null
+          ? t('domainKeys.noEnd', { technology: name })
+          : t('domainKeys.until', { technology: name, day: dayOf(endsAtMs, i18n.language) })}
+      </Text>
+      <Button
+        variant="subtle"
+        size="compact-sm"
+        leftSection={<IconDownload size={16} aria-hidden />}
+        aria-label={t('domainKeys.downloadOf', { technology: name, owner })}
+        loading={saving.isPending}
+        onClick={() => saving.mutate()}
+      >
+        {t('domainKeys.download')}
+      </Button>
+      <ErrorNotice error={saving.error} />
+    </Group>
+  );
+}

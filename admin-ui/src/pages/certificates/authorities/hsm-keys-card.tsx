@@ -1,0 +1,114 @@
+/** Which private keys are made in the hardware security module, and who reaches those that are there. */
+import { Button, Checkbox, Group, Stack, Text } from '@mantine/core';
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { ResidentKeys } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { useToast } from '../../../components/toast.tsx';
+
+const KINDS = ['authorities', 'signing', 'decryption', 'dkim'] as const;
+
+/** Nothing where no HSM is in use. */
+export function ResidentKeysCard() {
+  const { t } = useTranslation();
+  const query = useQuery({ queryKey: ['resident-keys'], queryFn: () => api.residentKeys.read.query() });
+  const found = query.data;
+  if (!found || (!found.hasHsm && found.keys.length === 0)) return null;
+  return (
+    <Surface title={t('residentKeys.title')}>
+      <Choice found={found} />
+      {found.hasHsm && <Find />}
+    </Surface>
+  );
+}
+
+function Choice({ found: { residence, keys } }: { found: ResidentKeys }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const toast = useToast();
+  const [wanted, setWanted] = useState<ResidentKeys['residence'] | null>(null);
+  const [saving, setSaving] = useState(false);
+  const shown = wanted ?? residence;
+  const isChanged = KINDS.some((kind) => shown[kind] !== residence[kind]);
+  const alone = keys.filter(({ tokens, usage }) => tokens === 1 && /encrypt|both/.test(usage));
+  const unreached = keys.filter(
+    ({ tokens, status, usage }) => tokens === 0 && (status === 'active' || /encrypt|both/.test(usage)),
+  );
+
+  const save = async (reason: string): Promise<void> => {
+    await api.residentKeys.choose.mutate({ ...shown, reason });
+    toast(t('residentKeys.done'));
+    setWanted(null);
+    await client.invalidateQueries({ queryKey: ['resident-keys'] });
+  };
+  return (
+    <Stack gap="sm">
+      <Text size="sm">{t('residentKeys.text')}</Text>
+      {KINDS.map((kind) => (
+        <Checkbox
+          key={kind}
+          label={t(`residentKeys.${kind}`)}
+          description={t(`residentKeys.${kind}Hint`)}
+          checked={shown[kind]}
+          disabled={!may('residentKeys.choose')}
+          onChange={({ currentTarget: { checked } }) => setWanted({ ...shown, [kind]: checked })}
+        />
+      ))}
+      <Text size="sm" c="dimmed">
+        {t('residentKeys.there', { count: keys.length })}
+      </Text>
+      {alone.length > 0 && <Notice tone="calm">{t('residentKeys.alone', { count: alone.length })}</Notice>}
+      {unreached.length > 0 && (
+        <Notice tone="calm">{t('residentKeys.unreached', { count: unreached.length })}</Notice>
+      )}
+      {isChanged && (
+        <Group>
+          <Button onClick={() => setSaving(true)}>{t('residentKeys.save')}</Button>
+          <Button variant="default" onClick={() => setWanted(null)}>
+            {t('cancel')}
+          </Button>
+        </Group>
+      )}
+      <ReasonDialog
+        opened={saving}
+        title={t('residentKeys.title')}
+        explanation={t('residentKeys.saveText')}
+        action={t('residentKeys.save')}
+        onClose={() => setSaving(false)}
+        onConfirm={save}
+      />
+    </Stack>
+  );
+}
+
+/** After a token was copied or restored. */
+function Find() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const find = useMutation({
+    mutationFn: () => api.residentKeys.find.mutate(),
+    onSuccess: () => client.invalidateQueries({ queryKey: ['resident-keys'] }),
+  });
+  if (!may('residentKeys.find')) return null;
+  const { data } = find;
+  return (
+    <Stack gap="sm" mt="sm">
+      <Group>
+        <Button variant="default" loading={find.isPending} onClick={() => find.mutate()}>
+          {t('residentKeys.find')}
+        </Button>
+      </Group>
+      {data && (
+        <Notice tone={data.withdrawn > 0 ? 'warn' : 'calm'}>{t('residentKeys.found', { ...data })}</Notice>
+      )}
+      <ErrorNotice error={find.error} />
+    </Stack>
+  );
+}

@@ -1,0 +1,160 @@
+/** Authorities of others that issue our people's certificates by themselves. */
+import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { IssuerOutcome, IssuerRow } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Notice } from '../../../components/notice.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { dayOf, fullTime } from '../../../components/time.tsx';
+import { RequestFile } from '../signing-request.tsx';
+import { IssuerDialog } from './issuer-dialog.tsx';
+
+export function IssuersCard() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const [edited, setEdited] = useState<IssuerRow | 'new' | null>(null);
+  const [removed, setRemoved] = useState<string | null>(null);
+  const [asked, setAsked] = useState<string | null>(null);
+  const [outcome, setOutcome] = useState<IssuerOutcome | null>(null);
+  const query = useQuery({ queryKey: ['issuers'], queryFn: () => api.issuers.list.query() });
+  const refresh = () => client.invalidateQueries({ queryKey: ['issuers'] });
+  const mayChange = may('issuers.set');
+  return (
+    <Surface title={t('issuers.title')}>
+      <Text size="sm" mb="md">
+        {t('issuers.text')}
+      </Text>
+      <Stack gap="md">
+        <RowList
+          name={t('issuers.title')}
+          rows={query.data ?? []}
+          columns={[
+            { label: t('list.domain'), value: (row) => row.domain },
+            { label: t('list.address'), value: (row) => row.url },
+            {
+              label: t('list.details'),
+              value: ({ issued, waiting }) => t('issuers.counts', { issued, waiting }),
+            },
+          ]}
+          line={(row) => (
+            <IssuerLine key={row.domain} row={row}>
+              {mayChange && (
+                <>
+                  <Button variant="default" size="compact-sm" onClick={() => setEdited(row)}>
+                    {t('issuers.change')}
+                  </Button>
+                  <Button variant="default" size="compact-sm" onClick={() => setRemoved(row.domain)}>
+                    {t('issuers.remove.action')}
+                  </Button>
+                </>
+              )}
+            </IssuerLine>
+          )}
+        />
+        {outcome && <Outcome outcome={outcome} />}
+        {mayChange && (
+          <Group>
+            <RequestFile />
+            <Button variant="default" onClick={() => setEdited('new')}>
+              {t('issuers.connect')}
+            </Button>
+            {(query.data?.length ?? 0) > 0 && (
+              <Button variant="default" onClick={() => setAsked('')}>
+                {t('issuers.try.action')}
+              </Button>
+            )}
+          </Group>
+        )}
+      </Stack>
+      {edited && (
+        <IssuerDialog
+          row={edited === 'new' ? null : edited}
+          onClose={() => setEdited(null)}
+          onSaved={refresh}
+        />
+      )}
+      <ReasonDialog
+        opened={asked !== null}
+        title={t('issuers.try.title')}
+        explanation={t('issuers.try.text')}
+        action={t('issuers.try.action')}
+        blocked={asked?.trim() === ''}
+        onClose={() => setAsked(null)}
+        onConfirm={async (reason) => {
+          setOutcome(await api.issuers.request.mutate({ address: asked?.trim() ?? '', reason }));
+          await refresh();
+        }}
+      >
+        <TextInput
+          type="email"
+          label={t('issuers.try.address')}
+          value={asked ?? ''}
+          onChange={(event) => setAsked(event.currentTarget.value)}
+          required
+        />
+      </ReasonDialog>
+      <ReasonDialog
+        opened={removed !== null}
+        title={t('issuers.remove.title')}
+        explanation={t('issuers.remove.text')}
+        action={t('issuers.remove.action')}
+        onClose={() => setRemoved(null)}
+        onConfirm={async (reason) => {
+          await api.issuers.remove.mutate({ domain: removed ?? '', reason });
+          await refresh();
+        }}
+      />
+    </Surface>
+  );
+}
+
+function IssuerLine({ row, children }: { readonly row: IssuerRow; readonly children: ReactNode }) {
+  const { t, i18n } = useTranslation();
+  const { domain, url, issued, waiting, problems, identityUntilMs } = row;
+  return (
+    <div>
+      <Text size="sm" fw={600}>
+        {domain === '*' ? t('profiles.all') : domain}
+      </Text>
+      <Text size="sm" className="sg-long">
+        {url}
+      </Text>
+      <Text size="xs" c="dimmed">
+        {t('issuers.counts', { issued, waiting })}
+      </Text>
+      {identityUntilMs !== null && (
+        <Text size="xs" c="dimmed">
+          {t('issuers.identityUntil', { day: dayOf(identityUntilMs, i18n.language) })}
+        </Text>
+      )}
+      {problems.map(({ address, why }) => (
+        <Text key={address} size="sm" className="sg-long">
+          {t('issuers.problem', { address, why })}
+        </Text>
+      ))}
+      {row.moreProblems && <Text size="sm">{t('directory.more', { count: row.moreProblems })}</Text>}
+      <Group gap="xs" mt="xs">
+        {children}
+      </Group>
+    </div>
+  );
+}
+
+function Outcome({ outcome }: { readonly outcome: IssuerOutcome }) {
+  const { t, i18n } = useTranslation();
+  if (outcome.kind === 'issued') {
+    const day = dayOf(outcome.notAfterMs, i18n.language);
+    return <Notice tone="good">{t('issuers.outcome.issued', { day })}</Notice>;
+  }
+  if (outcome.why !== '') {
+    return <Notice tone="bad">{t(`issuers.outcome.${outcome.kind}`, { why: outcome.why })}</Notice>;
+  }
+  const at = outcome.kind === 'waits' ? fullTime(outcome.askAtMs, i18n.language) : '';
+  return <Notice tone="calm">{t('issuers.outcome.later', { at })}</Notice>;
+}

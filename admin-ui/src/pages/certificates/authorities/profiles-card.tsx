@@ -1,0 +1,220 @@
+/** How new certificates of people look, by mail domain. */
+import { ActionIcon, Button, Group, Select, Stack, Text, TextInput } from '@mantine/core';
+import { IconTrash } from '@tabler/icons-react';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { ProfileRow } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { NumberField } from '../../../components/number-field.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+
+const KEYS = ['rsa-2048', 'rsa-3072', 'rsa-4096', 'p-256', 'p-384', 'p-521'] as const;
+const NONE = 'none';
+const POST_QUANTUM = [
+  NONE,
+  'ml-kem-768',
+  'ml-kem-1024',
+  'ml-kem-768+ml-dsa-65',
+  'ml-kem-1024+ml-dsa-87',
+] as const;
+/** `ML-KEM-768 + ML-DSA-65` */
+const keysText = (keys: string): string => keys.toUpperCase().replace('+', ' + ');
+const DEFAULT: ProfileRow = {
+  domain: '*',
+  profile: { validityDays: 730, key: 'rsa-3072', certificates: 'two', organization: null },
+};
+const NO_ORGANIZATION = { name: '', identifier: '', country: '' };
+
+export function ProfilesCard() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const [edited, setEdited] = useState<ProfileRow | null>(null);
+  const [removed, setRemoved] = useState<string | null>(null);
+  const query = useQuery({ queryKey: ['profiles'], queryFn: () => api.issuance.profiles.query() });
+  const refresh = () => client.invalidateQueries({ queryKey: ['profiles'] });
+  const nameOf = (domain: string): string => (domain === '*' ? t('profiles.all') : domain);
+  const mayChange = may('issuance.setProfile');
+  return (
+    <Surface title={t('profiles.title')}>
+      <Text size="sm" mb="md">
+        {t('profiles.text')}
+      </Text>
+      <Stack gap="sm">
+        <RowList
+          name={t('profiles.title')}
+          rows={query.data ?? []}
+          columns={[
+            { label: t('list.domain'), value: (row) => nameOf(row.domain) },
+            { label: t('list.details'), value: (row) => factsOf(row, t).join(', ') },
+          ]}
+          line={(row) => (
+            <Group key={row.domain} justify="space-between" wrap="nowrap">
+              <div>
+                <Text size="sm" fw={600}>
+                  {nameOf(row.domain)}
+                </Text>
+                <Text size="xs" c="dimmed" className="sg-long">
+                  {factsOf(row, t).join(' · ')}
+                </Text>
+              </div>
+              {mayChange && (
+                <Group gap="xs" wrap="nowrap">
+                  <Button variant="default" size="compact-sm" onClick={() => setEdited(row)}>
+                    {t('profiles.change')}
+                  </Button>
+                  <ActionIcon
+                    variant="subtle"
+                    aria-label={t('profiles.remove', { name: nameOf(row.domain) })}
+                    onClick={() => setRemoved(row.domain)}
+                  >
+                    <IconTrash size={16} aria-hidden />
+                  </ActionIcon>
+                </Group>
+              )}
+            </Group>
+          )}
+        />
+        {mayChange && (
+          <Group>
+            <Button variant="default" onClick={() => setEdited(DEFAULT)}>
+              {t('profiles.add')}
+            </Button>
+          </Group>
+        )}
+      </Stack>
+      {edited && <ProfileDialog row={edited} onClose={() => setEdited(null)} onSaved={refresh} />}
+      <ReasonDialog
+        opened={removed !== null}
+        title={t('profiles.removeTitle')}
+        explanation={t('profiles.removeText')}
+        action={t('profiles.removeAction')}
+        onClose={() => setRemoved(null)}
+        onConfirm={async (reason) => {
+          await api.issuance.removeProfile.mutate({ domain: removed ?? '', reason });
+          await refresh();
+        }}
+      />
+    </Surface>
+  );
+}
+
+function factsOf({ profile }: ProfileRow, t: ReturnType<typeof useTranslation>['t']): string[] {
+  const { validityDays, key, certificates, organization, postQuantum } = profile;
+  return [
+    t('profiles.days', { count: validityDays }),
+    key.toUpperCase().replace('RSA-', 'RSA '),
+    t(`profiles.certificates.${certificates}`),
+    ...(postQuantum ? [keysText(postQuantum)] : []),
+    ...(organization ? [organization.name] : []),
+  ];
+}
+
+interface ProfileDialogProps {
+  readonly row: ProfileRow;
+  onClose(): void;
+  onSaved(): Promise<unknown>;
+}
+
+function ProfileDialog({ row, onClose, onSaved }: ProfileDialogProps) {
+  const { t } = useTranslation();
+  const [domain, setDomain] = useState(row.domain);
+  const [profile, setProfile] = useState(row.profile);
+  const [named, setNamed] = useState(row.profile.organization ?? NO_ORGANIZATION);
+  const domains = useQuery({ queryKey: ['domains'], queryFn: () => api.people.domains.query() });
+  const isNamed = named.name.trim() !== '';
+  return (
+    <ReasonDialog
+      opened
+      title={t('profiles.title')}
+      explanation={t('profiles.later')}
+      action={t('profiles.save')}
+      onClose={onClose}
+      onConfirm={async (reason) => {
+        const changed = { ...profile, organization: isNamed ? named : null };
+        await api.issuance.setProfile.mutate({ domain, profile: changed, reason });
+        await onSaved();
+      }}
+    >
+      <Select
+        label={t('profiles.for')}
+        allowDeselect={false}
+        value={domain}
+        onChange={(value) => setDomain(value ?? '*')}
+        data={[
+          { value: '*', label: t('profiles.all') },
+          ...(domains.data ?? []).map((one) => ({ value: one.domain, label: one.domain })),
+        ]}
+      />
+      <NumberField
+        label={t('profiles.validity')}
+        min={90}
+        max={824}
+        value={profile.validityDays}
+        onChange={(validityDays) => setProfile({ ...profile, validityDays })}
+      />
+      <Select
+        label={t('profiles.key')}
+        description={t('profiles.keyHelp')}
+        allowDeselect={false}
+        value={profile.key}
+        onChange={(key) => setProfile({ ...profile, key: (key ?? 'rsa-3072') as typeof profile.key })}
+        data={KEYS.map((value) => ({ value, label: value.toUpperCase().replace('RSA-', 'RSA ') }))}
+      />
+      <Select
+        label={t('profiles.number')}
+        allowDeselect={false}
+        value={profile.certificates}
+        onChange={(value) => setProfile({ ...profile, certificates: value === 'one' ? 'one' : 'two' })}
+        data={(['two', 'one'] as const).map((value) => ({
+          value,
+          label: t(`profiles.certificates.${value}`),
+        }))}
+      />
+      <Select
+        label={t('profiles.postQuantum')}
+        description={t('profiles.postQuantumHelp')}
+        allowDeselect={false}
+        value={profile.postQuantum ?? NONE}
+        onChange={(value) => {
+          const postQuantum = POST_QUANTUM.find((one) => one === value && one !== NONE);
+          setProfile({ ...profile, postQuantum: postQuantum as typeof profile.postQuantum });
+        }}
+        data={POST_QUANTUM.map((value) => ({
+          value,
+          label: value === NONE ? t('profiles.noPostQuantum') : keysText(value),
+        }))}
+      />
+      <TextInput
+        label={t('profiles.organization')}
+        description={t('profiles.organizationHelp')}
+        value={named.name}
+        maxLength={64}
+        onChange={(event) => setNamed({ ...named, name: event.currentTarget.value })}
+      />
+      {isNamed && (
+        <Group grow align="flex-start">
+          <TextInput
+            label={t('profiles.registration')}
+            placeholder="NTRNL-12345678"
+            value={named.identifier}
+            onChange={(event) => setNamed({ ...named, identifier: event.currentTarget.value.trim() })}
+            required
+          />
+          <TextInput
+            label={t('profiles.country')}
+            placeholder="NL"
+            value={named.country}
+            maxLength={2}
+            onChange={(event) => setNamed({ ...named, country: event.currentTarget.value.toUpperCase() })}
+            required
+          />
+        </Group>
+      )}
+    </ReasonDialog>
+  );
+}

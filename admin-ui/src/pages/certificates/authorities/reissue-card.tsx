@@ -1,0 +1,103 @@
+/** Certificates of many people issued anew: begin, watch, pause, and the report. */
+import { Button, Group, Progress, Stack, Text } from '@mantine/core';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { AuthorityRow, ReissueProgress } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Notice } from '../../../components/notice.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { ReissueDialog } from './reissue-dialog.tsx';
+
+const FOLLOWED_MS = 2_000;
+type Step = 'pause' | 'resume' | 'cancel';
+
+export function ReissueCard({ authorities }: { authorities: readonly AuthorityRow[] }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const [isBeginning, setIsBeginning] = useState(false);
+  const [step, setStep] = useState<Step | null>(null);
+  const query = useQuery({
+    queryKey: ['reissue'],
+    queryFn: () => api.issuance.reissue.query(),
+    refetchInterval: ({ state: { data } }) => (data?.state === 'running' ? FOLLOWED_MS : false),
+  });
+  const progress = query.data ?? null;
+  const isOpen = progress !== null && progress.state !== 'ended';
+  const refresh = () => client.invalidateQueries({ queryKey: ['reissue'] });
+  const perform = async (reason: string): Promise<void> => {
+    if (step === 'pause') await api.issuance.pauseReissue.mutate({ reason });
+    else if (step === 'cancel') await api.issuance.cancelReissue.mutate({ reason });
+    else await api.issuance.resumeReissue.mutate({ perMinute: progress?.plan.perMinute ?? null, reason });
+    await refresh();
+  };
+  return (
+    <Surface title={t('reissue.title')}>
+      <Stack gap="md">
+        <Text size="sm">{t('reissue.text')}</Text>
+        {progress && <Report progress={progress} />}
+        {may('issuance.beginReissue') && (
+          <Group>
+            {isOpen ? (
+              <>
+                <Button
+                  variant="default"
+                  onClick={() => setStep(progress.state === 'running' ? 'pause' : 'resume')}
+                >
+                  {t(progress.state === 'running' ? 'reissue.pause' : 'reissue.resume')}
+                </Button>
+                <Button variant="subtle" onClick={() => setStep('cancel')}>
+                  {t('reissue.cancel')}
+                </Button>
+              </>
+            ) : (
+              <Button variant="default" onClick={() => setIsBeginning(true)}>
+                {t('reissue.begin')}
+              </Button>
+            )}
+          </Group>
+        )}
+      </Stack>
+      {isBeginning && (
+        <ReissueDialog authorities={authorities} onClose={() => setIsBeginning(false)} onBegun={refresh} />
+      )}
+      <ReasonDialog
+        opened={step !== null}
+        title={t(`reissue.${step ?? 'pause'}`)}
+        explanation={t(`reissue.explain.${step ?? 'pause'}`)}
+        action={t(`reissue.${step ?? 'pause'}`)}
+        dangerous={step === 'cancel'}
+        onClose={() => setStep(null)}
+        onConfirm={perform}
+      />
+    </Surface>
+  );
+}
+
+function Report({ progress }: { progress: ReissueProgress }) {
+  const { t } = useTranslation();
+  const { state, done, people, afterFirst, cancelled, failed } = progress;
+  return (
+    <>
+      <div>
+        <Text size="sm" fw={600} mb={4}>
+          {t(`reissue.state.${cancelled ? 'cancelled' : state}`, { done, people })}
+        </Text>
+        <Progress value={people === 0 ? 100 : (100 * done) / people} aria-label={t('reissue.title')} />
+      </div>
+      {afterFirst && <Notice tone="calm">{t('reissue.afterFirst')}</Notice>}
+      {failed.length > 0 && (
+        <Notice tone="warn" title={t('reissue.failed', { count: failed.length })}>
+          {failed.map(({ address, why }) => (
+            <div key={address}>
+              {address}: {why}
+            </div>
+          ))}
+        </Notice>
+      )}
+    </>
+  );
+}

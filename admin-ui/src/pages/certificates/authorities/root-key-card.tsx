@@ -1,0 +1,104 @@
+/** Where the root's private key is: on the gateways, or in a safe and here for an hour. */
+import { Button, Group, PasswordInput, Text } from '@mantine/core';
+import { useQueryClient } from '@tanstack/react-query';
+import { useNavigate } from '@tanstack/react-router';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api, isApiError } from '../../../api/client.ts';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { saveFile } from '../../../components/save-file.ts';
+import { Surface } from '../../../components/surface.tsx';
+import { fullTime } from '../../../components/time.tsx';
+import { useToast } from '../../../components/toast.tsx';
+import { KeyFileDialog } from './key-file-dialog.tsx';
+
+const PASSWORD_CHARS_MIN = 12; // The server's own limit for this file.
+type Step = 'save' | 'remove' | 'lend';
+
+export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
+  const { t, i18n } = useTranslation();
+  const client = useQueryClient();
+  const navigate = useNavigate();
+  const toast = useToast();
+  const [step, setStep] = useState<Step | null>(null);
+  const [password, setPassword] = useState('');
+  const close = (): void => setStep(null);
+  const save = async (reason: string): Promise<void> => {
+    try {
+      saveFile(await api.authorities.saveKey.mutate({ password, reason }));
+      toast(t('authorities.key.saved'));
+    } catch (error) {
+      if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
+      toast(t('approvals.asked'));
+      void navigate({ to: '/approvals' });
+    }
+    setPassword('');
+  };
+  const refresh = () => client.invalidateQueries({ queryKey: ['authorities'] });
+  return (
+    <Surface title={t('authorities.key.title')}>
+      <Text size="sm" mb="md">
+        {t(`authorities.key.${place}`)}
+      </Text>
+      <Group>
+        {place === 'here' ? (
+          <>
+            <Button variant="default" onClick={() => setStep('save')}>
+              {t('authorities.key.save.action')}
+            </Button>
+            <Button variant="default" onClick={() => setStep('remove')}>
+              {t('authorities.key.remove.action')}
+            </Button>
+          </>
+        ) : (
+          <Button variant="default" onClick={() => setStep('lend')}>
+            {t('authorities.key.lend.action')}
+          </Button>
+        )}
+      </Group>
+      <ReasonDialog
+        opened={step === 'save'}
+        title={t('authorities.key.save.title')}
+        explanation={t('authorities.key.save.text')}
+        action={t('authorities.key.save.action')}
+        blocked={password.length < PASSWORD_CHARS_MIN}
+        onClose={close}
+        onConfirm={save}
+      >
+        <PasswordInput
+          label={t('export.password')}
+          description={t('export.passwordHelp', { count: PASSWORD_CHARS_MIN })}
+          value={password}
+          onChange={(event) => setPassword(event.currentTarget.value)}
+          autoComplete="new-password"
+          required
+        />
+      </ReasonDialog>
+      <KeyFileDialog
+        opened={step === 'remove'}
+        title={t('authorities.key.remove.title')}
+        explanation={t('authorities.key.remove.text')}
+        action={t('authorities.key.remove.action')}
+        dangerous
+        onClose={close}
+        onConfirm={async (request) => {
+          await api.authorities.removeKey.mutate(request);
+          toast(t('authorities.key.remove.done'));
+          await refresh();
+        }}
+      />
+      <KeyFileDialog
+        opened={step === 'lend'}
+        title={t('authorities.key.lend.title')}
+        explanation={t('authorities.key.lend.text')}
+        action={t('authorities.key.lend.action')}
+        onClose={close}
+        onConfirm={async (request) => {
+          const { untilMs } = await api.authorities.lendKey.mutate(request);
+          toast(t('authorities.key.lend.done', { time: fullTime(untilMs, i18n.language) }));
+          await refresh();
+        }}
+      />
+    </Surface>
+  );
+}

@@ -1,0 +1,113 @@
+/** Authorities that came with signed mail and that nobody has decided on: trusted or refused here. */
+
+import { Button, Group, Text } from '@mantine/core';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { UndecidedAuthority } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { Ago, dayOf } from '../../../components/time.tsx';
+import { useToast } from '../../../components/toast.tsx';
+import { shortName } from '../short-name.ts';
+
+interface Deciding {
+  readonly row: UndecidedAuthority;
+  readonly trust: 'trusted' | 'distrusted';
+}
+
+export function UndecidedCard() {
+  const { t } = useTranslation();
+  const client = useQueryClient();
+  const toast = useToast();
+  const [deciding, setDeciding] = useState<Deciding | null>(null);
+  const query = useQuery({
+    queryKey: ['authorities', 'undecided'],
+    queryFn: () => api.authorities.undecided.query(),
+  });
+  const decide = async (reason: string): Promise<void> => {
+    if (deciding === null) return;
+    const { row, trust } = deciding;
+    await api.authorities.decide.mutate({ id: row.id, trust, reason });
+    toast(t(`undecided.${trust}.done`));
+    await client.invalidateQueries({ queryKey: ['authorities'] });
+    await client.invalidateQueries({ queryKey: ['certificates'] });
+  };
+  if (!query.data?.length) return null;
+  const shown = deciding?.trust ?? 'trusted';
+  return (
+    <Surface title={t('undecided.title')} flush>
+      <Text size="sm" c="dimmed" px="md" pb="sm">
+        {t('undecided.text')}
+      </Text>
+      <RowList
+        name={t('undecided.title')}
+        rows={query.data}
+        columns={[
+          { label: t('list.name'), value: (row) => row.name },
+          { label: t('list.id'), value: (row) => row.id },
+        ]}
+        line={(row) => <Line key={row.id} row={row} onDecide={setDeciding} />}
+      />
+      <ReasonDialog
+        opened={deciding !== null}
+        title={t(`undecided.${shown}.title`)}
+        explanation={t(`undecided.${shown}.text`, { name: shortName(deciding?.row.name ?? '') })}
+        action={t(`undecided.${shown}.action`)}
+        onClose={() => setDeciding(null)}
+        onConfirm={decide}
+      >
+        {deciding && <Fingerprint id={deciding.row.id} />}
+      </ReasonDialog>
+    </Surface>
+  );
+}
+
+function Line({ row, onDecide }: { row: UndecidedAuthority; onDecide(one: Deciding): void }) {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const day = (atMs: number): string => dayOf(atMs, i18n.language);
+  return (
+    <section className="sg-row" aria-label={shortName(row.name)}>
+      <Text size="sm" fw={600} className="sg-long">
+        {row.name}
+      </Text>
+      <Text size="sm">
+        {t('undecided.used', { count: row.mails, since: day(row.firstAtMs) })} <Ago atMs={row.lastAtMs} />
+      </Text>
+      <Text size="sm" className="sg-long">
+        {t('undecided.by', { addresses: row.addresses.join(', ') })}
+      </Text>
+      <Text size="sm" className="sg-long">
+        {row.issuer === row.name
+          ? t('authorities.root')
+          : t('authorities.below', { name: shortName(row.issuer) })}
+        {' · '}
+        {t('import.valid', { from: day(row.notBeforeMs), until: day(row.notAfterMs) })}
+      </Text>
+      <Fingerprint id={row.id} />
+      {may('authorities.decide') && (
+        <Group gap="xs" mt="xs">
+          <Button size="compact-sm" onClick={() => onDecide({ row, trust: 'trusted' })}>
+            {t('undecided.trusted.action')}
+          </Button>
+          <Button size="compact-sm" variant="default" onClick={() => onDecide({ row, trust: 'distrusted' })}>
+            {t('undecided.distrusted.action')}
+          </Button>
+        </Group>
+      )}
+    </section>
+  );
+}
+
+/** In groups, as it is read out on the telephone. */
+function Fingerprint({ id }: { id: string }) {
+  return (
+    <Text size="xs" className="sg-long">
+      SHA-256 <code>{id.replace('smime/', '').replace(/.{4}(?=.)/g, '$& ')}</code>
+    </Text>
+  );
+}

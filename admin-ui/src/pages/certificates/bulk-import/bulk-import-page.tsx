@@ -1,0 +1,191 @@
+/** Thousands of keys and certificates from one file: sent in parts, followed while it works, with a report to save. */
+import {
+  Anchor,
+  Button,
+  FileInput,
+  Group,
+  PasswordInput,
+  Progress,
+  Stack,
+  Text,
+  TextInput,
+} from '@mantine/core';
+import { IconDownload } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { Link } from '@tanstack/react-router';
+import { type FormEvent, type ReactNode, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { ImportJob } from '../../../api/types.ts';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { fullTime } from '../../../components/time.tsx';
+import { ImportReportRows, SHOWN } from './import-report-rows.tsx';
+import { useImportJob } from './use-import-job.ts';
+
+export function ImportManyPage() {
+  const { t } = useTranslation();
+  const job = useImportJob();
+  const [file, setFile] = useState<File | null>(null);
+  const [passwords, setPasswords] = useState<File | null>(null);
+  const [password, setPassword] = useState('');
+  const [reason, setReason] = useState('');
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    if (file) job.begin({ file, passwords, password, reason: '', look: true });
+  };
+  // What is imported is what was shown, whatever the form says by now.
+  const confirm = (event: FormEvent): void => {
+    event.preventDefault();
+    if (job.order) job.begin({ ...job.order, reason: reason.trim(), look: false });
+  };
+  const isLook = job.order?.look === true;
+  return (
+    <>
+      <PageHead
+        title={t('importMany.title')}
+        lead={
+          <Anchor renderRoot={(props) => <Link to="/certificates" {...props} />}>
+            ← {t('certificate.back')}
+          </Anchor>
+        }
+      />
+      <Unfinished />
+      <Surface>
+        <form onSubmit={submit}>
+          <Stack maw={560}>
+            <Text size="sm">{t('importMany.lead')}</Text>
+            <FileInput label={t('importMany.file')} value={file} onChange={setFile} required />
+            <PasswordInput
+              label={t('importMany.password')}
+              description={t('importMany.passwordHelp')}
+              value={password}
+              onChange={(event) => setPassword(event.currentTarget.value)}
+              autoComplete="off"
+            />
+            <FileInput
+              label={t('importMany.passwords')}
+              description={t('importMany.passwordsHelp')}
+              value={passwords}
+              onChange={setPasswords}
+              clearable
+              clearButtonProps={{ 'aria-label': t('importMany.clear') }}
+            />
+            <Group>
+              <Button type="submit" loading={job.isRunning} disabled={file === null}>
+                {t('importMany.look')}
+              </Button>
+            </Group>
+          </Stack>
+        </form>
+      </Surface>
+      <ErrorNotice error={job.error} />
+      {job.sent !== null && <Sending part={job.sent} />}
+      {job.state && (
+        <Report job={job.state} fileName={isLook ? job.order?.file.name : undefined} onSave={job.save}>
+          {isLook &&
+            job.state.state === 'done' &&
+            job.state.counts.new + job.state.counts['already-known'] > 0 && (
+              <form onSubmit={confirm}>
+                <Stack maw={560} p="md">
+                  <Notice tone="warn">{t('import.compare')}</Notice>
+                  <TextInput
+                    label={t('import.reason')}
+                    value={reason}
+                    maxLength={500}
+                    onChange={(event) => setReason(event.currentTarget.value)}
+                  />
+                  <Group>
+                    <Button type="submit">{t('import.confirm')}</Button>
+                  </Group>
+                </Stack>
+              </form>
+            )}
+        </Report>
+      )}
+    </>
+  );
+}
+
+/** The file is not kept here, since it holds private keys: it has to be given again. */
+function Unfinished() {
+  const { t, i18n } = useTranslation();
+  const query = useQuery({
+    queryKey: ['imports', 'unfinished'],
+    queryFn: () => api.imports.unfinished.query(),
+  });
+  if (!query.data?.length) return null;
+  return (
+    <Notice tone="warn" title={t('importMany.unfinished')}>
+      {query.data.map(({ fileName, startedAtMs, files }) => (
+        <Text key={startedAtMs} size="sm" className="sg-long">
+          {t('importMany.goOn', { fileName, count: files, at: fullTime(startedAtMs, i18n.language) })}
+        </Text>
+      ))}
+    </Notice>
+  );
+}
+
+function Sending({ part }: { part: number }) {
+  const { t } = useTranslation();
+  return (
+    <Stack gap={4}>
+      <Text size="sm">{t('importMany.sending')}</Text>
+      <Progress value={part * 100} aria-label={t('importMany.sending')} />
+    </Stack>
+  );
+}
+
+interface ReportProps {
+  readonly job: ImportJob;
+  /** Of a file that was only looked at. */
+  readonly fileName: string | undefined;
+  readonly children: ReactNode;
+  onSave(): void;
+}
+
+function Report({ job, fileName, children, onSave }: ReportProps) {
+  const { t } = useTranslation();
+  const isDone = job.state === 'done';
+  const unshown = Object.values(job.counts).reduce((sum, count) => sum + count) - SHOWN;
+  return (
+    <Surface
+      title={
+        isDone && fileName
+          ? t('importMany.found', { fileName })
+          : t(isDone ? 'importMany.done' : 'importMany.running', { count: job.files })
+      }
+      aside={
+        isDone && (
+          <Button
+            variant="default"
+            size="compact-sm"
+            leftSection={<IconDownload size={16} aria-hidden />}
+            onClick={onSave}
+          >
+            {t('importMany.save')}
+          </Button>
+        )
+      }
+      flush
+    >
+      <Text size="sm" px="md" pb="sm" role="status">
+        {t(fileName ? 'importMany.countsFound' : 'importMany.counts', {
+          fresh: job.counts.new,
+          imported: job.counts.imported,
+          known: job.counts['already-known'],
+          refused: job.counts.refused,
+        })}
+        {job.filesBefore > 0 && ` ${t('importMany.before', { count: job.filesBefore })}`}
+      </Text>
+      <ImportReportRows entries={job.entries} />
+      {unshown > 0 && (
+        <Text size="sm" px="md" py="sm">
+          {t('importMany.more', { number: unshown })}
+        </Text>
+      )}
+      {children}
+    </Surface>
+  );
+}

@@ -1,0 +1,45 @@
+/** Entries of a mass import, those that were refused first; the whole list is in the file that can be saved. */
+import { Group, Text } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import type { ImportJob } from '../../../api/types.ts';
+import { Mark, type Tone } from '../../../components/mark.tsx';
+import { About } from '../report-list.tsx';
+
+type Entry = ImportJob['entries'][number];
+
+export const SHOWN = 100; // A page of them; nobody scrolls through thousands.
+const TONES: Record<Entry['outcome'], Tone> = {
+  new: 'calm',
+  imported: 'good',
+  'already-known': 'none',
+  refused: 'bad',
+};
+
+export function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
+  const { t } = useTranslation();
+  const isRefused = (entry: Entry): boolean => entry.outcome === 'refused';
+  const shown = [...entries.filter(isRefused), ...entries.filter((entry) => !isRefused(entry))].slice(
+    0,
+    SHOWN,
+  );
+  return shown.map((entry, index) => (
+    // biome-ignore lint/suspicious/noArrayIndexKey: entries of a file have no name but their place in it.
+    <div className="sg-row" key={index}>
+      <Group justify="space-between" gap="xs">
+        <Text size="sm" fw={600} className="sg-long">
+          {entry.name}
+        </Text>
+        <Mark tone={TONES[entry.outcome]}>{t(`importOutcome.${entry.outcome}`)}</Mark>
+      </Group>
+      <Text size="xs" c="dimmed" className="sg-long">
+        {entry.file}
+      </Text>
+      {entry.about && <About about={entry.about} />}
+      {entry.note !== '' && (
+        <Text size="sm" className="sg-long">
+          {entry.note}
+        </Text>
+      )}
+    </div>
+  ));
+}

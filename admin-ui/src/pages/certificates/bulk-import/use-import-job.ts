@@ -1,0 +1,80 @@
+/** Sends a large file in parts, which a lost connection only holds up, and follows its job. */
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { api } from '../../../api/client.ts';
+import { TextError } from '../../../api/error-text.ts';
+import type { ImportJob } from '../../../api/types.ts';
+import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
+
+const PART_BYTES = 4 * 1024 * 1024;
+const FOLLOW_MS = 1_000;
+const RETRIES = 5;
+
+interface Order {
+  readonly file: File;
+  readonly passwords: File | null;
+  readonly password: string;
+  readonly reason: string;
+  /** Nothing is imported: the job only tells what the file holds. */
+  readonly look: boolean;
+}
+
+export function useImportJob() {
+  const client = useQueryClient();
+  const [id, setId] = useState<string | null>(null);
+  const [sent, setSent] = useState<number | null>(null);
+  const begin = useMutation({
+    mutationFn: async ({ file, passwords, password, reason, look }: Order) => {
+      const job = crypto.randomUUID();
+      setId(null);
+      for (let offset = 0; offset < file.size; ) {
+        setSent(offset / file.size);
+        const base64 = await fileAsBase64(new File([file.slice(offset, offset + PART_BYTES)], file.name));
+        offset = await again(
+          async () => (await api.imports.upload.mutate({ id: job, offset, base64 })).receivedBytes,
+        );
+      }
+      const passwordsBase64 = passwords ? await fileAsBase64(passwords) : '';
+      const order = { id: job, fileName: file.name, password, passwordsBase64, reason, look };
+      await again(() => api.imports.start.mutate(order));
+      setId(job);
+    },
+    onSettled: () => setSent(null),
+  });
+  const query = useQuery({
+    queryKey: ['imports', id],
+    queryFn: async (): Promise<ImportJob> => {
+      const state = await api.imports.state.query({ id: id ?? '' });
+      if (state.state === 'gone') throw new TextError('importMany.gone');
+      if (state.state === 'done') await client.invalidateQueries({ queryKey: ['certificates'] });
+      return state;
+    },
+    enabled: id !== null,
+    refetchInterval: ({ state }) => (state.data?.state === 'done' || state.error ? false : FOLLOW_MS),
+  });
+  return {
+    begin: (order: Order): void => begin.mutate(order),
+    /** The last one. */
+    order: begin.variables,
+    sent,
+    state: query.data,
+    error: begin.error ?? query.error,
+    isRunning: begin.isPending || (id !== null && query.data?.state !== 'done' && !query.error),
+    save: (): void => {
+      if (id !== null) void api.imports.report.query({ id }).then(saveFile);
+    },
+  };
+}
+
+/** A part that was lost on the way is sent again: the server knows what it has. */
+async function again<T>(send: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await send();
+    } catch (error) {
+      const isLost = !(error as { data?: unknown }).data; // The server has not answered.
+      if (!isLost || attempt >= RETRIES) throw error;
+      await new Promise((resolve) => setTimeout(resolve, attempt * FOLLOW_MS));
+    }
+  }
+}

@@ -1,0 +1,87 @@
+/** Keys that came for an address, each beside the one in use: compared and decided here. */
+import { Button, Group, SimpleGrid, Text } from '@mantine/core';
+import { IconCircleCheck } from '@tabler/icons-react';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { Conflict } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Teaching } from '../../../components/empty-state.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { SearchedList } from '../../../components/searched-list.tsx';
+import { KeyPages } from '../certificate-tabs.tsx';
+import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
+import { ComparedKey } from './compared-key.tsx';
+
+interface Deciding {
+  readonly conflict: Conflict;
+  readonly decision: Decision;
+}
+
+export function ConflictsPage() {
+  const { t } = useTranslation();
+  const [deciding, setDeciding] = useState<Deciding | null>(null);
+  return (
+    <>
+      <PageHead title={t('conflicts.title')} lead={t('conflicts.lead')} />
+      <KeyPages />
+      <SearchedList
+        title={t('conflicts.list')}
+        placeholder={t('conflicts.placeholder')}
+        queryKey={['certificates', 'conflicts']}
+        ask={(request) => api.certificates.conflicts.query(request)}
+        columns={[
+          { label: t('list.address'), value: (row) => row.address, order: 'address' },
+          { label: t('conflicts.inUse'), value: (row) => row.inUse?.fingerprint ?? null },
+          { label: t('conflicts.came'), value: (row) => row.came.fingerprint },
+        ]}
+        line={(conflict: Conflict) => (
+          <ConflictLine key={conflict.came.id} conflict={conflict} onDecide={setDeciding} />
+        )}
+        empty={
+          <Teaching icon={<IconCircleCheck />} title={t('conflicts.none.title')}>
+            {t('conflicts.none.text')}
+          </Teaching>
+        }
+      />
+      {deciding && (
+        <DecisionDialog
+          certificate={deciding.conflict.came}
+          decision={deciding.decision}
+          onClose={() => setDeciding(null)}
+        />
+      )}
+    </>
+  );
+}
+
+function ConflictLine({ conflict, onDecide }: { conflict: Conflict; onDecide(one: Deciding): void }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const { address, came, inUse } = conflict;
+  return (
+    <section className="sg-row" aria-label={address}>
+      <Text fw={600} className="sg-long">
+        {address}
+      </Text>
+      <SimpleGrid cols={{ base: 1, sm: 2 }} my="sm">
+        <ComparedKey title={t('conflicts.inUse')} row={inUse} />
+        <ComparedKey title={t('conflicts.came')} row={came} />
+      </SimpleGrid>
+      {may('certificates.setTrust') && (
+        <Group gap="xs">
+          <Button size="compact-sm" onClick={() => onDecide({ conflict, decision: 'trusted' })}>
+            {t('conflicts.use')}
+          </Button>
+          <Button
+            size="compact-sm"
+            variant="default"
+            onClick={() => onDecide({ conflict, decision: 'distrusted' })}
+          >
+            {t('conflicts.refuse')}
+          </Button>
+        </Group>
+      )}
+    </section>
+  );
+}

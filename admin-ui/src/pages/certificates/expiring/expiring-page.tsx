@@ -1,0 +1,75 @@
+/** What ends when: what goes on by itself, and what somebody has to do before. */
+
+import { Button, Group, SegmentedControl } from '@mantine/core';
+import { IconCalendarCheck } from '@tabler/icons-react';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { EndingRow } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Teaching } from '../../../components/empty-state.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { SearchedList } from '../../../components/searched-list.tsx';
+import { KeyPages } from '../certificate-tabs.tsx';
+import { ImportDialog } from '../import-dialog.tsx';
+import { EndingLine } from './expiring-row.tsx';
+import { OwnerNotices } from './owner-notices.tsx';
+
+const DAYS = ['30', '90', '365'] as const;
+const WHOSE = ['all', 'ours', 'partners'] as const;
+
+export function EndingPage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const [importing, setImporting] = useState(false);
+  const [days, setDays] = useState('90');
+  const [whose, setWhose] = useState<(typeof WHOSE)[number]>('all');
+  return (
+    <>
+      <PageHead
+        title={t('ending.title')}
+        lead={t('ending.lead')}
+        actions={
+          may('certificates.import') && (
+            <Button onClick={() => setImporting(true)}>{t('ending.import')}</Button>
+          )
+        }
+      />
+      <ImportDialog opened={importing} onClose={() => setImporting(false)} />
+      <KeyPages />
+      <Group gap="sm">
+        <SegmentedControl
+          aria-label={t('ending.within')}
+          value={days}
+          onChange={setDays}
+          data={DAYS.map((value) => ({ value, label: t('ending.days', { count: Number(value) }) }))}
+        />
+        <SegmentedControl
+          aria-label={t('certificates.kindFilter')}
+          value={whose}
+          onChange={(value) => setWhose(value as typeof whose)}
+          data={WHOSE.map((value) => ({ value, label: t(`ending.whose.${value}`) }))}
+        />
+      </Group>
+      <OwnerNotices />
+      <SearchedList
+        key={`${days} ${whose}`}
+        title={t('ending.list')}
+        placeholder={t('ending.placeholder')}
+        queryKey={['certificates', 'endings', days, whose]}
+        ask={(request) => api.certificates.endings.query({ ...request, days: Number(days), whose })}
+        columns={[
+          { label: t('list.name'), value: (row) => row.name, order: 'name' },
+          { label: t('list.what'), value: (row) => t(`ending.what.${row.what}.name`) },
+          { label: t('list.until'), value: (row) => row.endsAtMs, isTime: true, order: 'endsAtMs' },
+        ]}
+        line={(row: EndingRow) => <EndingLine key={`${row.what} ${row.id} ${row.name}`} row={row} />}
+        empty={
+          <Teaching icon={<IconCalendarCheck />} title={t('ending.none.title')}>
+            {t('ending.none.text')}
+          </Teaching>
+        }
+      />
+    </>
+  );
+}

@@ -1,0 +1,69 @@
+/** One thing that ends: whose it is, when, and what happens then. */
+
+import { Anchor, Group, Text } from '@mantine/core';
+import { Link } from '@tanstack/react-router';
+import { useTranslation } from 'react-i18next';
+import { shownNowMs } from '../../../api/past.ts';
+import type { EndingRow } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Mark, type Tone } from '../../../components/mark.tsx';
+import { dayOf } from '../../../components/time.tsx';
+
+const DAY_MS = 86_400_000;
+const SOON_DAYS = 30;
+
+function toneOf(endsAtMs: number): Tone {
+  if (endsAtMs < shownNowMs()) return 'bad';
+  return endsAtMs < shownNowMs() + SOON_DAYS * DAY_MS ? 'warn' : 'none';
+}
+
+/** The way to the successor of what the gateway cannot renew. */
+function Remedy({ row: { what } }: { row: EndingRow }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  if (what !== 'server-file' || !may('serverCertificates.list')) return null;
+  return (
+    <Anchor
+      size="sm"
+      underline="always"
+      renderRoot={(props) => <Link to="/system/certificates" {...props} />}
+    >
+      {t('ending.replace')}
+    </Anchor>
+  );
+}
+
+export function EndingLine({ row }: { row: EndingRow }) {
+  const { t, i18n } = useTranslation();
+  const [technology = '', fingerprint = ''] = row.id?.split('/') ?? [];
+  return (
+    <div className="sg-row">
+      <Group justify="space-between" gap="xs">
+        <Text size="sm" fw={600} className="sg-long">
+          {row.id === null ? (
+            row.name
+          ) : (
+            <Anchor
+              inherit
+              renderRoot={(props) => (
+                <Link
+                  to="/certificates/$technology/$fingerprint"
+                  params={{ technology, fingerprint }}
+                  {...props}
+                />
+              )}
+            >
+              {row.name}
+            </Anchor>
+          )}
+        </Text>
+        <Mark tone={toneOf(row.endsAtMs)}>{dayOf(row.endsAtMs, i18n.language)}</Mark>
+      </Group>
+      <Text size="xs" c="dimmed">
+        {t(`ending.what.${row.what}.name`)}
+      </Text>
+      <Text size="sm">{t(`ending.what.${row.what}.next`)}</Text>
+      <Remedy row={row} />
+    </div>
+  );
+}

@@ -1,0 +1,33 @@
+/** The switch for mails to people whose certificate ends and cannot be renewed here. */
+import { Switch } from '@mantine/core';
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ErrorNotice } from '../../../components/notice.tsx';
+
+const KEY = ['certificates', 'owner-notices'];
+
+export function OwnerNotices() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const query = useQuery({ queryKey: KEY, queryFn: () => api.certificates.ownerNotices.query() });
+  const choose = useMutation({
+    mutationFn: (wanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted }),
+    onSuccess: () => client.invalidateQueries({ queryKey: KEY }),
+  });
+  if (!query.data) return null;
+  return (
+    <>
+      <Switch
+        label={t('ending.owners.label')}
+        description={t('ending.owners.text')}
+        checked={query.data.wanted}
+        disabled={!may('certificates.chooseOwnerNotices') || choose.isPending}
+        onChange={(event) => choose.mutate(event.currentTarget.checked)}
+      />
+      <ErrorNotice error={choose.error} />
+    </>
+  );
+}

@@ -1,0 +1,120 @@
+/** A search by hand: what each server has for an address, and what of it is imported. */
+import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { type FormEvent, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { FoundKey, SourceFindings } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { useToast } from '../../../components/toast.tsx';
+import { About } from '../report-list.tsx';
+
+export function FindCard() {
+  const { t } = useTranslation();
+  const toast = useToast();
+  const [address, setAddress] = useState('');
+  const [taking, setTaking] = useState<{ source: string; key: FoundKey } | null>(null);
+  const find = useMutation({ mutationFn: () => api.keySearch.find.mutate({ address: address.trim() }) });
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    if (address.trim() !== '') find.mutate();
+  };
+  const take = async (reason: string): Promise<void> => {
+    if (!taking) return;
+    const { source, key } = taking;
+    const why = t('keyServers.foundAt', { source, reason });
+    const report = await api.certificates.import.mutate({
+      fileName: source,
+      base64: key.base64,
+      reason: why,
+    });
+    const [first] = report.entries;
+    if (report.entries.every(({ outcome }) => outcome === 'refused')) throw new Error(first?.note ?? '');
+    toast(t('keyServers.imported'));
+    find.mutate();
+  };
+  return (
+    <Surface title={t('keyServers.find')}>
+      <Stack gap="md">
+        <form onSubmit={submit}>
+          <Group align="flex-end" gap="sm">
+            <TextInput
+              flex="1 1 220px"
+              type="email"
+              label={t('keyServers.findAddress')}
+              placeholder="partner@example.com"
+              value={address}
+              onChange={(event) => setAddress(event.currentTarget.value)}
+            />
+            <Button type="submit" variant="default" loading={find.isPending}>
+              {t('keyServers.findNow')}
+            </Button>
+          </Group>
+        </form>
+        <ErrorNotice error={find.error} />
+        <Stack gap="md" aria-live="polite">
+          {find.data?.length === 0 && <Text size="sm">{t('keyServers.nobodyAsked')}</Text>}
+          {find.data?.map((findings) => (
+            <Findings
+              key={findings.source}
+              findings={findings}
+              onTake={(key) => setTaking({ source: findings.source, key })}
+            />
+          ))}
+        </Stack>
+      </Stack>
+      <ReasonDialog
+        opened={taking !== null}
+        title={t('keyServers.import')}
+        explanation={t('keyServers.importText')}
+        action={t('keyServers.import')}
+        onClose={() => setTaking(null)}
+        onConfirm={take}
+      >
+        {taking?.key.entry.about && <About about={taking.key.entry.about} />}
+      </ReasonDialog>
+    </Surface>
+  );
+}
+
+function Findings({ findings, onTake }: { findings: SourceFindings; onTake(key: FoundKey): void }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const { source, problem, keys } = findings;
+  return (
+    <div>
+      <Text size="sm" fw={600}>
+        {source}
+      </Text>
+      {problem !== '' && <Text size="sm">{t('keyServers.problem', { problem })}</Text>}
+      {problem === '' && keys.length === 0 && <Text size="sm">{t('keyServers.knowsNone')}</Text>}
+      <Stack gap="sm" mt={4}>
+        {keys.map((key) => (
+          <Group key={key.entry.id ?? key.base64} justify="space-between" align="flex-start" wrap="nowrap">
+            <div style={{ minWidth: 0 }}>
+              <Text size="sm" className="sg-long">
+                {t(`imported.${key.entry.what}`)}: {key.entry.name}
+              </Text>
+              {key.entry.about && <About about={key.entry.about} />}
+              {key.entry.note !== '' && (
+                <Text size="xs" c="dimmed">
+                  {key.entry.note}
+                </Text>
+              )}
+            </div>
+            {key.entry.outcome === 'new' && may('certificates.import') ? (
+              <Button variant="default" size="compact-sm" onClick={() => onTake(key)}>
+                {t('keyServers.import')}
+              </Button>
+            ) : (
+              <Text size="xs">{t(`importOutcome.${key.entry.outcome}`)}</Text>
+            )}
+          </Group>
+        ))}
+      </Stack>
+    </div>
+  );
+}

@@ -1,0 +1,172 @@
+/** The list of servers in their order, and the limits; saved together, with a reason. */
+import { Button, Group, Menu, Stack, Text, TextInput } from '@mantine/core';
+import { IconPlus, IconWorldSearch } from '@tabler/icons-react';
+import { useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { KeySearchState, KeySource } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Teaching } from '../../../components/empty-state.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { NumberField } from '../../../components/number-field.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { useToast } from '../../../components/toast.tsx';
+import { newSource, SOURCE_KINDS, splitPatterns } from './new-source.ts';
+import { SourceDialog } from './source-dialog.tsx';
+import { SourceLine } from './source-row.tsx';
+
+/** Of the query that gives the state. */
+export const KEY_SEARCH = ['keySearch'];
+
+const SECOND_MS = 1000;
+
+export function SourcesForm({ state }: { state: KeySearchState }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const toast = useToast();
+  const [draft, setDraft] = useState(state.search);
+  const [never, setNever] = useState(state.search.never.join(', '));
+  /** The place in the list; behind the last one: a new source. */
+  const [editing, setEditing] = useState<{ at: number; source: KeySource } | null>(null);
+  const [saving, setSaving] = useState(false);
+  const mayChange = may('keySearch.set');
+  const wanted = { ...draft, never: splitPatterns(never) };
+  const isChanged = JSON.stringify(wanted) !== JSON.stringify(state.search);
+  const { sources } = draft;
+  const put = (changed: readonly KeySource[]): void => setDraft({ ...draft, sources: [...changed] });
+  const move = (from: number, to: number): void => {
+    const moved = sources.filter((_, i) => i !== from);
+    moved.splice(to, 0, sources[from] as KeySource);
+    put(moved);
+  };
+  const save = async (reason: string): Promise<void> => {
+    await api.keySearch.set.mutate({ search: wanted, reason });
+    toast(t('keyServers.saved'));
+    await client.invalidateQueries({ queryKey: KEY_SEARCH });
+  };
+  const add = (
+    <Menu position="bottom-end">
+      <Menu.Target>
+        <Button variant="default" leftSection={<IconPlus size={16} aria-hidden />}>
+          {t('keyServers.add')}
+        </Button>
+      </Menu.Target>
+      <Menu.Dropdown>
+        {SOURCE_KINDS.map((kind) => (
+          <Menu.Item
+            key={kind}
+            onClick={() =>
+              setEditing({ at: sources.length, source: newSource(kind, t(`keyServers.kind.${kind}.name`)) })
+            }
+          >
+            <Text size="sm">{t(`keyServers.kind.${kind}.name`)}</Text>
+            <Text size="xs" c="dimmed" maw={320}>
+              {t(`keyServers.kind.${kind}.does`)}
+            </Text>
+          </Menu.Item>
+        ))}
+      </Menu.Dropdown>
+    </Menu>
+  );
+  return (
+    <>
+      <Surface title={t('keyServers.order')} aside={mayChange && sources.length > 0 ? add : undefined} flush>
+        <RowList
+          name={t('keyServers.title')}
+          rows={[...sources.entries()]}
+          columns={[
+            { label: t('list.order'), value: ([at]) => at + 1 },
+            { label: t('list.name'), value: ([, source]) => source.name },
+            {
+              label: t('list.what'),
+              value: ([, source]) => t(`keyServers.kind.${source.kind}.name`),
+              filter: true,
+            },
+            { label: t('list.address'), value: ([, source]) => ('server' in source ? source.server : null) },
+          ]}
+          line={([at, source]) => (
+            <SourceLine
+              key={source.name}
+              source={source}
+              onEdit={mayChange ? () => setEditing({ at, source }) : null}
+              onUp={mayChange && at > 0 ? () => move(at, at - 1) : null}
+              onRemove={mayChange ? () => put(sources.filter((_, i) => i !== at)) : null}
+            />
+          )}
+        />
+        {sources.length === 0 && (
+          <Teaching
+            icon={<IconWorldSearch />}
+            title={t('keyServers.none.title')}
+            action={mayChange ? add : undefined}
+          >
+            {t('keyServers.none.text')}
+          </Teaching>
+        )}
+      </Surface>
+      {sources.some(({ kind }) => kind === 'dane') && !state.hasResolver && (
+        <Notice tone="warn">{t('keyServers.noResolver')}</Notice>
+      )}
+      {sources.length > 0 && (
+        <Surface title={t('keyServers.limits')}>
+          <Stack gap="sm">
+            <TextInput
+              label={t('keyServers.never')}
+              description={t('keyServers.neverHelp')}
+              value={never}
+              disabled={!mayChange}
+              onChange={(event) => setNever(event.currentTarget.value)}
+            />
+            <NumberField
+              label={t('keyServers.wait')}
+              description={t('keyServers.waitHelp')}
+              min={1}
+              max={60}
+              maw={280}
+              disabled={!mayChange}
+              value={draft.waitMs / SECOND_MS}
+              onChange={(seconds) => setDraft({ ...draft, waitMs: seconds * SECOND_MS })}
+            />
+          </Stack>
+        </Surface>
+      )}
+      {mayChange && isChanged && (
+        <Group>
+          <Button onClick={() => setSaving(true)}>{t('keyServers.save')}</Button>
+          <Button
+            variant="default"
+            onClick={() => {
+              setDraft(state.search);
+              setNever(state.search.never.join(', '));
+            }}
+          >
+            {t('cancel')}
+          </Button>
+        </Group>
+      )}
+      {editing && (
+        <SourceDialog
+          source={editing.source}
+          taken={sources.filter((_, i) => i !== editing.at).map(({ name }) => name)}
+          onClose={() => setEditing(null)}
+          onDone={(source) => {
+            put([...sources.slice(0, editing.at), source, ...sources.slice(editing.at + 1)]);
+            setEditing(null);
+          }}
+        />
+      )}
+      <ReasonDialog
+        opened={saving}
+        title={t('keyServers.save')}
+        explanation={t('keyServers.saveText')}
+        action={t('keyServers.save')}
+        onClose={() => setSaving(false)}
+        onConfirm={save}
+      />
+    </>
+  );
+}

@@ -1,0 +1,128 @@
+/** What a partner's mail program reads, and the algorithms that are used because of it; an operator may choose others. */
+import { Button, DataList, Select, Stack } from '@mantine/core';
+import { useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { CertificateDetail } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { fullTime } from '../../../components/time.tsx';
+import { useToast } from '../../../components/toast.tsx';
+
+type Abilities = CertificateDetail['abilities'][number];
+type Profile = Abilities['profile'];
+
+const PROFILES: readonly Profile[] = [
+  'automatic',
+  'strong',
+  'compatible',
+  'post-quantum',
+  'energy-market',
+  'energy-market-cbc',
+];
+
+const BY_RULES = 'rules';
+const SIGN_FORMS = [BY_RULES, 'clear', 'opaque'] as const;
+const HEADERS = [BY_RULES, 'hidden'] as const;
+
+export function AbilitiesCard({ abilities: a }: { abilities: Abilities }) {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const [opened, setOpened] = useState(false);
+  const item = (label: string, value: string) => (
+    <DataList.Item>
+      <DataList.ItemLabel>{t(`abilities.${label}`)}</DataList.ItemLabel>
+      <DataList.ItemValue className="sg-long">{value}</DataList.ItemValue>
+    </DataList.Item>
+  );
+  const announced =
+    a.announcedAtMs === null
+      ? t('abilities.nothing')
+      : `${a.announced.join(', ')} (${fullTime(a.announcedAtMs, i18n.language)})`;
+  return (
+    <Surface title={t('abilities.title', { address: a.address })}>
+      <Stack gap="sm" align="flex-start">
+        <DataList labelWidth={160}>
+          {item('content', a.content)}
+          {item('keyTransport', t(`keyTransport.${a.keyTransport}`, a.keyTransport))}
+          {item('signature', t(`rsaPadding.${a.signature}`))}
+          {item('announced', announced)}
+          {item('profile', t(`profile.${a.profile}.name`, a.profile))}
+          {item('signForm', t(`mailForm.${a.form.signForm ?? BY_RULES}`))}
+          {item('headers', t(`mailForm.${a.form.headers ?? BY_RULES}`))}
+        </DataList>
+        {may('certificates.chooseProfile') && (
+          <Button variant="default" onClick={() => setOpened(true)}>
+            {t('abilities.choose')}
+          </Button>
+        )}
+      </Stack>
+      <ProfileDialog abilities={a} opened={opened} onClose={() => setOpened(false)} />
+    </Surface>
+  );
+}
+
+function ProfileDialog(props: { abilities: Abilities; opened: boolean; onClose(): void }) {
+  const { t } = useTranslation();
+  const client = useQueryClient();
+  const toast = useToast();
+  const { address } = props.abilities;
+  const domain = address.slice(address.lastIndexOf('@') + 1);
+  const [target, setTarget] = useState(address);
+  const [profile, setProfile] = useState<Profile>(props.abilities.profile);
+  const { form } = props.abilities;
+  const [signForm, setSignForm] = useState<(typeof SIGN_FORMS)[number]>(form.signForm ?? BY_RULES);
+  const [headers, setHeaders] = useState<(typeof HEADERS)[number]>(form.headers ?? BY_RULES);
+  const choose = async (reason: string): Promise<void> => {
+    await api.certificates.chooseProfile.mutate({ address: target, profile, signForm, headers, reason });
+    toast(t('abilities.chosen', { address: target }));
+    await client.invalidateQueries({ queryKey: ['certificates'] });
+  };
+  return (
+    <ReasonDialog
+      opened={props.opened}
+      title={t('abilities.choose')}
+      explanation={t(`profile.${profile}.text`, '')}
+      action={t('abilities.save')}
+      onClose={props.onClose}
+      onConfirm={choose}
+    >
+      <Select
+        label={t('abilities.target')}
+        allowDeselect={false}
+        value={target}
+        onChange={(value) => setTarget(value ?? address)}
+        data={[
+          { value: address, label: t('abilities.one', { address }) },
+          { value: domain, label: t('abilities.domain', { domain }) },
+        ]}
+      />
+      <Select
+        label={t('abilities.profile')}
+        allowDeselect={false}
+        value={profile}
+        onChange={(value) => setProfile((value ?? 'automatic') as Profile)}
+        data={[...new Set([...PROFILES, props.abilities.profile])].map((value) => ({
+          value,
+          label: t(`profile.${value}.name`, value),
+        }))}
+      />
+      <Select
+        label={t('abilities.signForm')}
+        allowDeselect={false}
+        value={signForm}
+        onChange={(value) => setSignForm(SIGN_FORMS.find((one) => one === value) ?? BY_RULES)}
+        data={SIGN_FORMS.map((value) => ({ value, label: t(`mailForm.${value}`) }))}
+      />
+      <Select
+        label={t('abilities.headers')}
+        allowDeselect={false}
+        value={headers}
+        onChange={(value) => setHeaders(HEADERS.find((one) => one === value) ?? BY_RULES)}
+        data={HEADERS.map((value) => ({ value, label: t(`mailForm.${value}`) }))}
+      />
+    </ReasonDialog>
+  );
+}

@@ -1,0 +1,59 @@
+/** What can be done with a certificate or key: export, decide about trust, renew, revoke. */
+import { Button } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { CertificateDetail } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
+import { PrivateFileDialog } from '../private-file-dialog.tsx';
+import { ExportMenu } from './export-menu.tsx';
+
+export function CertificateActions({ certificate }: { certificate: CertificateDetail }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const [decision, setDecision] = useState<Decision | null>(null);
+  const [exporting, setExporting] = useState(false);
+  const { trust, kind, technology, revoked } = certificate;
+  // The company key has no address: nobody encrypts to it.
+  const isOwnOpenPgp = kind === 'own' && technology === 'openpgp' && certificate.addresses.length > 0;
+  const decides = may('certificates.setTrust') && !revoked;
+  return (
+    <>
+      <ExportMenu
+        certificate={certificate}
+        onPrivate={() => setExporting(true)}
+        onRevocation={() => setDecision('saveRevocation')}
+      />
+      {decides && trust !== 'trusted' && (
+        <Button onClick={() => setDecision('trusted')}>{t('decision.trusted.action')}</Button>
+      )}
+      {decides && trust !== 'distrusted' && kind !== 'own' && (
+        <Button variant="default" onClick={() => setDecision('distrusted')}>
+          {t('decision.distrusted.action')}
+        </Button>
+      )}
+      {may('certificates.renewKey') && !revoked && isOwnOpenPgp && (
+        <Button variant="default" onClick={() => setDecision('renew')}>
+          {t('decision.renew.action')}
+        </Button>
+      )}
+      {may('certificates.revoke') && !revoked && kind !== 'authority' && (
+        <Button variant="default" onClick={() => setDecision('revoke')}>
+          {t('decision.revoke.action')}
+        </Button>
+      )}
+      <PrivateFileDialog
+        opened={exporting}
+        title={t('decision.exportPrivate.title')}
+        explanation={t('decision.exportPrivate.text', { name: certificate.addresses[0] ?? certificate.name })}
+        about={certificate.id}
+        onClose={() => setExporting(false)}
+        onSave={(password, reason) =>
+          api.certificates.exportPrivate.mutate({ id: certificate.id, password, reason })
+        }
+      />
+      <DecisionDialog certificate={certificate} decision={decision} onClose={() => setDecision(null)} />
+    </>
+  );
+}

@@ -1,0 +1,191 @@
+/** All keys and certificates: ours, partners', authorities'; found, looked at, imported by dropping a file. */
+
+import { Box, Button, Group, SegmentedControl, Stack, Text } from '@mantine/core';
+import { useDebouncedValue, useDisclosure } from '@mantine/hooks';
+import { IconCertificate, IconUpload } from '@tabler/icons-react';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { getRouteApi, Link } from '@tanstack/react-router';
+import { useEffect, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { CertificateRow } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { allPages } from '../../../components/all-pages.ts';
+import { Teaching } from '../../../components/empty-state.tsx';
+import { ExportButton } from '../../../components/export-button.tsx';
+import { OrderChoice } from '../../../components/order-choice.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Pager } from '../../../components/pager.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { SearchField } from '../../../components/search-field.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { dayOf } from '../../../components/time.tsx';
+import { KeyPages } from '../certificate-tabs.tsx';
+import { ImportDialog } from '../import-dialog.tsx';
+import { shortName } from '../short-name.ts';
+import { SaveMany } from './bulk-export.tsx';
+import { certificateColumns } from './certificate-columns.ts';
+import { CertificateState } from './certificate-state.tsx';
+
+const TYPING_MS = 250;
+const PAGE_ROWS = 25;
+const CHECKED_MS = 2_000; // Until the servers of a CA have answered.
+const KINDS = ['', 'own', 'partner', 'authority'] as const;
+const route = getRouteApi('/certificates');
+
+export function CertificatesPage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const search = route.useSearch();
+  const navigate = route.useNavigate();
+  const [typed, setTyped] = useState(search.search ?? '');
+  const [settled] = useDebouncedValue(typed, TYPING_MS);
+  const [page, setPage] = useState(0);
+  const [importing, { open, close }] = useDisclosure(false);
+  const kind = KINDS.find((k) => k !== '' && k === search.kind) as CertificateRow['kind'] | undefined;
+  useEffect(() => {
+    setPage(0);
+    void navigate({ search: (old) => ({ ...old, search: settled || undefined }), replace: true });
+  }, [settled, navigate]);
+  const [order, setOrder] = useState('');
+  const ask = (part: { page: number; pageRows: number }) =>
+    api.certificates.list.query({
+      search: settled,
+      kind: kind ?? null,
+      ...(order !== '' && { order }),
+      ...part,
+    });
+  const query = useQuery({
+    queryKey: ['certificates', settled, kind, order, page],
+    queryFn: () => ask({ page, pageRows: PAGE_ROWS }),
+    placeholderData: keepPreviousData,
+    refetchInterval: ({ state }) => (state.data?.rows.some((row) => row.isBeingChecked) ? CHECKED_MS : false),
+  });
+  const importButton = (
+    <Button leftSection={<IconUpload size={16} aria-hidden />} onClick={open}>
+      {t('certificates.import')}
+    </Button>
+  );
+  return (
+    <>
+      <PageHead
+        title={t('certificates.title')}
+        lead={t('certificates.lead')}
+        actions={
+          <>
+            {may('certificates.recoverable') && (
+              <Button
+                variant="default"
+                renderRoot={(props) => <Link to="/certificates/recovery" {...props} />}
+              >
+                {t('recovery.open')}
+              </Button>
+            )}
+            {may('certificates.import') && importButton}
+          </>
+        }
+      />
+      <KeyPages />
+      <Group gap="sm" align="flex-end">
+        <SearchField
+          flex="3 1 220px"
+          placeholder={t('certificates.placeholder')}
+          value={typed}
+          onType={setTyped}
+        />
+        <OrderChoice
+          columns={certificateColumns(t)}
+          value={order}
+          onChange={(value) => {
+            setOrder(value);
+            setPage(0);
+          }}
+        />
+      </Group>
+      <div className="sg-scroll-x">
+        <SegmentedControl
+          aria-label={t('certificates.kindFilter')}
+          value={kind ?? ''}
+          onChange={(value) => {
+            setPage(0);
+            void navigate({ search: (old) => ({ ...old, kind: value || undefined }), replace: true });
+          }}
+          data={KINDS.map((k) => ({ value: k, label: t(`certificateKind.${k || 'every'}`) }))}
+        />
+      </div>
+      <Waiting query={query}>
+        {({ rows, total }) => (
+          <Stack gap="md">
+            <Surface flush>
+              {rows.map((row) => (
+                <CertificateLine key={row.id} row={row} />
+              ))}
+              {rows.length === 0 && (
+                <Teaching
+                  icon={<IconCertificate />}
+                  title={t(settled ? 'certificates.notFound.title' : 'certificates.none.title')}
+                  action={may('certificates.import') ? importButton : undefined}
+                >
+                  {t(settled ? 'certificates.notFound.text' : 'certificates.none.text')}
+                </Teaching>
+              )}
+            </Surface>
+            <Group gap="sm">
+              <Box flex={1}>
+                <Pager page={page} total={total} pageRows={PAGE_ROWS} onPage={setPage} />
+              </Box>
+              {total > 0 && (
+                <ExportButton
+                  name={t('certificates.title')}
+                  columns={certificateColumns(t)}
+                  rows={() => allPages(ask)}
+                />
+              )}
+            </Group>
+            {total > 0 && (kind === 'own' || kind === 'partner') && <SaveMany kind={kind} search={settled} />}
+          </Stack>
+        )}
+      </Waiting>
+      <ImportDialog opened={importing} onClose={close} />
+    </>
+  );
+}
+
+function CertificateLine({ row }: { row: CertificateRow }) {
+  const { t, i18n } = useTranslation();
+  const [technology = '', fingerprint = ''] = row.id.split('/');
+  const first = row.addresses[0] ?? shortName(row.name);
+  const second = first.includes(shortName(row.name)) ? '' : shortName(row.name);
+  const facts = [
+    t(`certificateKind.${row.kind}`),
+    t(`technology.${row.technology}`),
+    row.algorithm,
+    row.usage.map((use) => t(`usage.${use}`)).join(', '), // Of a server: none.
+    row.notAfterMs === null
+      ? t('certificates.noEnd')
+      : t('certificates.until', { day: dayOf(row.notAfterMs, i18n.language) }),
+    row.kind === 'authority' ? '' : shortName(row.issuer),
+  ];
+  return (
+    <Link
+      to="/certificates/$technology/$fingerprint"
+      params={{ technology, fingerprint }}
+      className="sg-row-link"
+    >
+      <Group justify="space-between" gap="xs">
+        <Text size="sm" fw={600} className="sg-long">
+          {first}
+        </Text>
+        <CertificateState row={row} />
+      </Group>
+      {second !== '' && (
+        <Text size="sm" truncate>
+          {second}
+        </Text>
+      )}
+      <Text size="xs" c="dimmed" className="sg-long">
+        {facts.filter((text) => text !== '').join(' · ')}
+      </Text>
+    </Link>
+  );
+}

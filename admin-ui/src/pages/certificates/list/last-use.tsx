@@ -1,0 +1,49 @@
+/** When a key was last used for mail of an address, and the way to all of its mails. */
+import { Anchor, Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { Link } from '@tanstack/react-router';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { CertificateRow, MailRow } from '../../../api/types.ts';
+import { Ago } from '../../../components/time.tsx';
+
+const LOOKED_AT = 25; // The latest mails; who wants more looks at the list.
+
+interface LastUseProps {
+  readonly address: string;
+  readonly technology: CertificateRow['technology'];
+}
+
+export function LastUse({ address, technology }: LastUseProps) {
+  const { t } = useTranslation();
+  const query = useQuery({
+    queryKey: ['mails', 'last-use', address],
+    queryFn: () => api.mails.list.query({ search: address, limit: LOOKED_AT }),
+  });
+  const last = query.data?.rows.find((row) => isProtected(row, technology));
+  return (
+    <div>
+      <Anchor
+        size="sm"
+        className="sg-long"
+        renderRoot={(props) => <Link to="/mails" search={{ search: address, state: undefined }} {...props} />}
+      >
+        {t('certificate.mails', { address })}
+      </Anchor>
+      {last && (
+        <Text size="sm" c="dimmed">
+          {t(last.zone === 'outside' ? 'certificate.lastIn' : 'certificate.lastOut')} <Ago atMs={last.atMs} />
+        </Text>
+      )}
+    </div>
+  );
+}
+
+/** What came in tells only that it was protected, what left also how. */
+function isProtected(
+  { zone, verdict, protections }: MailRow,
+  technology: LastUseProps['technology'],
+): boolean {
+  if (zone !== 'outside') return protections.some((text) => text.startsWith(technology));
+  return verdict !== null && (verdict.signature !== 'none' || verdict.encryption !== 'none');
+}

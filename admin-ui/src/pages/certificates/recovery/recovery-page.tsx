@@ -1,0 +1,186 @@
+/** Somebody left, or lost everything: the keys that read their old mail, chosen and saved as one file. */
+import { Anchor, Button, Checkbox, Group, Stack, Text, TextInput } from '@mantine/core';
+import { IconKey, IconKeyOff } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { getRouteApi, Link } from '@tanstack/react-router';
+import { type FormEvent, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { RecoverableKey } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Teaching } from '../../../components/empty-state.tsx';
+import { Mark, type Tone } from '../../../components/mark.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { dayOf } from '../../../components/time.tsx';
+import { PrivateFileDialog } from '../private-file-dialog.tsx';
+import { shortName } from '../short-name.ts';
+
+const route = getRouteApi('/certificates/recovery');
+
+const TONES: Record<RecoverableKey['state'], Tone> = { active: 'good', retired: 'none', revoked: 'bad' };
+
+export function RecoveryPage() {
+  const { t } = useTranslation();
+  const { address } = route.useSearch();
+  const navigate = route.useNavigate();
+  const [typed, setTyped] = useState(address ?? '');
+  const find = (event: FormEvent): void => {
+    event.preventDefault();
+    void navigate({ search: { address: typed.trim() || undefined } });
+  };
+  return (
+    <>
+      <PageHead
+        title={t('recovery.title')}
+        lead={
+          <Anchor renderRoot={(props) => <Link to="/certificates" {...props} />}>
+            ← {t('certificate.back')}
+          </Anchor>
+        }
+      />
+      <Text>{t('recovery.lead')}</Text>
+      <form onSubmit={find}>
+        <Group align="flex-end">
+          <TextInput
+            flex={1}
+            miw={220}
+            maw={420}
+            type="email"
+            label={t('recovery.whose')}
+            placeholder="anna@example.org"
+            value={typed}
+            onChange={(event) => setTyped(event.currentTarget.value)}
+            required
+          />
+          <Button type="submit">{t('recovery.find')}</Button>
+        </Group>
+      </form>
+      {address !== undefined && <KeysOf key={address} address={address} />}
+    </>
+  );
+}
+
+function KeysOf({ address }: { address: string }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const query = useQuery({
+    queryKey: ['certificates', 'recoverable', address],
+    queryFn: () => api.certificates.recoverable.query({ address }),
+  });
+  const [changed, setChanged] = useState<ReadonlyMap<string, boolean>>(new Map());
+  const [saving, setSaving] = useState(false);
+  // A key of a whole domain opens everybody's mail: it goes along only when it is asked for.
+  const isChosen = (key: RecoverableKey): boolean => changed.get(key.keyId) ?? key.reach !== 'domain';
+  return (
+    <Waiting query={query}>
+      {(keys) => {
+        const chosen = keys.filter(isChosen);
+        return (
+          <Stack gap="md">
+            <Surface title={t('recovery.found', { count: keys.length })} flush>
+              {keys.map((key) => (
+                <KeyLine
+                  key={key.keyId}
+                  row={key}
+                  chosen={isChosen(key)}
+                  onChoose={(on) => setChanged(new Map(changed).set(key.keyId, on))}
+                />
+              ))}
+              {keys.length === 0 && (
+                <Teaching icon={<IconKeyOff />} title={t('recovery.none.title')}>
+                  {t('recovery.none.text')}
+                </Teaching>
+              )}
+            </Surface>
+            {keys.length > 0 && may('certificates.recover') && (
+              <Group>
+                <Button
+                  leftSection={<IconKey size={16} aria-hidden />}
+                  disabled={chosen.length === 0}
+                  onClick={() => setSaving(true)}
+                >
+                  {t('recovery.save', { count: chosen.length })}
+                </Button>
+              </Group>
+            )}
+            <PrivateFileDialog
+              opened={saving}
+              title={t('recovery.saveTitle')}
+              explanation={t('recovery.saveText', { address })}
+              about={chosen.map(({ id }) => id).join(', ')}
+              onClose={() => setSaving(false)}
+              onSave={(password, reason) =>
+                api.certificates.recover.mutate({
+                  address,
+                  keyIds: chosen.map(({ keyId }) => keyId),
+                  password,
+                  reason,
+                })
+              }
+            />
+          </Stack>
+        );
+      }}
+    </Waiting>
+  );
+}
+
+interface KeyLineProps {
+  readonly row: RecoverableKey;
+  readonly chosen: boolean;
+  onChoose(on: boolean): void;
+}
+
+function KeyLine({ row, chosen, onChoose }: KeyLineProps) {
+  const { t, i18n } = useTranslation();
+  const [technology = '', fingerprint = ''] = row.id.split('/');
+  const from = dayOf(row.fromMs, i18n.language);
+  const notes = [
+    row.reach === 'domain' ? t('recovery.ofDomain') : row.reach === 'address' ? t('recovery.assigned') : '',
+    row.alsoFor.length > 0 ? t('recovery.alsoFor', { addresses: row.alsoFor.join(', ') }) : '',
+  ];
+  return (
+    <Group className="sg-row" wrap="nowrap" align="flex-start" gap="sm">
+      <Checkbox
+        mt={2}
+        checked={chosen}
+        onChange={(event) => onChoose(event.currentTarget.checked)}
+        aria-label={t('recovery.choose', { name: row.name, from })}
+      />
+      <div style={{ minWidth: 0, flex: 1 }}>
+        <Group justify="space-between" gap={4}>
+          <Anchor
+            size="sm"
+            fw={600}
+            className="sg-long"
+            renderRoot={(props) => (
+              <Link
+                to="/certificates/$technology/$fingerprint"
+                params={{ technology, fingerprint }}
+                {...props}
+              />
+            )}
+          >
+            {shortName(row.name)}
+          </Anchor>
+          <Mark tone={TONES[row.state]}>{t(`recovery.state.${row.state}`)}</Mark>
+        </Group>
+        <Text size="xs" c="dimmed">
+          {t(`technology.${technology}`)} ·{' '}
+          {row.untilMs === null
+            ? t('import.validFrom', { from })
+            : t('import.valid', { from, until: dayOf(row.untilMs, i18n.language) })}
+        </Text>
+        {notes
+          .filter((note) => note !== '')
+          .map((note) => (
+            <Text key={note} size="xs" className="sg-long">
+              {note}
+            </Text>
+          ))}
+      </div>
+    </Group>
+  );
+}

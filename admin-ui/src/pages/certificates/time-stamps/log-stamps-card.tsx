@@ -1,0 +1,89 @@
+/** Time stamps of the log: how often, the last one, and why there is none. */
+import { Button, Group, NativeSelect, Stack, Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Notice } from '../../../components/notice.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { Surface } from '../../../components/surface.tsx';
+
+const OFF = 0;
+const HOUR = 60;
+const OFFERED_MINUTES = [OFF, 10, HOUR, 24 * HOUR];
+const REFRESH_MS = 5000; // The first stamp comes within seconds.
+
+export function LogStampsCard() {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const [chosen, setChosen] = useState<number | null>(null);
+  const query = useQuery({
+    queryKey: ['log-stamps'],
+    queryFn: () => api.checkpointStamps.state.query(),
+    refetchInterval: REFRESH_MS,
+  });
+  const now = query.data?.everyMinutes ?? OFF;
+  const words = (minutes: number): string => {
+    if (minutes === OFF) return t('logStamps.off');
+    return minutes % HOUR === 0
+      ? t('logStamps.hours', { hours: minutes / HOUR })
+      : t('logStamps.minutes', { minutes });
+  };
+  const choose = async (reason: string): Promise<void> => {
+    await api.checkpointStamps.choose.mutate({ everyMinutes: chosen || null, reason });
+    await query.refetch();
+  };
+  return (
+    <Surface title={t('logStamps.title')}>
+      <Waiting query={query}>
+        {({ last, failure }) => (
+          <Stack gap="sm">
+            <Text size="sm" c="dimmed">
+              {t('logStamps.text')}
+            </Text>
+            <Text size="sm" fw={600}>
+              {words(now)}
+            </Text>
+            {last && (
+              <Text size="sm" className="sg-long">
+                {t('logStamps.last', { ...last, time: new Date(last.atMs).toLocaleString(i18n.language) })}
+              </Text>
+            )}
+            {failure && (
+              <Notice tone="warn" title={t('alarm.log-not-stamped.what')}>
+                {t('alarm.log-not-stamped.do', failure)}
+              </Notice>
+            )}
+            {may('checkpointStamps.choose') && (
+              <Group>
+                <Button variant="default" onClick={() => setChosen(now || HOUR)}>
+                  {t('logStamps.change')}
+                </Button>
+              </Group>
+            )}
+          </Stack>
+        )}
+      </Waiting>
+      <ReasonDialog
+        opened={chosen !== null}
+        title={t('logStamps.title')}
+        explanation={t('logStamps.ask')}
+        action={t('logStamps.save')}
+        onClose={() => setChosen(null)}
+        onConfirm={choose}
+      >
+        <NativeSelect
+          label={t('logStamps.howOften')}
+          value={String(chosen ?? OFF)}
+          data={[...new Set([...OFFERED_MINUTES, now])].map((one) => ({
+            value: String(one),
+            label: words(one),
+          }))}
+          onChange={(event) => setChosen(Number(event.currentTarget.value))}
+        />
+      </ReasonDialog>
+    </Surface>
+  );
+}

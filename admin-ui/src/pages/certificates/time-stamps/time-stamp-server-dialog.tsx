@@ -1,0 +1,88 @@
+/** Adds a time stamp server, or changes one. */
+import { FileInput, PasswordInput, TextInput } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { TimeStampServerRow } from '../../../api/types.ts';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { fileAsBase64 } from '../../../components/save-file.ts';
+
+interface DialogProps {
+  /** Null: a new one. */
+  readonly server: TimeStampServerRow | null;
+  onClose(): void;
+  onDone(): Promise<void>;
+}
+
+export function TimeStampServerDialog({ server, onClose, onDone }: DialogProps) {
+  const { t } = useTranslation();
+  const [url, setUrl] = useState(server?.url ?? '');
+  const [user, setUser] = useState(server?.user ?? '');
+  const [password, setPassword] = useState('');
+  const [policy, setPolicy] = useState(server?.policy ?? '');
+  const [file, setFile] = useState<File | null>(null);
+  const save = async (reason: string): Promise<void> => {
+    await api.timeStamps.set.mutate({
+      url: url.trim(),
+      user: user.trim() || null,
+      policy: policy.trim() || null,
+      ...(password !== '' && { password }),
+      ...(file && { trusted: { base64: await fileAsBase64(file) } }),
+      reason,
+    });
+    await onDone();
+  };
+  return (
+    <ReasonDialog
+      opened
+      title={t(server ? 'timeStamps.editTitle' : 'timeStamps.add')}
+      explanation={t('timeStamps.dialogText')}
+      action={t('timeStamps.save')}
+      blocked={url.trim() === ''}
+      onClose={onClose}
+      onConfirm={save}
+    >
+      <TextInput
+        type="url"
+        data-autofocus
+        label={t('timeStamps.field.url')}
+        placeholder="https://"
+        value={url}
+        onChange={(event) => setUrl(event.currentTarget.value)}
+        readOnly={server !== null}
+        required
+      />
+      <FileInput
+        label={t('timeStamps.field.trusted')}
+        description={t(server?.trusted.length ? 'timeStamps.keepsTrusted' : 'timeStamps.whichTrusted')}
+        placeholder={t('timeStamps.choose')}
+        accept=".pem,.crt,.cer,.der,.p7b,.p7c"
+        value={file}
+        onChange={setFile}
+        clearable
+      />
+      <TextInput
+        label={t('timeStamps.field.user')}
+        value={user}
+        onChange={(event) => setUser(event.currentTarget.value)}
+        autoComplete="off"
+      />
+      {user.trim() !== '' && (
+        <PasswordInput
+          label={t('timeStamps.field.password')}
+          description={server?.user ? t('timeStamps.keepsPassword') : undefined}
+          value={password}
+          onChange={(event) => setPassword(event.currentTarget.value)}
+          autoComplete="new-password"
+        />
+      )}
+      <TextInput
+        label={t('timeStamps.field.policy')}
+        description={t('timeStamps.policyHelp')}
+        placeholder="1.3.6.1.4.1…"
+        value={policy}
+        onChange={(event) => setPolicy(event.currentTarget.value)}
+      />
+    </ReasonDialog>
+  );
+}

@@ -1,0 +1,71 @@
+/** One time stamp server: how it is asked, whom it has to lead to, and whether it answers now. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { TimeStampServerRow } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { dayOf, fullTime } from '../../../components/time.tsx';
+
+interface LineProps {
+  readonly server: TimeStampServerRow;
+  onEdit(): void;
+  onRemove(): void;
+}
+
+export function TimeStampServerLine({ server, onEdit, onRemove }: LineProps) {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const { url, user, policy, trusted } = server;
+  const trial = useMutation({ mutationFn: () => api.timeStamps.try.mutate({ url }) });
+  const facts = [
+    ...(user === null ? [] : [t('timeStamps.signsIn', { user })]),
+    ...(policy === null ? [] : [t('timeStamps.byPolicy', { policy })]),
+    ...trusted.map(({ name, notAfterMs }) =>
+      t('timeStamps.trusts', { name, day: dayOf(notAfterMs, i18n.language) }),
+    ),
+  ];
+  return (
+    <div className="sg-row">
+      <Text size="sm" fw={600} className="sg-long">
+        {url}
+      </Text>
+      <Stack gap={2} mt={4}>
+        {facts.map((fact) => (
+          <Text key={fact} size="sm" className="sg-long">
+            {fact}
+          </Text>
+        ))}
+      </Stack>
+      <Group gap="xs" mt="sm">
+        <Button size="compact-sm" variant="default" loading={trial.isPending} onClick={() => trial.mutate()}>
+          {t('timeStamps.try')}
+        </Button>
+        {may('timeStamps.set') && (
+          <>
+            <Button size="compact-sm" variant="default" onClick={onEdit}>
+              {t('timeStamps.edit')}
+            </Button>
+            <Button size="compact-sm" variant="default" onClick={onRemove}>
+              {t('timeStamps.remove.action')}
+            </Button>
+          </>
+        )}
+      </Group>
+      {trial.data && (
+        <Stack mt="sm">
+          <Notice tone={trial.data.ok ? 'good' : 'bad'}>
+            {trial.data.ok
+              ? t('timeStamps.works', {
+                  at: fullTime(trial.data.atMs, i18n.language),
+                  authority: trial.data.authority,
+                })
+              : t('timeStamps.fails', { why: trial.data.why })}
+          </Notice>
+        </Stack>
+      )}
+      <ErrorNotice error={trial.error} />
+    </div>
+  );
+}

@@ -1,0 +1,103 @@
+/** The servers that stamp signatures with the time: set, tried, removed. */
+
+import { Button, Stack, Text } from '@mantine/core';
+import { IconClockCheck, IconPlus } from '@tabler/icons-react';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { TimeStampServerRow } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Teaching } from '../../../components/empty-state.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { KeyPages } from '../certificate-tabs.tsx';
+import { LogStampsCard } from './log-stamps-card.tsx';
+import { TimeStampServerDialog } from './time-stamp-server-dialog.tsx';
+import { TimeStampServerLine } from './time-stamp-server-row.tsx';
+
+const SERVERS_KEY = ['time-stamps'];
+
+export function TimeStampsPage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const [editing, setEditing] = useState<TimeStampServerRow | 'new' | null>(null);
+  const [removing, setRemoving] = useState<string | null>(null);
+  const query = useQuery({ queryKey: SERVERS_KEY, queryFn: () => api.timeStamps.servers.query() });
+  const changed = (): Promise<void> => client.invalidateQueries({ queryKey: SERVERS_KEY });
+  const remove = async (reason: string): Promise<void> => {
+    await api.timeStamps.remove.mutate({ url: removing ?? '', reason });
+    await changed();
+  };
+  const add = (
+    <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setEditing('new')}>
+      {t('timeStamps.add')}
+    </Button>
+  );
+  return (
+    <>
+      <PageHead
+        title={t('timeStamps.title')}
+        lead={t('timeStamps.lead')}
+        actions={may('timeStamps.set') ? add : undefined}
+      />
+      <KeyPages />
+      <Waiting query={query}>
+        {(servers) => (
+          <Stack gap="sm">
+            <Surface flush>
+              <RowList
+                name={t('timeStamps.title')}
+                rows={servers}
+                columns={[{ label: t('list.address'), value: (row) => row.url }]}
+                line={(server) => (
+                  <TimeStampServerLine
+                    key={server.url}
+                    server={server}
+                    onEdit={() => setEditing(server)}
+                    onRemove={() => setRemoving(server.url)}
+                  />
+                )}
+              />
+              {servers.length === 0 && (
+                <Teaching
+                  icon={<IconClockCheck />}
+                  title={t('timeStamps.none.title')}
+                  action={may('timeStamps.set') ? add : undefined}
+                >
+                  {t('timeStamps.none.text')}
+                </Teaching>
+              )}
+            </Surface>
+            {servers.length > 0 && (
+              <Text size="sm" c="dimmed">
+                {t('timeStamps.rules')}
+              </Text>
+            )}
+          </Stack>
+        )}
+      </Waiting>
+      {may('checkpointStamps.state') && <LogStampsCard />}
+      {editing !== null && (
+        <TimeStampServerDialog
+          server={editing === 'new' ? null : editing}
+          onClose={() => setEditing(null)}
+          onDone={changed}
+        />
+      )}
+      <ReasonDialog
+        opened={removing !== null}
+        title={t('timeStamps.remove.title')}
+        explanation={t('timeStamps.remove.text', { server: removing ?? '' })}
+        action={t('timeStamps.remove.action')}
+        dangerous
+        onClose={() => setRemoving(null)}
+        onConfirm={remove}
+      />
+    </>
+  );
+}

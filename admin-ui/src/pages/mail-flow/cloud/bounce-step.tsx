@@ -1,0 +1,73 @@
+/** Reports of mail systems have no sender, so that they pass the way back only by who the gateway is: tried before all other mail. */
+import { Button, Group, TextInput } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { type FormEvent, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { CloudStep, type StepProps } from './cloud-step.tsx';
+import { useCloudChanged } from './use-cloud.ts';
+
+type BounceTest = 'bounce-in' | 'bounce-out';
+
+export function BounceStep({ number, server: { name, settings, passed, certificate } }: StepProps) {
+  const { t } = useTranslation();
+  const isOutNeeded = settings.wayOut === 'tenant';
+  const tests: readonly BounceTest[] = isOutNeeded ? ['bounce-in', 'bounce-out'] : ['bounce-in'];
+  const isReady = settings.kind === 'google-workspace' || certificate !== null;
+  return (
+    <CloudStep
+      number={number}
+      title={t('cloud.bounce.title')}
+      text={t('cloud.bounce.text')}
+      done={tests.every((test) => passed[test] !== undefined)}
+    >
+      {tests.map((test) => (
+        <Bounce key={test} name={name} test={test} isReady={isReady} />
+      ))}
+    </CloudStep>
+  );
+}
+
+function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isReady: boolean }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const changed = useCloudChanged();
+  const [address, setAddress] = useState('');
+  const send = useMutation({
+    mutationFn: () => api.cloud.sendBounce.mutate({ name, test, address: address.trim() }),
+    onSuccess: changed,
+  });
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    send.mutate();
+  };
+  if (!may('cloud.sendBounce')) return null;
+  const taken = send.data?.taken ? 'taken' : 'refused';
+  return (
+    <form onSubmit={submit} style={{ width: '100%' }}>
+      <Group align="flex-end" gap="sm">
+        <TextInput
+          label={t(`cloud.bounce.${test}`)}
+          type="email"
+          required
+          flex="1 1 220px"
+          maw={420}
+          value={address}
+          onChange={(event) => setAddress(event.currentTarget.value)}
+        />
+        <Button type="submit" variant="default" loading={send.isPending} disabled={!isReady}>
+          {t('cloud.bounce.send')}
+        </Button>
+      </Group>
+      <ErrorNotice error={send.error} />
+      {send.data && (
+        <Notice tone={send.data.taken ? 'good' : 'bad'} title={t(`cloud.bounce.${taken}`)}>
+          {send.data.hint && `${t(`cloud.hint.${send.data.hint}`)} `}
+          {send.data.host}: {send.data.answer}
+        </Notice>
+      )}
+    </form>
+  );
+}

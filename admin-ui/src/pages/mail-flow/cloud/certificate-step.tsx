@@ -1,0 +1,51 @@
+/** The certificate by which Exchange Online knows the gateway as this customer's. */
+import { Button, FileButton, Group, Text } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { dayOf } from '../../../components/time.tsx';
+import { CloudStep, type StepProps } from './cloud-step.tsx';
+import { useCloudChanged } from './use-cloud.ts';
+
+export function CertificateStep({ number, server: { name, certificate } }: StepProps) {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const changed = useCloudChanged();
+  const set = useMutation({
+    async mutationFn(file: File) {
+      await api.cloud.setCertificate.mutate({ name, pem: await file.text() });
+      await changed();
+    },
+  });
+  return (
+    <CloudStep
+      number={number}
+      title={t('cloud.certificate.title')}
+      text={t('cloud.certificate.text')}
+      done={certificate !== null}
+    >
+      {certificate && (
+        <Text size="sm" className="sg-long">
+          {t('cloud.certificate.is', {
+            names: certificate.names.join(', '),
+            day: dayOf(certificate.notAfterMs, i18n.language),
+          })}
+        </Text>
+      )}
+      {may('cloud.setCertificate') && (
+        <Group gap="sm">
+          <FileButton accept=".pem,.crt,.txt" onChange={(file) => file && set.mutate(file)}>
+            {(props) => (
+              <Button {...props} variant={certificate ? 'default' : 'filled'} loading={set.isPending}>
+                {t(certificate ? 'cloud.certificate.replace' : 'cloud.certificate.choose')}
+              </Button>
+            )}
+          </FileButton>
+        </Group>
+      )}
+      <ErrorNotice error={set.error} />
+    </CloudStep>
+  );
+}

@@ -1,0 +1,86 @@
+/** The mail servers in clouds that are connected with the gateway, and how far each of them is. */
+
+import { Button, Group, Text } from '@mantine/core';
+import { IconCloud, IconPlus } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { Link, useNavigate } from '@tanstack/react-router';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { CloudServerRow } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Teaching } from '../../../components/empty-state.tsx';
+import { Mark } from '../../../components/mark.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { FlowPages } from '../mail-flow-tabs.tsx';
+import { CloudDialog } from './cloud-dialog.tsx';
+import { CLOUD_KEY } from './use-cloud.ts';
+
+export function CloudPage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const navigate = useNavigate();
+  const [adding, setAdding] = useState(false);
+  const query = useQuery({ queryKey: CLOUD_KEY, queryFn: () => api.cloud.list.query() });
+  const add = may('cloud.add') && (
+    <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setAdding(true)}>
+      {t('cloud.add')}
+    </Button>
+  );
+  return (
+    <>
+      <PageHead
+        title={t('cloud.title')}
+        lead={t('cloud.lead')}
+        actions={query.data && query.data.length > 0 && add}
+      />
+      <FlowPages />
+      <Waiting query={query}>
+        {(servers) => (
+          <Surface flush>
+            <RowList
+              name={t('cloud.title')}
+              rows={servers}
+              columns={[{ label: t('list.name'), value: (row) => row.name }]}
+              line={(server) => <CloudLine key={server.name} server={server} />}
+            />
+            {servers.length === 0 && (
+              <Teaching icon={<IconCloud />} title={t('cloud.none.title')} action={add}>
+                {t('cloud.none.text')}
+              </Teaching>
+            )}
+          </Surface>
+        )}
+      </Waiting>
+      {adding && (
+        <CloudDialog
+          server={null}
+          onClose={() => setAdding(false)}
+          onDone={(name) => void navigate({ to: '/mail-flow/cloud/$name', params: { name } })}
+        />
+      )}
+    </>
+  );
+}
+
+function CloudLine({ server: { name, settings, returns } }: { server: CloudServerRow }) {
+  const { t } = useTranslation();
+  return (
+    <Link to="/mail-flow/cloud/$name" params={{ name }} className="sg-row-link">
+      <Group justify="space-between" gap="xs">
+        <div style={{ minWidth: 0 }}>
+          <Text fw={600} className="sg-long">
+            {name}
+          </Text>
+          <Text size="sm" c="dimmed" className="sg-long">
+            {t(`cloud.kind.${settings.kind}`)} · {settings.domains.join(', ')}
+          </Text>
+        </div>
+        <Mark tone={returns ? 'good' : 'calm'}>{t(returns ? 'cloud.inUse' : 'cloud.beingSetUp')}</Mark>
+      </Group>
+    </Link>
+  );
+}

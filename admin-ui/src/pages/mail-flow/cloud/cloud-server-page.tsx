@@ -1,0 +1,92 @@
+/** Connects one mail server in a cloud with the gateway, step by step, each with a test. All mail takes the new way only at the end. */
+import { Anchor, Button, Stack } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { getRouteApi, Link, Navigate } from '@tanstack/react-router';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { CloudServerRow } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { BounceStep } from './bounce-step.tsx';
+import { CertificateStep } from './certificate-step.tsx';
+import { CloudDialog } from './cloud-dialog.tsx';
+import { EndCard } from './end-card.tsx';
+import { ExchangeStep } from './exchange-step.tsx';
+import { GoogleStep } from './google-step.tsx';
+import { MailInStep, MailOutStep } from './mail-test-step.tsx';
+import { ReturnStep } from './return-step.tsx';
+import { StartStep } from './start-step.tsx';
+import { CLOUD_KEY } from './use-cloud.ts';
+import { WordsCard } from './words-card.tsx';
+
+const route = getRouteApi('/mail-flow/cloud/$name');
+
+export function CloudServerPage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const { name } = route.useParams();
+  const [changing, setChanging] = useState(false);
+  const query = useQuery({ queryKey: CLOUD_KEY, queryFn: () => api.cloud.list.query() });
+  const server = query.data?.find((one) => one.name === name);
+  if (query.data && !server) return <Navigate to="/mail-flow/cloud" replace />;
+  return (
+    <>
+      <PageHead
+        title={name}
+        lead={
+          <Anchor renderRoot={(props) => <Link to="/mail-flow/cloud" {...props} />}>
+            ← {t('cloud.title')}
+          </Anchor>
+        }
+        actions={
+          server &&
+          may('cloud.change') && (
+            <Button variant="default" onClick={() => setChanging(true)}>
+              {t('cloud.change')}
+            </Button>
+          )
+        }
+      />
+      <Waiting query={query}>{() => server && <Steps server={server} />}</Waiting>
+      {changing && server && (
+        <CloudDialog server={server} onClose={() => setChanging(false)} onDone={() => setChanging(false)} />
+      )}
+    </>
+  );
+}
+
+function Steps({ server }: { server: CloudServerRow }) {
+  const { name } = server;
+  const query = useQuery({
+    queryKey: [...CLOUD_KEY, 'guide', name],
+    queryFn: () => api.cloudGuide.get.query({ name }),
+  });
+  return (
+    <Waiting query={query}>
+      {(guide) => {
+        const isExchange = guide.kind === 'exchange-online';
+        const about = { server, guide };
+        const steps = [
+          ...(isExchange ? [CertificateStep, ExchangeStep] : [GoogleStep]),
+          MailOutStep,
+          BounceStep,
+          ReturnStep,
+          MailInStep,
+          StartStep,
+        ];
+        return (
+          <Stack gap="md">
+            {steps.map((Step, at) => (
+              // biome-ignore lint/suspicious/noArrayIndexKey: the steps of a cloud never change their places.
+              <Step key={at} number={at + 1} {...about} />
+            ))}
+            <WordsCard server={server} />
+            <EndCard {...about} />
+          </Stack>
+        );
+      }}
+    </Waiting>
+  );
+}

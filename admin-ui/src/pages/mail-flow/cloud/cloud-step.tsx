@@ -1,0 +1,40 @@
+/** A step of the guide: its number, what it is for, whether it is done, and what to do. */
+import { Stack, Text } from '@mantine/core';
+import type { ReactNode } from 'react';
+import { useTranslation } from 'react-i18next';
+import type { CloudGuide, CloudServerRow } from '../../../api/types.ts';
+import { Mark } from '../../../components/mark.tsx';
+import { Surface } from '../../../components/surface.tsx';
+
+/** What every step is given. */
+export interface StepProps {
+  readonly number: number;
+  readonly server: CloudServerRow;
+  readonly guide: CloudGuide;
+}
+
+interface CloudStepProps {
+  readonly number: number;
+  readonly title: string;
+  readonly text: ReactNode;
+  /** Null: nobody can tell from here. */
+  readonly done: boolean | null;
+  readonly children?: ReactNode;
+}
+
+export function CloudStep({ number, title, text, done, children }: CloudStepProps) {
+  const { t } = useTranslation();
+  const mark = done !== null && (
+    <Mark tone={done ? 'good' : 'none'}>{t(done ? 'cloud.done' : 'cloud.toDo')}</Mark>
+  );
+  return (
+    <Surface title={`${number}. ${title}`} aside={mark}>
+      <Stack gap="sm" align="flex-start">
+        <Text size="sm" className="sg-long">
+          {text}
+        </Text>
+        {children}
+      </Stack>
+    </Surface>
+  );
+}

@@ -1,0 +1,51 @@
+/** Takes everything away again: first in the cloud, then here. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { useNavigate } from '@tanstack/react-router';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import type { StepProps } from './cloud-step.tsx';
+import { Commands, ScriptButton } from './script-button.tsx';
+import { useCloudChanged } from './use-cloud.ts';
+
+export function EndCard({ server: { name, settings }, guide }: Omit<StepProps, 'number'>) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const navigate = useNavigate();
+  const changed = useCloudChanged();
+  const [removing, setRemoving] = useState(false);
+  const isExchange = settings.kind === 'exchange-online';
+  const file = `.\\sealgate-${name}-undo.ps1`;
+  const remove = async (reason: string): Promise<void> => {
+    await api.cloud.remove.mutate({ name, reason });
+    await changed();
+  };
+  if (!may('cloud.remove')) return null;
+  return (
+    <Surface title={t('cloud.end.title')}>
+      <Stack gap="sm" align="flex-start">
+        <Text size="sm">{t(`cloud.end.${settings.kind}`)}</Text>
+        {isExchange && <Commands lines={[file, `${file} -Finish`]} />}
+        <Group gap="sm">
+          {isExchange && <ScriptButton name={name} what="undo" disabled={guide.certificateName === null} />}
+          <Button color="red.9" onClick={() => setRemoving(true)}>
+            {t('cloud.end.remove')}
+          </Button>
+        </Group>
+      </Stack>
+      <ReasonDialog
+        opened={removing}
+        title={t('cloud.end.remove')}
+        explanation={t('cloud.end.removeText')}
+        action={t('cloud.end.remove')}
+        dangerous
+        onClose={() => setRemoving(false)}
+        onConfirm={remove}
+        onDone={() => void navigate({ to: '/mail-flow/cloud' })}
+      />
+    </Surface>
+  );
+}

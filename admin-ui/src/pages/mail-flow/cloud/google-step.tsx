@@ -1,0 +1,72 @@
+/** The settings of Google's admin console, with the values to copy. They hold secret words, so that they are shown when asked for. */
+import { Button, Code, CopyButton, DataList, Group, Stack, Text, Title, UnstyledButton } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { CloudStep, type StepProps } from './cloud-step.tsx';
+
+type GoogleSettings = Awaited<ReturnType<typeof api.cloudGuide.googleSteps.mutate>>[number];
+
+export function GoogleStep({ number, server: { name } }: StepProps) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const steps = useMutation({ mutationFn: () => api.cloudGuide.googleSteps.mutate({ name }) });
+  return (
+    <CloudStep number={number} title={t('cloud.google.title')} text={t('cloud.google.text')} done={null}>
+      {may('cloudGuide.googleSteps') && !steps.data && (
+        <Button loading={steps.isPending} onClick={() => steps.mutate()}>
+          {t('cloud.google.show')}
+        </Button>
+      )}
+      <ErrorNotice error={steps.error} />
+      {steps.data?.map((step) => (
+        <Settings key={step.id} step={step} />
+      ))}
+    </CloudStep>
+  );
+}
+
+function Settings({ step: { id, place, fields } }: { step: GoogleSettings }) {
+  const { t } = useTranslation();
+  return (
+    <Stack gap={6} w="100%">
+      <Title order={3} size="h4" mt="sm">
+        {t(`cloud.google.${id}.title`)}
+      </Title>
+      <Text size="sm">{t(`cloud.google.${id}.text`)}</Text>
+      <Text size="sm" c="dimmed" className="sg-long">
+        {place}
+      </Text>
+      <DataList labelWidth={230}>
+        {fields.map(({ label, value, copies }) => (
+          <DataList.Item key={`${label} ${value}`}>
+            <DataList.ItemLabel>{label}</DataList.ItemLabel>
+            <DataList.ItemValue className="sg-long">
+              {copies ? <Copied value={value} /> : value}
+            </DataList.ItemValue>
+          </DataList.Item>
+        ))}
+      </DataList>
+    </Stack>
+  );
+}
+
+function Copied({ value }: { value: string }) {
+  const { t } = useTranslation();
+  return (
+    <CopyButton value={value}>
+      {({ copied, copy }) => (
+        <Group gap="xs">
+          <Code className="sg-long">{value}</Code>
+          <UnstyledButton onClick={copy} aria-label={`${t('copy')}: ${value}`}>
+            <Text size="xs" c="var(--mantine-color-anchor)" component="span">
+              {t(copied ? 'copied' : 'copy')}
+            </Text>
+          </UnstyledButton>
+        </Group>
+      )}
+    </CopyButton>
+  );
+}

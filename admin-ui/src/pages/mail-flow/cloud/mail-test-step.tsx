@@ -1,0 +1,132 @@
+/** Tries the way of mail with a real one: the operator sends it, and reads here what became of it. */
+import { Anchor, Button, Code, Group, Text, TextInput } from '@mantine/core';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { Link } from '@tanstack/react-router';
+import { type FormEvent, useEffect, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { TestFinding } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { CloudStep, type StepProps } from './cloud-step.tsx';
+import { useCloudChanged } from './use-cloud.ts';
+
+type TestMail = 'out' | 'in';
+
+const POLL_MS = 3_000;
+const SENT_BEFORE_MS = 10 * 60_000; // Somebody sends it first, and comes here then.
+
+const TONES = {
+  nothing: 'calm',
+  'on-its-way': 'calm',
+  waits: 'warn',
+  held: 'warn',
+  'not-proven': 'bad',
+  returned: 'bad',
+  'sent-back': 'warn',
+  again: 'bad',
+  passed: 'good',
+} as const;
+
+const IS_OPEN: ReadonlySet<string> = new Set(['nothing', 'on-its-way', 'waits']);
+
+export const MailOutStep = (props: StepProps) => <MailTestStep {...props} test="out" />;
+export const MailInStep = (props: StepProps) => <MailTestStep {...props} test="in" />;
+
+function MailTestStep({ number, server, guide, test }: StepProps & { test: TestMail }) {
+  const { t } = useTranslation();
+  const [address, setAddress] = useState('');
+  const [asked, setAsked] = useState<{ address: string; sinceMs: number } | null>(null);
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    setAsked({ address: address.trim(), sinceMs: Date.now() - SENT_BEFORE_MS });
+  };
+  return (
+    <CloudStep
+      number={number}
+      title={t(`cloud.test.${test}.title`)}
+      text={t(`cloud.test.${test}.text`)}
+      done={test === 'out' ? server.passed.arrival !== undefined : null}
+    >
+      <Text size="sm" component="div">
+        {t('cloud.test.word')} <Code>{guide.testWord}</Code>
+      </Text>
+      <form onSubmit={submit} style={{ width: '100%' }}>
+        <Group align="flex-end" gap="sm">
+          <TextInput
+            label={t(`cloud.test.${test}.address`)}
+            type="email"
+            required
+            flex="1 1 220px"
+            maw={420}
+            value={address}
+            onChange={(event) => setAddress(event.currentTarget.value)}
+          />
+          <Button type="submit" variant="default">
+            {t('cloud.test.look')}
+          </Button>
+        </Group>
+      </form>
+      {asked && <Found name={server.name} test={test} {...asked} isRecorded={'arrival' in server.passed} />}
+    </CloudStep>
+  );
+}
+
+interface FoundProps {
+  readonly name: string;
+  readonly test: TestMail;
+  readonly address: string;
+  readonly sinceMs: number;
+  readonly isRecorded: boolean;
+}
+
+function Found({ name, test, address, sinceMs, isRecorded }: FoundProps) {
+  const may = useMay();
+  const changed = useCloudChanged();
+  const query = useQuery({
+    queryKey: ['test-mail', name, test, address, sinceMs],
+    queryFn: () => api.cloudGuide.find.query({ name, test, address, sinceMs }),
+    refetchInterval: ({ state }) => (IS_OPEN.has(state.data?.state ?? 'nothing') ? POLL_MS : false),
+  });
+  const { mutate: record, error } = useMutation({
+    mutationFn: () => api.cloud.checkArrival.mutate({ name }),
+    onSuccess: changed,
+  });
+  const state = query.data?.state ?? 'nothing';
+  const isProven = test === 'out' && state !== 'nothing' && state !== 'not-proven';
+  const isNew = isProven && !isRecorded && may('cloud.checkArrival');
+  useEffect(() => {
+    if (isNew) record();
+  }, [isNew, record]);
+  return (
+    <>
+      <ErrorNotice error={query.error ?? error} />
+      {query.data && <FindingNotice finding={query.data} test={test} />}
+    </>
+  );
+}
+
+function FindingNotice({ finding, test }: { finding: TestFinding; test: TestMail }) {
+  const { t } = useTranslation();
+  const { state, spoolId, host, answer, hint } = finding;
+  const isByTest = state === 'nothing' || state === 'passed';
+  return (
+    <Notice tone={TONES[state]} title={t(`cloud.found.${state}.title`)}>
+      {t(isByTest ? `cloud.found.${state}.${test}` : `cloud.found.${state}.text`)}
+      {hint && ` ${t(`cloud.hint.${hint}`)}`}
+      {answer !== '' && (
+        <Text size="sm" mt={6} className="sg-long">
+          {host}: {answer}
+        </Text>
+      )}
+      {spoolId && (
+        <Anchor
+          size="sm"
+          renderRoot={(props) => <Link to="/mails/$spoolId" params={{ spoolId }} {...props} />}
+        >
+          {t('cloud.found.mail')}
+        </Anchor>
+      )}
+    </Notice>
+  );
+}

@@ -1,0 +1,29 @@
+/** All mail takes the new way: what to do in the cloud, and in DNS. */
+import { Text } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import { Notice } from '../../../components/notice.tsx';
+import { CloudStep, type StepProps } from './cloud-step.tsx';
+import { Commands } from './script-button.tsx';
+
+export function StartStep({ number, server: { name, settings, returns }, guide }: StepProps) {
+  const { t } = useTranslation();
+  const isExchange = settings.kind === 'exchange-online';
+  return (
+    <CloudStep number={number} title={t('cloud.start.title')} text={t('cloud.start.text')} done={null}>
+      {!returns && <Notice tone="warn">{t('cloud.start.wait')}</Notice>}
+      {isExchange ? (
+        <>
+          <Commands lines={[`.\\sealgate-${name}-connect.ps1 -SwitchOn`]} />
+          <Text size="sm">{t('cloud.start.exchange')}</Text>
+        </>
+      ) : (
+        <Text size="sm">{t('cloud.start.google', { word: guide.testWord })}</Text>
+      )}
+      {settings.setup.mx === 'gateway' && (
+        <Text size="sm" className="sg-long">
+          {t('cloud.start.mx', { host: guide.gatewayHost, domains: settings.domains.join(', ') })}
+        </Text>
+      )}
+    </CloudStep>
+  );
+}

@@ -1,0 +1,76 @@
+/** Changes the secret words between the gateway and the rules in the cloud, without a gap: both count until the old one is dropped. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { CloudServerRow } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ShownPassword } from '../../../components/shown-password.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { useCloudChanged } from './use-cloud.ts';
+
+type WordUse = CloudServerRow['oldWords'][number];
+
+const USES: Readonly<Record<CloudServerRow['settings']['kind'], readonly WordUse[]>> = {
+  'exchange-online': ['outgoing', 'incoming'],
+  'google-workspace': ['proof', 'outgoing', 'incoming'],
+};
+
+export function WordsCard({ server: { name, settings, oldWords } }: { server: CloudServerRow }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const changed = useCloudChanged();
+  const [use, setUse] = useState<WordUse | null>(null);
+  const words = useMutation({ mutationFn: () => api.cloud.words.mutate({ name }), gcTime: 0 });
+  if (!may('cloud.changeWord')) return null;
+  const isOld = use !== null && oldWords.includes(use);
+  const act = t(isOld ? 'cloud.words.drop' : 'cloud.words.change');
+  const confirm = async (reason: string): Promise<void> => {
+    if (use === null) return;
+    await (isOld ? api.cloud.dropOldWord : api.cloud.changeWord).mutate({ name, use, reason });
+    words.reset();
+    await changed();
+  };
+  return (
+    <Surface title={t('cloud.words.title')}>
+      <Stack gap="sm">
+        <Text size="sm">{t('cloud.words.text')}</Text>
+        {USES[settings.kind].map((one) => (
+          <Group key={one} justify="space-between" gap="xs">
+            <Stack gap={4}>
+              <Text size="sm">{t(`cloud.words.${one}`)}</Text>
+              {words.data && <ShownPassword password={words.data[one]} />}
+            </Stack>
+            <Button variant="default" size="compact-sm" onClick={() => setUse(one)}>
+              {t(oldWords.includes(one) ? 'cloud.words.drop' : 'cloud.words.change')}
+            </Button>
+          </Group>
+        ))}
+        {may('cloud.words') && (
+          <Group>
+            <Button
+              variant="default"
+              loading={words.isPending}
+              onClick={() => (words.data ? words.reset() : words.mutate())}
+            >
+              {t(words.data ? 'cloud.words.hide' : 'cloud.words.show')}
+            </Button>
+          </Group>
+        )}
+        <ErrorNotice error={words.error} />
+      </Stack>
+      <ReasonDialog
+        opened={use !== null}
+        title={act}
+        explanation={t(isOld ? 'cloud.words.dropText' : `cloud.words.changeText.${settings.kind}`)}
+        action={act}
+        dangerous={isOld}
+        onClose={() => setUse(null)}
+        onConfirm={confirm}
+      />
+    </Surface>
+  );
+}

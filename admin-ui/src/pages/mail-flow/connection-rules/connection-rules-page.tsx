@@ -1,0 +1,36 @@
+/** Who may connect and what they may say: rules, limits for all, a dry run, and what was refused. */
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { FlowPages } from '../mail-flow-tabs.tsx';
+import { DoorLimitsCard } from './limits-card.tsx';
+import { DoorRefusedCard } from './rejections-card.tsx';
+import { DoorRulesCard } from './rules-card.tsx';
+import { DoorTryCard } from './test-card.tsx';
+
+const DOOR_KEY = ['door'];
+
+export function DoorPage() {
+  const { t } = useTranslation();
+  const client = useQueryClient();
+  const query = useQuery({ queryKey: DOOR_KEY, queryFn: () => api.door.state.query() });
+  const changed = (): Promise<void> => client.invalidateQueries({ queryKey: DOOR_KEY });
+  return (
+    <>
+      <PageHead title={t('door.title')} lead={t('door.lead')} />
+      <FlowPages />
+      <Waiting query={query}>
+        {(state) => (
+          <>
+            <DoorRulesCard state={state} onDone={changed} />
+            <DoorTryCard listeners={state.listeners.map(({ name }) => name)} />
+            <DoorLimitsCard limits={state.limits} onDone={changed} />
+          </>
+        )}
+      </Waiting>
+      <DoorRefusedCard />
+    </>
+  );
+}

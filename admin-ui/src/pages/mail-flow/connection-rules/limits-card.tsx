@@ -1,0 +1,119 @@
+/** Limits for all connections: which value counts, and whether the log or `sealgate.yaml` says so. */
+import { Button, Group, NativeSelect, NumberInput, Text } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { DoorState } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { Surface } from '../../../components/surface.tsx';
+
+type Limit = DoorState['limits'][number];
+type Change = Parameters<typeof api.door.setLimits.mutate>[0]['limits'];
+
+const MB = 1024 * 1024;
+/** As people write them. */
+const UNITS: Partial<Record<Limit['name'], number>> = { sizeBytesMax: MB, idleTimeoutMs: 1000 };
+const CHECKS = ['peerName', 'heloName', 'senderDomain', 'recipientDomain'] as const;
+const FOLLOWS = ['off', 'later', 'refuse'] as const;
+const SESSION_LOGS = ['none', 'sessions', 'commands'] as const;
+
+export function DoorLimitsCard({ limits, onDone }: { limits: readonly Limit[]; onDone(): Promise<void> }) {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const [editing, setEditing] = useState<Limit | null>(null);
+  const number = new Intl.NumberFormat(i18n.language);
+  const shown = ({ name, value }: Limit): string => {
+    if (typeof value === 'number') return number.format(value / (UNITS[name] ?? 1));
+    if (typeof value === 'string') return t(`door.sessionLog.${value as (typeof SESSION_LOGS)[number]}`);
+    const checks = CHECKS.filter((check) => value?.[check] && value[check] !== 'off');
+    return checks.length === 0 ? '–' : checks.map((check) => t(`door.check.${check}`)).join('; ');
+  };
+  return (
+    <Surface title={t('door.limits')} flush>
+      {limits.map((limit) => (
+        <div key={limit.name} className="sg-row">
+          <Group justify="space-between" gap="xs">
+            <div>
+              <Text size="sm" fw={600}>
+                {t(`door.limit.${limit.name}`)}: {shown(limit)}
+              </Text>
+              <Text size="sm" c="dimmed">
+                {t(`door.from.${limit.from}`)}
+              </Text>
+            </div>
+            {may('door.setLimits') && (
+              <Button
+                size="compact-sm"
+                variant="default"
+                onClick={() => setEditing(limit)}
+                aria-label={`${t('door.change')}: ${t(`door.limit.${limit.name}`)}`}
+              >
+                {t('door.change')}
+              </Button>
+            )}
+          </Group>
+        </div>
+      ))}
+      {editing && <LimitDialog limit={editing} onClose={() => setEditing(null)} onDone={onDone} />}
+    </Surface>
+  );
+}
+
+interface DialogProps {
+  readonly limit: Limit;
+  onClose(): void;
+  onDone(): Promise<void>;
+}
+
+function LimitDialog({ limit: { name, value }, onClose, onDone }: DialogProps) {
+  const { t } = useTranslation();
+  const unit = UNITS[name] ?? 1;
+  const [draft, setDraft] = useState(value);
+  const save = async (reason: string): Promise<void> => {
+    await api.door.setLimits.mutate({ limits: { [name]: draft } as Change, reason });
+    await onDone();
+  };
+  const checks = typeof draft === 'object' && draft !== null ? draft : {};
+  return (
+    <ReasonDialog
+      opened
+      title={t(`door.limit.${name}`)}
+      explanation={t('door.limitText')}
+      action={t('door.save')}
+      onClose={onClose}
+      onConfirm={save}
+    >
+      {typeof value === 'number' && (
+        <NumberInput
+          label={t('door.value')}
+          description={t('door.empty')}
+          value={typeof draft === 'number' ? draft / unit : ''}
+          onChange={(given) => setDraft(given === '' ? null : Math.round(Number(given) * unit))}
+          allowDecimal={unit === MB}
+          min={1}
+        />
+      )}
+      {name === 'sessionLog' && (
+        <NativeSelect
+          label={t('door.value')}
+          value={typeof draft === 'string' ? draft : 'none'}
+          onChange={(event) => setDraft(event.currentTarget.value)}
+          data={SESSION_LOGS.map((kind) => ({ value: kind, label: t(`door.sessionLog.${kind}`) }))}
+        />
+      )}
+      {name === 'dns' &&
+        CHECKS.map((check) => (
+          <NativeSelect
+            key={check}
+            label={t(`door.check.${check}`)}
+            value={checks[check] ?? 'off'}
+            onChange={(event) =>
+              setDraft({ ...checks, [check]: event.currentTarget.value as (typeof FOLLOWS)[number] })
+            }
+            data={FOLLOWS.map((then) => ({ value: then, label: t(`door.then.${then}`) }))}
+          />
+        ))}
+    </ReasonDialog>
+  );
+}

@@ -1,0 +1,53 @@
+/** What this gateway refused last, with the rule that did it. */
+
+import { Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { Waiting } from '../../../components/query-result.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { Ago } from '../../../components/time.tsx';
+
+export function DoorRefusedCard() {
+  const { t } = useTranslation();
+  const query = useQuery({ queryKey: ['door', 'refused'], queryFn: () => api.door.refused.query() });
+  return (
+    <Waiting query={query}>
+      {(rows) => (
+        <Surface title={t('door.refused')} flush>
+          {rows.length === 0 && (
+            <Text size="sm" p="md">
+              {t('door.nothingRefused')}
+            </Text>
+          )}
+          <RowList
+            name={t('door.refused')}
+            rows={rows}
+            cut={t('door.onlyLast')}
+            columns={[
+              { label: t('list.time'), value: (row) => row.atMs, isTime: true },
+              { label: t('list.address'), value: (row) => row.peer },
+              { label: t('list.sender'), value: (row) => row.sender },
+              { label: t('list.recipient'), value: (row) => row.recipient },
+              { label: t('list.answer'), value: (row) => row.reply },
+              { label: t('list.rule'), value: (row) => row.rule, filter: true },
+            ]}
+            line={(row) => (
+              <div key={Object.values(row).join(' ')} className="sg-row">
+                <Text size="sm" className="sg-long">
+                  {row.reply}
+                </Text>
+                <Text size="sm" c="dimmed" className="sg-long">
+                  <Ago atMs={row.atMs} /> ·{' '}
+                  {[row.peer, row.listener, row.sender, row.recipient].filter(Boolean).join(' · ')}
+                  {row.rule !== null && ` · ${t('door.byRule', { rule: row.rule })}`}
+                </Text>
+              </div>
+            )}
+          />
+        </Surface>
+      )}
+    </Waiting>
+  );
+}

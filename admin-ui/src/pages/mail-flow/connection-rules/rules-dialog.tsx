@@ -1,0 +1,103 @@
+/** The connection rules as text: checked first, with the mails of the last days that they would have refused; then set. */
+import { Button, Checkbox, Group, Textarea } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { DoorChanged, DoorState } from '../../../api/types.ts';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+
+interface DialogProps {
+  readonly state: DoorState;
+  onClose(): void;
+  onDone(): Promise<void>;
+}
+
+const EXAMPLE = `- name: Scanner in the hall
+  peers: 192.0.2.17
+  senders: { allowed: scanner@example.org }
+- name: Blocked network
+  peers: [203.0.113.0/24]
+  connect: refuse
+`;
+
+export function DoorRulesDialog({ state, onClose, onDone }: DialogProps) {
+  const { t } = useTranslation();
+  const [source, setSource] = useState(state.source);
+  const [anyway, setAnyway] = useState(false);
+  const check = useMutation({
+    mutationFn: () => api.door.setRules.mutate({ source, dryRun: true, reason: 'dry run' }),
+  });
+  const found = check.data;
+  const isGood = found !== undefined && found.problems.length === 0 && (found.missed.length === 0 || anyway);
+  const save = async (reason: string): Promise<void> => {
+    await api.door.setRules.mutate({ source, version: state.version, anyway: true, reason });
+    await onDone();
+  };
+  return (
+    <ReasonDialog
+      opened
+      title={t('door.editTitle')}
+      explanation={t('door.editText')}
+      action={t('door.save')}
+      blocked={!isGood}
+      onClose={onClose}
+      onConfirm={save}
+    >
+      <Textarea
+        label={t('door.source')}
+        placeholder={EXAMPLE}
+        value={source}
+        onChange={(event) => {
+          setSource(event.currentTarget.value);
+          setAnyway(false);
+          check.reset(); // It was about another text.
+        }}
+        autosize
+        minRows={8}
+        maxRows={20}
+        spellCheck={false}
+        styles={{ input: { fontFamily: 'var(--mantine-font-family-monospace)' } }}
+      />
+      <Group>
+        <Button variant="default" loading={check.isPending} onClick={() => check.mutate()}>
+          {t('door.checkNow')}
+        </Button>
+      </Group>
+      <ErrorNotice error={check.error} />
+      {found && <Found found={found} />}
+      {found && found.missed.length > 0 && (
+        <Checkbox
+          label={t('door.anyway')}
+          checked={anyway}
+          onChange={(event) => setAnyway(event.currentTarget.checked)}
+        />
+      )}
+    </ReasonDialog>
+  );
+}
+
+function Found({ found: { problems, missed } }: { found: DoorChanged }) {
+  const { t } = useTranslation();
+  if (problems.length > 0)
+    return (
+      <Notice tone="bad" title={t('door.wrong')}>
+        {problems.map(({ line, message }) => (
+          <div key={`${line} ${message}`}>
+            {line === null ? message : t('door.inLine', { line, message })}
+          </div>
+        ))}
+      </Notice>
+    );
+  if (missed.length === 0) return <Notice tone="good">{t('door.good')}</Notice>;
+  return (
+    <Notice tone="warn" title={t('door.missed')}>
+      {missed.map(({ peer, listener, rule, refusal, mails }) => (
+        <div key={`${peer} ${listener} ${refusal}`}>
+          {t('door.missedLine', { count: mails, peer, listener, rule, refusal })}
+        </div>
+      ))}
+    </Notice>
+  );
+}

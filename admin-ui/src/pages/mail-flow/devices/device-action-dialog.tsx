@@ -1,0 +1,127 @@
+/** What is done about one device: a new password, which is shown once, a certificate, on and off, and its end. */
+import { Button, Group, NativeSelect, NumberInput, Stack, Text, Textarea, TextInput } from '@mantine/core';
+import { useRef, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { DeviceRow } from '../../../api/types.ts';
+import { Dialog } from '../../../components/dialog.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
+import { ShownPassword } from '../../../components/shown-password.tsx';
+import { certificateWords } from './certificate-text.ts';
+
+export type DeviceAct = 'password' | 'certificate' | 'trust' | 'distrust' | 'disable' | 'enable' | 'remove';
+
+interface ActProps {
+  readonly act: DeviceAct;
+  readonly device: DeviceRow;
+  onClose(): void;
+  onDone(): Promise<void>;
+}
+
+export function DeviceActDialog({ act, device, onClose, onDone }: ActProps) {
+  const { t } = useTranslation();
+  const { name } = device;
+  const isMade = useRef(false);
+  const [password, setPassword] = useState<string | null>(null);
+  const [oldForHours, setOldForHours] = useState<number | string>(0);
+  const [certificate, setCertificate] = useState('');
+  const [host, setHost] = useState('');
+  const proofs = [
+    ...(device.passwords.length > 0 ? [{ value: 'password', label: t('devices.proof.password') }] : []),
+    ...device.certificates.map((one, index) => ({
+      value: String(index),
+      label: certificateWords(one, t),
+    })),
+  ];
+  const [proof, setProof] = useState(proofs[0]?.value ?? '');
+  const run = async (reason: string): Promise<void> => {
+    if (act === 'password') {
+      const made = await api.devices.newPassword.mutate({ name, oldForHours: Number(oldForHours), reason });
+      isMade.current = true;
+      setPassword(made.password);
+    } else if (act === 'certificate') {
+      const made = await api.devices.issueCertificate.mutate({ name, reason });
+      const base64 = await fileAsBase64(new Blob([made.key + made.certificate]));
+      saveFile({ fileName: `${name}.pem`, mediaType: 'application/x-pem-file', base64 });
+    } else if (act === 'trust' && host.trim() !== '') {
+      const authority = certificate.trim() || null;
+      await api.devices.trustName.mutate({ name, host: host.trim(), authority, reason });
+    } else if (act === 'trust') await api.devices.trustCertificate.mutate({ name, certificate, reason });
+    else if (act === 'distrust' && proof === 'password')
+      await api.devices.dropPasswords.mutate({ name, reason });
+    else if (act === 'distrust') {
+      const chosen = device.certificates[Number(proof)];
+      if (chosen) await api.devices.distrust.mutate({ name, certificate: chosen, reason });
+    } else if (act === 'remove') await api.devices.remove.mutate({ name, reason });
+    else await api.devices.switch.mutate({ name, on: act === 'enable', reason });
+    await onDone();
+  };
+  if (password !== null) {
+    return (
+      <Dialog opened onClose={onClose} title={t('devices.passwordTitle', { name })}>
+        <Stack>
+          <Text size="sm">{t('devices.passwordText', { name })}</Text>
+          <ShownPassword password={password} />
+          <Group justify="flex-end">
+            <Button onClick={onClose}>{t('close')}</Button>
+          </Group>
+        </Stack>
+      </Dialog>
+    );
+  }
+  return (
+    <ReasonDialog
+      opened
+      title={t(`devices.act.${act}.title`, { name })}
+      explanation={t(`devices.act.${act}.text`, { name })}
+      action={t(`devices.act.${act}.action`)}
+      dangerous={['distrust', 'disable', 'remove'].includes(act)}
+      needed={['distrust', 'disable', 'enable', 'remove'].includes(act)}
+      blocked={act === 'trust' && certificate.trim() === '' && host.trim() === ''}
+      onClose={() => {
+        if (!isMade.current) onClose(); // Else the password is shown now.
+      }}
+      onConfirm={run}
+    >
+      {act === 'password' && device.passwords.length > 0 && (
+        <NumberInput
+          label={t('devices.field.oldFor')}
+          description={t('devices.help.oldFor')}
+          min={0}
+          max={2160}
+          value={oldForHours}
+          onChange={setOldForHours}
+        />
+      )}
+      {act === 'distrust' && (
+        <NativeSelect
+          label={t('devices.field.proof')}
+          data={proofs}
+          value={proof}
+          onChange={(event) => setProof(event.currentTarget.value)}
+        />
+      )}
+      {act === 'trust' && (
+        <>
+          <Textarea
+            label={t('devices.field.certificate')}
+            description={t('devices.help.certificate')}
+            value={certificate}
+            onChange={(event) => setCertificate(event.currentTarget.value)}
+            minRows={3}
+            maxRows={8}
+            autosize
+          />
+          <TextInput
+            label={t('devices.field.host')}
+            description={t('devices.help.host')}
+            placeholder="mail.branch.example.org"
+            value={host}
+            onChange={(event) => setHost(event.currentTarget.value)}
+          />
+        </>
+      )}
+    </ReasonDialog>
+  );
+}

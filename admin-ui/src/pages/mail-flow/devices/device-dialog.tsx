@@ -1,0 +1,106 @@
+/** Adds a device, or changes whose mail it may bring, from where, and how much. */
+import { Checkbox, NumberInput, TextInput } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { DeviceRow } from '../../../api/types.ts';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+
+interface DialogProps {
+  /** Null: a new one. */
+  readonly device: DeviceRow | null;
+  onClose(): void;
+  onDone(): Promise<void>;
+}
+
+const listOf = (text: string): string[] => text.split(/[,;\s]+/).filter((part) => part !== '');
+const dayText = (atMs: number | null): string =>
+  atMs === null ? '' : new Date(atMs).toISOString().slice(0, 10);
+
+export function DeviceDialog({ device, onClose, onDone }: DialogProps) {
+  const { t } = useTranslation();
+  const before = device?.settings;
+  const [name, setName] = useState(device?.name ?? '');
+  const [senders, setSenders] = useState(before?.senders.join(', ') ?? '');
+  const [peers, setPeers] = useState(before?.peers.join(', ') ?? '');
+  const [byAddress, setByAddress] = useState(before?.byAddress ?? false);
+  const [perHour, setPerHour] = useState<number | string>(before?.mailsPerHour ?? '');
+  const [until, setUntil] = useState(dayText(before?.endsAtMs ?? null));
+  const [note, setNote] = useState(before?.note ?? '');
+  const save = async (reason: string): Promise<void> => {
+    const settings = {
+      senders: listOf(senders),
+      peers: listOf(peers),
+      byAddress,
+      mailsPerHour: perHour === '' ? null : Number(perHour),
+      endsAtMs: until === '' ? null : Date.parse(`${until}T00:00Z`),
+      note: note.trim(),
+    };
+    const change = { name: name.trim().toLowerCase(), settings, reason };
+    await (device ? api.devices.change.mutate(change) : api.devices.add.mutate(change));
+    await onDone();
+  };
+  return (
+    <ReasonDialog
+      opened
+      title={t(device ? 'devices.editTitle' : 'devices.add')}
+      explanation={t('devices.dialogText')}
+      action={t('devices.save')}
+      needed={device !== null}
+      blocked={name.trim() === '' || senders.trim() === '' || (byAddress && peers.trim() === '')}
+      onClose={onClose}
+      onConfirm={save}
+    >
+      <TextInput
+        data-autofocus
+        label={t('devices.field.name')}
+        description={t('devices.help.name')}
+        placeholder="scanner-3"
+        value={name}
+        onChange={(event) => setName(event.currentTarget.value)}
+        readOnly={device !== null}
+        required
+      />
+      <TextInput
+        label={t('devices.field.senders')}
+        description={t('devices.help.senders')}
+        placeholder="scanner@example.org"
+        value={senders}
+        onChange={(event) => setSenders(event.currentTarget.value)}
+        required
+      />
+      <TextInput
+        label={t('devices.field.peers')}
+        description={t('devices.help.peers')}
+        placeholder="10.1.0.0/16"
+        value={peers}
+        onChange={(event) => setPeers(event.currentTarget.value)}
+      />
+      <Checkbox
+        label={t('devices.field.byAddress')}
+        description={t('devices.help.byAddress')}
+        checked={byAddress}
+        onChange={(event) => setByAddress(event.currentTarget.checked)}
+      />
+      <NumberInput
+        label={t('devices.field.perHour')}
+        description={t('devices.help.perHour')}
+        min={1}
+        value={perHour}
+        onChange={setPerHour}
+      />
+      <TextInput
+        type="date"
+        label={t('devices.field.until')}
+        value={until}
+        onChange={(event) => setUntil(event.currentTarget.value)}
+      />
+      <TextInput
+        label={t('devices.field.note')}
+        value={note}
+        onChange={(event) => setNote(event.currentTarget.value)}
+        maxLength={500}
+      />
+    </ReasonDialog>
+  );
+}

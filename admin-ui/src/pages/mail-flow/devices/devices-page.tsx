@@ -1,0 +1,132 @@
+/** Devices and relays: who brings mail from inside, what proves it, and who was turned away. */
+
+import { Button, Text } from '@mantine/core';
+import { IconPlus, IconPrinter } from '@tabler/icons-react';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { DeviceRow, DevicesState } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Teaching } from '../../../components/empty-state.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { Ago } from '../../../components/time.tsx';
+import { FlowPages } from '../mail-flow-tabs.tsx';
+import { type DeviceAct, DeviceActDialog } from './device-action-dialog.tsx';
+import { DeviceDialog } from './device-dialog.tsx';
+import { DeviceLine } from './device-row.tsx';
+
+const DEVICES_KEY = ['devices'];
+
+export function DevicesPage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const [editing, setEditing] = useState<DeviceRow | 'new' | null>(null);
+  const [act, setAct] = useState<{ act: DeviceAct; device: DeviceRow } | null>(null);
+  const query = useQuery({ queryKey: DEVICES_KEY, queryFn: () => api.devices.list.query() });
+  const changed = (): Promise<void> => client.invalidateQueries({ queryKey: DEVICES_KEY });
+  const add = may('devices.add') ? (
+    <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setEditing('new')}>
+      {t('devices.add')}
+    </Button>
+  ) : undefined;
+  return (
+    <>
+      <PageHead title={t('devices.title')} lead={t('devices.lead')} actions={add} />
+      <FlowPages />
+      <Waiting query={query}>
+        {({ devices, door, refused }) => (
+          <>
+            {door === null && <Notice tone="warn">{t('devices.noDoor')}</Notice>}
+            <Surface title={t('devices.list')} flush>
+              <RowList
+                name={t('devices.list')}
+                rows={devices}
+                columns={[
+                  { label: t('list.name'), value: (row) => row.name },
+                  {
+                    label: t('list.state'),
+                    value: (row) => t(row.isOn ? 'operators.enabled' : 'operators.disabled'),
+                    filter: true,
+                  },
+                  { label: t('list.address'), value: (row) => row.settings.peers.join(' ') },
+                  { label: t('list.details'), value: (row) => row.settings.note },
+                ]}
+                line={(device) => (
+                  <DeviceLine
+                    key={device.name}
+                    device={device}
+                    onEdit={() => setEditing(device)}
+                    onAct={(chosen) => setAct({ act: chosen, device })}
+                  />
+                )}
+              />
+              {devices.length === 0 && (
+                <Teaching icon={<IconPrinter />} title={t('devices.none.title')} action={add}>
+                  {t('devices.none.text')}
+                </Teaching>
+              )}
+            </Surface>
+            {door && (
+              <Text size="sm" c="dimmed">
+                {t('devices.door', { host: door.host, ports: portsOf(door) })}
+              </Text>
+            )}
+            {refused.length > 0 && <Refused refused={refused} />}
+          </>
+        )}
+      </Waiting>
+      {editing !== null && (
+        <DeviceDialog
+          device={editing === 'new' ? null : editing}
+          onClose={() => setEditing(null)}
+          onDone={changed}
+        />
+      )}
+      {act !== null && <DeviceActDialog {...act} onClose={() => setAct(null)} onDone={changed} />}
+    </>
+  );
+}
+
+const portsOf = ({ port, tlsPort }: NonNullable<DevicesState['door']>): string =>
+  [...(port === null ? [] : [`${port} (STARTTLS)`]), ...(tlsPort === null ? [] : [`${tlsPort} (TLS)`])].join(
+    ', ',
+  );
+
+function Refused({ refused }: Pick<DevicesState, 'refused'>) {
+  const { t } = useTranslation();
+  return (
+    <Surface title={t('devices.refused')} flush>
+      <RowList
+        name={t('devices.refused')}
+        rows={refused}
+        columns={[
+          { label: t('list.time'), value: (row) => row.atMs, isTime: true },
+          { label: t('list.address'), value: (row) => row.peer },
+          { label: t('list.name'), value: (row) => row.device },
+          { label: t('reason.label'), value: (row) => t(`devices.why.${row.why}`), filter: true },
+        ]}
+        line={({ atMs, peer, device, why, detail, count }) => (
+          <div className="sg-row" key={`${peer} ${device} ${why}`}>
+            <Text size="sm" fw={600} className="sg-long">
+              {device === null ? peer : `${device} (${peer})`}
+            </Text>
+            <Text size="sm" className="sg-long">
+              {t(`devices.why.${why}`)}
+              {detail !== '' && `: ${detail}`}
+            </Text>
+            <Text size="xs" c="dimmed">
+              {`${count}×, `}
+              <Ago atMs={atMs} />
+            </Text>
+          </div>
+        )}
+      />
+    </Surface>
+  );
+}

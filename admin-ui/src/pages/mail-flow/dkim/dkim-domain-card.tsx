@@ -1,0 +1,45 @@
+/** The DKIM keys of one mail domain: which of them sign, and the DNS records that others check them by. */
+import { Button, Group, Text } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import type { DkimState } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Surface } from '../../../components/surface.tsx';
+import { DkimKeysLine, type DkimStep } from './dkim-keys-row.tsx';
+
+interface CardProps {
+  readonly row: DkimState['domains'][number];
+  onStep(step: DkimStep): void;
+}
+
+export function DkimDomainCard({ row: { domain, keys }, onStep }: CardProps) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const signs = keys.some(({ status }) => status === 'signing');
+  const waits = keys.some(({ status }) => status === 'new');
+  return (
+    <Surface title={domain} flush>
+      {keys.length === 0 && (
+        <Text size="sm" px="md" pb="xs">
+          {t('dkim.unsigned')}
+        </Text>
+      )}
+      {keys.toReversed().map((one) => (
+        <DkimKeysLine key={one.name} keys={one} domain={domain} onStep={onStep} />
+      ))}
+      {may('dkim.make') && (
+        <Group gap="xs" p="md">
+          {!waits && (
+            <Button size="compact-sm" variant="default" onClick={() => onStep({ does: 'make', domain })}>
+              {t(keys.length === 0 ? 'dkim.make.first' : 'dkim.make.next')}
+            </Button>
+          )}
+          {signs && (
+            <Button size="compact-sm" variant="subtle" onClick={() => onStep({ does: 'stop', domain })}>
+              {t('dkim.stop.action')}
+            </Button>
+          )}
+        </Group>
+      )}
+    </Surface>
+  );
+}

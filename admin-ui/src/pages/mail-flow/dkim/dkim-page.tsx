@@ -1,0 +1,80 @@
+/** DKIM keys of the mail domains, and what is checked of mail from outside. */
+import { IconSignature } from '@tabler/icons-react';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { Teaching } from '../../../components/empty-state.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { FlowPages } from '../mail-flow-tabs.tsx';
+import { DkimDomainCard } from './dkim-domain-card.tsx';
+import type { DkimStep } from './dkim-keys-row.tsx';
+import { MailChecksCard } from './mail-checks-card.tsx';
+
+const DKIM_KEY = ['dkim'];
+
+export function DkimPage() {
+  const { t } = useTranslation();
+  const client = useQueryClient();
+  const [step, setStep] = useState<DkimStep | null>(null);
+  const query = useQuery({ queryKey: DKIM_KEY, queryFn: () => api.dkim.state.query() });
+  const changed = (): Promise<void> => client.invalidateQueries({ queryKey: DKIM_KEY });
+  const confirm = async (reason: string): Promise<void> => {
+    const { does = 'stop', domain = '', name = '' } = step ?? {};
+    if (does === 'make') await api.dkim.make.mutate({ domain, reason });
+    if (does === 'use') await api.dkim.use.mutate({ domain, name, reason });
+    if (does === 'useUnchecked') await api.dkim.use.mutate({ domain, name, unchecked: true, reason });
+    if (does === 'stop') await api.dkim.stop.mutate({ domain, reason });
+    if (does === 'revoke') await api.dkim.revoke.mutate({ domain, name, reason });
+    await changed();
+  };
+  const does = step?.does ?? 'stop';
+  return (
+    <>
+      <PageHead title={t('dkim.title')} lead={t('dkim.lead')} />
+      <FlowPages />
+      <Waiting query={query}>
+        {(state) => (
+          <>
+            {state.domains.length === 0 && (
+              <Surface flush>
+                <Teaching icon={<IconSignature />} title={t('dkim.none.title')}>
+                  {t('dkim.none.text')}
+                </Teaching>
+              </Surface>
+            )}
+            <RowList
+              name={t('dkim.title')}
+              rows={state.domains}
+              columns={[
+                { label: t('list.domain'), value: (row) => row.domain },
+                {
+                  label: t('list.state'),
+                  value: ({ keys }) =>
+                    t(keys.some(({ status }) => status === 'signing') ? 'dkim.isSigned' : 'dkim.isNotSigned'),
+                  filter: true,
+                },
+                { label: t('list.name'), value: ({ keys }) => keys.map(({ name }) => name).join(', ') },
+              ]}
+              line={(one) => <DkimDomainCard key={one.domain} row={one} onStep={setStep} />}
+            />
+            <MailChecksCard state={state} onDone={changed} />
+          </>
+        )}
+      </Waiting>
+      <ReasonDialog
+        opened={step !== null}
+        title={t(`dkim.${does}.title`, { domain: step?.domain ?? '' })}
+        explanation={t(`dkim.${does}.text`, { name: step?.name ?? '' })}
+        action={t(`dkim.${does}.action`)}
+        dangerous={does === 'revoke' || does === 'stop'}
+        onClose={() => setStep(null)}
+        onConfirm={confirm}
+      />
+    </>
+  );
+}

@@ -1,0 +1,85 @@
+/** Which mail from outside is checked for the own mail server, and which mail domain seals the results. */
+import { Button, Checkbox, Group, NativeSelect, Stack, Text } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { DkimState } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { Surface } from '../../../components/surface.tsx';
+
+interface CardProps {
+  readonly state: DkimState;
+  onDone(): Promise<void>;
+}
+
+export function MailChecksCard({ state, onDone }: CardProps) {
+  const { t } = useTranslation();
+  const mayChange = useMay()('dkim.chooseChecks');
+  const [asks, setAsks] = useState(false);
+  const [chosen, setChosen] = useState(state.checks);
+  const { listeners, seals, sealer } = chosen;
+  const checked = listeners === 'all' ? state.listeners : listeners;
+  const choose = (names: string[]): void =>
+    setChosen({ ...chosen, listeners: state.listeners.every((one) => names.includes(one)) ? 'all' : names });
+  const save = async (reason: string): Promise<void> => {
+    await api.dkim.chooseChecks.mutate({
+      ...chosen,
+      listeners: listeners === 'all' ? 'all' : [...listeners],
+      reason,
+    });
+    await onDone();
+  };
+  const signing = state.domains.filter(({ keys }) => keys.some(({ status }) => status === 'signing'));
+  return (
+    <Surface title={t('dkim.checks.title')}>
+      <Stack gap="md">
+        <Text size="sm">{t('dkim.checks.text', { name: state.resultsName })}</Text>
+        <Checkbox.Group label={t('dkim.checks.listeners')} value={[...checked]} onChange={choose}>
+          <Stack gap="xs" mt="xs">
+            {state.listeners.map((name) => (
+              <Checkbox key={name} value={name} label={name} disabled={!mayChange} />
+            ))}
+          </Stack>
+        </Checkbox.Group>
+        <Checkbox
+          label={t('dkim.checks.seals')}
+          description={t('dkim.checks.sealsHelp')}
+          checked={seals}
+          disabled={!mayChange}
+          onChange={(event) => setChosen({ ...chosen, seals: event.currentTarget.checked })}
+        />
+        {seals && (
+          <NativeSelect
+            label={t('dkim.checks.sealer')}
+            value={sealer ?? ''}
+            disabled={!mayChange}
+            onChange={(event) => setChosen({ ...chosen, sealer: event.currentTarget.value || null })}
+            data={[
+              { value: '', label: t('dkim.checks.recipient') },
+              ...new Set([...signing.map(({ domain }) => domain), ...(sealer === null ? [] : [sealer])]),
+            ]}
+          />
+        )}
+        {mayChange && (
+          <Group>
+            <Button
+              onClick={() => setAsks(true)}
+              disabled={JSON.stringify(chosen) === JSON.stringify(state.checks)}
+            >
+              {t('dkim.checks.save')}
+            </Button>
+          </Group>
+        )}
+      </Stack>
+      <ReasonDialog
+        opened={asks}
+        title={t('dkim.checks.title')}
+        explanation={t('dkim.checks.why')}
+        action={t('dkim.checks.save')}
+        onClose={() => setAsks(false)}
+        onConfirm={save}
+      />
+    </Surface>
+  );
+}

@@ -1,0 +1,58 @@
+/** What an operator can do with all mail that waits for a domain, on all gateways. */
+import { Button, Group } from '@mantine/core';
+import { useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { useToast } from '../../../components/toast.tsx';
+import { WordsForSender } from '../../../components/words-for-sender.tsx';
+
+const ACTS = ['retry', 'stop', 'resume', 'giveBack', 'remove'] as const;
+type Act = (typeof ACTS)[number];
+
+export function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boolean }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const toast = useToast();
+  const [act, setAct] = useState<Act | null>(null);
+  const [text, setText] = useState('');
+  if (!may('queue.applyToDomain')) return null;
+  const shown = act ?? 'retry';
+  const perform = async (reason: string): Promise<void> => {
+    const result = await api.queue.applyToDomain.mutate({ act: shown, domain, reason, text });
+    const { done = 0, ...others } = result.messages;
+    const found = [
+      ...Object.entries(others).map(([outcome, count]) => t(`queue.outcome.${outcome}`, { count })),
+      ...(['silent', 'unconfirmed'] as const).flatMap((gap) =>
+        result[gap].length > 0 ? [t(`queue.outcome.${gap}`, { names: result[gap].join(', ') })] : [],
+      ),
+    ];
+    if (done > 0) toast(t(`queue.act.${shown}.done`, { domain, count: done }));
+    if (found.length > 0) toast(found.join(' '), 'warn');
+    else if (done === 0) toast(t('queue.outcome.none'), 'warn');
+    await client.invalidateQueries({ queryKey: ['queue'] });
+  };
+  return (
+    <Group gap="xs" mt="xs">
+      {ACTS.filter((one) => one !== 'resume' || hasStopped).map((one) => (
+        <Button key={one} size="compact-sm" variant="default" onClick={() => setAct(one)}>
+          {t(`queue.act.${one}.action`)}
+        </Button>
+      ))}
+      <ReasonDialog
+        opened={act !== null}
+        title={t(`queue.act.${shown}.title`, { domain })}
+        explanation={t(`queue.act.${shown}.text`)}
+        action={t(`queue.act.${shown}.action`)}
+        dangerous={shown === 'remove' || shown === 'giveBack'}
+        onClose={() => setAct(null)}
+        onConfirm={perform}
+      >
+        {shown === 'giveBack' && <WordsForSender value={text} onType={setText} />}
+      </ReasonDialog>
+    </Group>
+  );
+}

@@ -1,0 +1,176 @@
+/** Mails that wait for their next server, on all gateways: for which domains, since when, and why. */
+
+import { Group, Select, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
+import { useDebouncedValue } from '@mantine/hooks';
+import { IconMailCheck } from '@tabler/icons-react';
+import { Link, useSearch } from '@tanstack/react-router';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { QueuedList, QueuedRow } from '../../../api/types.ts';
+import { Teaching } from '../../../components/empty-state.tsx';
+import { FromTo } from '../../../components/from-to.tsx';
+import type { Column } from '../../../components/list-view.ts';
+import { Notice } from '../../../components/notice.tsx';
+import { OrderChoice } from '../../../components/order-choice.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { SearchField } from '../../../components/search-field.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { Ago } from '../../../components/time.tsx';
+import { mailColumns } from '../../messages/message-columns.ts';
+import { QueuedActions } from '../../messages/queued-actions.tsx';
+import { GapNotices, useWaitingPages, type WaitingPages, WaitingRows } from '../../messages/waiting-list.tsx';
+import { FlowPages } from '../mail-flow-tabs.tsx';
+import { DomainActions } from './domain-actions.tsx';
+import { RouteCard } from './route-card.tsx';
+import '../../messages/messages.css';
+
+const TYPING_MS = 250;
+const NOTHING = { search: '', domain: '', state: '', order: '' };
+
+type Order = Parameters<typeof api.queue.queuedEverywhere.query>[0]['order'];
+
+export function QueuePage() {
+  const { t } = useTranslation();
+  const { search = '', state } = useSearch({ from: '/mail-flow/queue' });
+  const [typed, setTyped] = useState({ ...NOTHING, search, state: state === 'stopped' ? state : '' });
+  const [asked] = useDebouncedValue(typed, TYPING_MS);
+  const { query, pages } = useWaitingPages(['queue', asked], (page) =>
+    api.queue.queuedEverywhere.query({
+      ...page,
+      search: asked.search,
+      domain: asked.domain.trim(),
+      state: (asked.state || null) as 'waiting' | 'stopped' | null,
+      order: (asked.order || undefined) as Order,
+    }),
+  );
+  const columns: Column<QueuedRow>[] = [
+    ...mailColumns(t, 'queuedAtMs'),
+    { label: t('list.answer'), value: (row) => row.lastAnswer, order: 'lastAnswer' },
+  ];
+  const change = (what: Partial<typeof NOTHING>): void => setTyped({ ...typed, ...what });
+  return (
+    <>
+      <PageHead title={t('queue.title')} lead={t('queue.lead')} />
+      <FlowPages />
+      <SimpleGrid cols={{ base: 1, xs: 2, md: 4 }} spacing="md">
+        <SearchField
+          placeholder={t('queue.placeholder')}
+          value={typed.search}
+          onType={(search) => change({ search })}
+        />
+        <TextInput
+          label={t('queue.domain')}
+          placeholder="example.org"
+          value={typed.domain}
+          onChange={(event) => change({ domain: event.currentTarget.value })}
+        />
+        <Select
+          label={t('queue.state')}
+          value={typed.state}
+          onChange={(state) => change({ state: state ?? '' })}
+          data={[
+            { value: '', label: t('mails.every') },
+            { value: 'waiting', label: t('queue.waiting') },
+            { value: 'stopped', label: t('queue.stopped') },
+          ]}
+        />
+        <OrderChoice columns={columns} value={typed.order} onChange={(order) => change({ order })} />
+      </SimpleGrid>
+      <Waiting query={query}>{(list) => <Lists {...{ list, pages, columns }} />}</Waiting>
+      <RouteCard />
+    </>
+  );
+}
+
+interface ListsProps {
+  readonly list: QueuedList;
+  readonly pages: WaitingPages<QueuedRow>;
+  readonly columns: readonly Column<QueuedRow>[];
+}
+
+function Lists({ list, pages, columns }: ListsProps) {
+  const { t } = useTranslation();
+  return (
+    <Stack gap="md">
+      <GapNotices list={list} />
+      {list.fresh > 0 && <Notice tone="calm">{t('queue.fresh', { count: list.fresh })}</Notice>}
+      {list.total === 0 ? (
+        <Surface>
+          <Teaching icon={<IconMailCheck />} title={t('queue.none')}>
+            {t('queue.noneText')}
+          </Teaching>
+        </Surface>
+      ) : (
+        <>
+          <Surface title={t('queue.domains')} flush>
+            <RowList
+              name={t('queue.domains')}
+              rows={list.domains}
+              cut={list.hasMoreDomains && t('queue.moreDomains')}
+              columns={[
+                { label: t('list.domain'), value: (row) => row.domain },
+                { label: t('mails.nav'), value: (row) => row.mails },
+                { label: t('list.since'), value: (row) => row.oldestMs, isTime: true },
+                { label: t('list.answer'), value: (row) => row.lastAnswer },
+              ]}
+              line={(row) => <DomainLine key={row.domain} row={row} />}
+            />
+          </Surface>
+          <Surface title={t('mails.nav')} flush>
+            <WaitingRows
+              name={t('queue.title')}
+              {...{ list, pages, columns }}
+              line={(row) => <MailLine key={`${row.gateway} ${row.queueId}`} row={row} />}
+            />
+          </Surface>
+        </>
+      )}
+    </Stack>
+  );
+}
+
+function DomainLine({ row }: { row: QueuedList['domains'][number] }) {
+  const { t } = useTranslation();
+  const stopped = row.stopped > 0 ? ` · ${t('queue.ofThemStopped', { count: row.stopped })}` : '';
+  return (
+    <div className="sg-row">
+      <Group justify="space-between" gap="xs">
+        <Text size="sm" fw={600} className="sg-long">
+          {row.domain}
+        </Text>
+        <Text size="xs" c="dimmed">
+          {t('queue.count', { count: row.mails })}
+          {stopped} · <Ago atMs={row.oldestMs} />
+        </Text>
+      </Group>
+      <Text size="xs" c="dimmed" className="sg-long">
+        {row.lastAnswer}
+      </Text>
+      <DomainActions domain={row.domain} hasStopped={row.stopped > 0} />
+    </div>
+  );
+}
+
+function MailLine({ row }: { row: QueuedRow }) {
+  const { t } = useTranslation();
+  const state = row.nextAttemptMs === null ? t('queue.stopped') : '';
+  const link = (className: string) => (
+    <Link to="/mails/$spoolId" params={{ spoolId: row.spoolId }} className={className}>
+      <FromTo sender={row.sender} recipients={row.waiting} atMs={row.queuedAtMs} />
+      <Text size="xs" c="dimmed" className="sg-long">
+        {[state, row.lastAnswer, row.gateway].filter(Boolean).join(' · ')}
+      </Text>
+    </Link>
+  );
+  if (!row.isUnprocessed) return link('sg-row sg-row-link');
+  // Its trace has no queue entry yet that could offer these.
+  return (
+    <div className="sg-row">
+      {link('sg-row-link')}
+      <QueuedActions queueId={row.queueId} last={row.nextAttemptMs === null ? 'stopped' : 'deferred'} />
+    </div>
+  );
+}

@@ -1,0 +1,59 @@
+/** What other mail systems report on TLS with our own servers. */
+
+import { Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { Mark } from '../../../components/mark.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { Faults } from './faults.tsx';
+
+const DAYS = 30;
+
+export function ReportedCard() {
+  const { t, i18n } = useTranslation();
+  const query = useQuery({
+    queryKey: ['tlsOut', 'reported'],
+    queryFn: () => api.tlsOut.reported.query({ days: DAYS }),
+  });
+  const number = new Intl.NumberFormat(i18n.language);
+  return (
+    <Surface title={t('tlsOut.reported')} flush>
+      <Waiting query={query}>
+        {(ways) => (
+          <>
+            <Text size="sm" px="md" pb="md">
+              {ways.length === 0 ? t('tlsOut.reportedNone') : t('tlsOut.reportedDays', { count: DAYS })}
+            </Text>
+            <RowList
+              name={t('tlsOut.reported')}
+              rows={ways}
+              columns={[
+                { label: t('list.domain'), value: (row) => row.domain },
+                { label: t('list.succeeded'), value: (row) => row.succeeded },
+                { label: t('list.failed'), value: (row) => row.failed },
+                { label: t('list.who'), value: (row) => row.by.join(' ') },
+              ]}
+              line={({ domain, succeeded, failed, faults, by, isUnproven }) => (
+                <div key={domain} className="sg-row">
+                  <Text size="sm" fw={600} className="sg-long">
+                    {domain}
+                  </Text>
+                  <Mark tone={failed > 0 ? 'bad' : 'good'}>
+                    {t('tlsOut.counts', { good: number.format(succeeded), bad: number.format(failed) })}
+                  </Mark>
+                  <Faults faults={faults} />
+                  <Text size="xs" c="dimmed" className="sg-long">
+                    {t('tlsOut.reportedBy', { names: by.join(', ') })} {isUnproven && t('tlsOut.unproven')}
+                  </Text>
+                </div>
+              )}
+            />
+          </>
+        )}
+      </Waiting>
+    </Surface>
+  );
+}

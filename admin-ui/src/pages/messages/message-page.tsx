@@ -1,0 +1,165 @@
+/** One mail: its way down the line, stage by stage, with the reason for each decision. */
+
+import { Anchor, DataList, Group, SimpleGrid, Stack, Text } from '@mantine/core';
+import { IconMailOff } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { getRouteApi, Link } from '@tanstack/react-router';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { addressAt } from '../../api/past.ts';
+import type { MailTrace } from '../../api/types.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Teaching } from '../../components/empty-state.tsx';
+import { Mark } from '../../components/mark.tsx';
+import { PageHead } from '../../components/page-head.tsx';
+import { Waiting } from '../../components/query-result.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { bytesText, fullTime } from '../../components/time.tsx';
+import { gatewayWords, STATE_TONES } from './message-row.tsx';
+import { HeldCards } from './quarantine-card.tsx';
+import { Attempts, RecipientCard } from './recipient-card.tsx';
+import { ReplayCard } from './replay-card.tsx';
+import { SilentNotice } from './silent-notice.tsx';
+import { StageLine } from './stage-progress.tsx';
+import { TimelineCard } from './timeline-card.tsx';
+import { VerdictCard } from './verdict-card.tsx';
+import './messages.css';
+
+const REFRESH_MS = 3_000;
+/** The mail goes on by itself, or after an operator's word: the page follows it. */
+const GOES_ON: readonly string[] = ['in-line', 'sending', 'held'];
+const route = getRouteApi('/mails/$spoolId');
+
+export function MailPage() {
+  const { t } = useTranslation();
+  const { spoolId } = route.useParams();
+  const query = useQuery({
+    queryKey: ['mail', spoolId],
+    queryFn: () => api.mails.get.query({ spoolId }),
+    refetchInterval: ({ state }) => (GOES_ON.includes(state.data?.mail?.state ?? '') ? REFRESH_MS : false),
+  });
+  return (
+    <>
+      <PageHead
+        title={t('mail.title')}
+        lead={<Anchor renderRoot={(props) => <Link to="/mails" {...props} />}>← {t('mail.back')}</Anchor>}
+      />
+      <Waiting query={query}>
+        {({ mail, silent }) => (
+          <Stack gap="lg">
+            <SilentNotice silent={silent} />
+            {mail === null ? (
+              <Teaching icon={<IconMailOff />} title={t('mail.unknown.title')}>
+                {t('mail.unknown.text')}
+              </Teaching>
+            ) : (
+              <MailStory mail={mail} />
+            )}
+          </Stack>
+        )}
+      </Waiting>
+    </>
+  );
+}
+
+function MailStory({ mail }: { mail: MailTrace }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const { decision } = mail;
+  return (
+    <Stack gap="lg">
+      <Facts mail={mail} />
+      <StageLine mail={mail} />
+      {mail.state === 'held' && <HeldCards spoolId={mail.spoolId} />}
+      {(decision !== null || mail.state === 'deleted') && <TimelineCard mail={mail} />}
+      {decision !== null && (
+        <>
+          <VerdictCard verdict={decision.verdict} />
+          <Stack gap="md">
+            {decision.recipients.map((recipient, index) => (
+              <RecipientCard
+                key={recipient.recipient}
+                spoolId={mail.spoolId}
+                trace={recipient}
+                answer={mail.answers[index]}
+              />
+            ))}
+          </Stack>
+          {mail.reports.map((report) => (
+            <Surface
+              key={report.queueId}
+              title={t(isAnnouncement(report, mail) ? 'mail.announcement' : 'mail.report', {
+                to: report.recipients.join(', '),
+              })}
+            >
+              <Attempts attempts={report.attempts} />
+            </Surface>
+          ))}
+          <ReplayCard mail={mail} />
+          <Text size="sm" c="dimmed">
+            {t('mail.position', { position: decision.position, rules: decision.ruleBookPosition })}{' '}
+            {may('audit.moment') && (
+              <Anchor
+                inherit
+                underline="always"
+                href={addressAt(`${decision.position}@${new Date(decision.atMs).toISOString()}`, '/rules')}
+              >
+                {t('past.atDecision')}
+              </Anchor>
+            )}
+          </Text>
+        </>
+      )}
+    </Stack>
+  );
+}
+
+/** The word to a recipient that a letter waits in her mailbox. */
+const isAnnouncement = ({ recipients }: MailTrace['reports'][number], { decision }: MailTrace): boolean =>
+  (decision?.recipients ?? [])
+    .filter(({ mailbox }) => mailbox)
+    .some(({ copies }) => copies.some(({ deliverTo }) => recipients.includes(deliverTo)));
+
+function Facts({ mail }: { mail: MailTrace }) {
+  const { t, i18n } = useTranslation();
+  const { session } = mail;
+  const item = (label: string, value: React.ReactNode) => (
+    <DataList.Item>
+      <DataList.ItemLabel>{label}</DataList.ItemLabel>
+      <DataList.ItemValue className="sg-long">{value}</DataList.ItemValue>
+    </DataList.Item>
+  );
+  return (
+    <Surface>
+      <Group justify="space-between" mb="sm">
+        <Text fw={600} className="sg-long">
+          {mail.sender ?? t('mails.nullSender')} → {mail.recipients.join(', ')}
+        </Text>
+        <Mark tone={STATE_TONES[mail.state]}>{t(`mailState.${mail.state}`)}</Mark>
+      </Group>
+      <SimpleGrid cols={{ base: 1, sm: 2 }} spacing={{ base: 4, sm: 'xl' }}>
+        <DataList labelWidth={140}>
+          {item(t('mail.received'), fullTime(mail.atMs, i18n.language))}
+          {mail.messageId !== '' && item(t('mail.messageId'), mail.messageId)}
+          {item(t('mail.size'), bytesText(mail.sizeBytes, i18n.language))}
+          {session && item(t('mail.listener'), `${session.listener} (${t(`zoneShort.${session.zone}`)})`)}
+        </DataList>
+        <DataList labelWidth={140}>
+          {session && item(t('mail.peer'), `${session.peerAddress} (${session.helo})`)}
+          {session?.device &&
+            item(t('mail.device'), `${session.device.name} (${t(`devices.by.${session.device.provenBy}`)})`)}
+          {session && item(t('mail.tls'), session.tls === '' ? t('mail.noTls') : session.tls)}
+          {mail.decision?.checks &&
+            item(
+              t('mail.checks'),
+              Object.entries(mail.decision.checks)
+                .map(([method, result]) => `${method.toUpperCase()} ${result}`)
+                .join(', '),
+            )}
+          {item(t('mail.id'), <code>{mail.spoolId}</code>)}
+          {mail.gateways.length > 0 && item(t('mail.gateway'), gatewayWords(mail, t).join(', '))}
+        </DataList>
+      </SimpleGrid>
+    </Surface>
+  );
+}

@@ -1,0 +1,190 @@
+/** Search in the mails that passed, by sender, recipient and id. */
+import { Box, Button, Group, SegmentedControl, Stack, Text } from '@mantine/core';
+import { useDebouncedValue } from '@mantine/hooks';
+import { IconMail } from '@tabler/icons-react';
+import { useInfiniteQuery } from '@tanstack/react-query';
+import { getRouteApi, Link } from '@tanstack/react-router';
+import { useEffect, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { MailRow } from '../../api/types.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Teaching } from '../../components/empty-state.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { MoreButton } from '../../components/more-button.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { OrderChoice } from '../../components/order-choice.tsx';
+import { PageHead } from '../../components/page-head.tsx';
+import { Pager } from '../../components/pager.tsx';
+import { WaitingLines } from '../../components/query-result.tsx';
+import { SearchField } from '../../components/search-field.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { ANSWER_ROWS_MAX, SaveMails } from './export-messages.tsx';
+import { mailColumns } from './message-columns.ts';
+import { askedFilters, MailFilterFields, type MailFilters } from './message-filters.tsx';
+import { MailLine, protectionWords } from './message-row.tsx';
+import { SilentNotice } from './silent-notice.tsx';
+
+const TYPING_MS = 250;
+const REFRESH_MS = 10_000;
+const PAGE_ROWS = 25;
+const STATES = ['', 'in-line', 'held', 'returned', 'sending', 'sent', 'deleted'] as const;
+const ORDERS = [
+  'atMs',
+  '-atMs',
+  'sender',
+  '-sender',
+  'recipients',
+  '-recipients',
+  'state',
+  '-state',
+] as const;
+
+const route = getRouteApi('/mails');
+
+export function MailsPage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const search = route.useSearch();
+  const navigate = route.useNavigate();
+  const { search: words = '', state: _, order: wanted, ...given } = search;
+  const [typed, setTyped] = useState({ words, filters: given as MailFilters });
+  const [isOpen, setOpen] = useState(Object.keys(given).length > 0);
+  const [settled] = useDebouncedValue(typed, TYPING_MS);
+  useEffect(() => {
+    const filters = Object.entries(settled.filters).filter(([, text]) => text !== '');
+    void navigate({
+      search: (kept) => ({
+        search: settled.words || undefined,
+        state: kept.state,
+        order: kept.order,
+        ...Object.fromEntries(filters),
+      }),
+      replace: true,
+    });
+  }, [settled, navigate]);
+  const state = STATES.find((s) => s !== '' && s === search.state) as MailRow['state'] | undefined;
+  const order = ORDERS.find((one) => one === wanted);
+  // The gateway sorts the rows of one answer: a long one is asked for, and its pages are turned here.
+  const isSorted = order !== undefined && !order.endsWith('atMs');
+  const ask = (before: string | null, limit: number) =>
+    api.mails.list.query({
+      ...askedFilters(settled.filters),
+      search: settled.words,
+      state: state ?? null,
+      order,
+      before,
+      limit,
+    });
+  const question = JSON.stringify([settled, state, order]);
+  const [turned, setTurned] = useState({ question, page: 0 });
+  const query = useInfiniteQuery({
+    queryKey: ['mails', 'search', question],
+    queryFn: ({ pageParam }) => ask(pageParam, isSorted ? ANSWER_ROWS_MAX : PAGE_ROWS),
+    initialPageParam: null as string | null,
+    getNextPageParam: (last) => last.next,
+    refetchInterval: !isSorted && REFRESH_MS,
+  });
+  const rows = query.data?.pages.flatMap((page) => page.rows) ?? [];
+  const page = turned.question === question && turned.page * PAGE_ROWS < rows.length ? turned.page : 0;
+  const columns: Column<MailRow>[] = [
+    ...mailColumns(t, 'atMs'),
+    { label: t('list.state'), value: (row) => t(`mailState.${row.state}`), order: 'state' },
+    { label: t('list.details'), value: (row) => protectionWords(row, t).join(', ') },
+  ];
+  const isFiltered = Object.values(settled.filters).some((text) => text !== '');
+  const asked = settled.words !== '' || state !== undefined || isFiltered;
+  return (
+    <>
+      <PageHead
+        title={t('mails.title')}
+        lead={t('mails.lead')}
+        actions={
+          may('queue.heldEverywhere') && (
+            <Button variant="default" renderRoot={(props) => <Link to="/mails/held" {...props} />}>
+              {t('held.page')}
+            </Button>
+          )
+        }
+      />
+      <Stack gap="md">
+        <Group gap="md" align="flex-end">
+          <SearchField
+            flex="4 1 260px"
+            placeholder={t('mails.placeholder')}
+            value={typed.words}
+            onType={(next) => setTyped({ ...typed, words: next })}
+          />
+          <OrderChoice
+            columns={columns}
+            value={order ?? ''}
+            onChange={(value) =>
+              void navigate({ search: (old) => ({ ...old, order: value || undefined }), replace: true })
+            }
+          />
+          <Button variant="default" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+            {t(isOpen ? 'mailFilter.less' : 'mailFilter.more')}
+          </Button>
+        </Group>
+        {isOpen && (
+          <MailFilterFields
+            filters={typed.filters}
+            change={(what) => setTyped({ ...typed, filters: { ...typed.filters, ...what } })}
+          />
+        )}
+        <div className="sg-scroll-x">
+          <SegmentedControl
+            aria-label={t('mails.stateFilter')}
+            value={state ?? ''}
+            onChange={(value) =>
+              void navigate({ search: (old) => ({ ...old, state: value || undefined }), replace: true })
+            }
+            data={STATES.map((s) => ({ value: s, label: s === '' ? t('mails.every') : t(`mailState.${s}`) }))}
+          />
+        </div>
+        <ErrorNotice error={query.error} />
+        <SilentNotice
+          silent={query.data?.pages.flatMap(({ silent }) => silent) ?? []}
+          isOldestFirst={order === 'atMs'}
+        />
+        {isSorted && query.hasNextPage && (
+          <Notice tone="warn" title={t('mails.sorted.title', { count: rows.length })}>
+            {t('mails.sorted.text')}
+          </Notice>
+        )}
+        <Surface flush>
+          {query.isLoading && <WaitingLines />}
+          {(isSorted ? rows.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS) : rows).map((row) => (
+            <MailLine key={row.spoolId} row={row} />
+          ))}
+          {rows.length === 0 && query.hasNextPage && !isSorted && (
+            <Text size="sm" p="md">
+              {t('mails.lookOn')}
+            </Text>
+          )}
+          {rows.length === 0 && query.isSuccess && !query.hasNextPage && (
+            <Teaching icon={<IconMail />} title={asked ? t('mails.notFound.title') : t('mails.none.title')}>
+              {asked ? t('mails.notFound.text') : t('mails.none.text')}
+            </Teaching>
+          )}
+        </Surface>
+        {!isSorted && <MoreButton label={t('more')} query={query} />}
+        {rows.length > 0 && (
+          <Group gap="sm" justify="flex-end">
+            {isSorted && (
+              <Box flex={1}>
+                <Pager
+                  page={page}
+                  total={rows.length}
+                  pageRows={PAGE_ROWS}
+                  onPage={(to) => setTurned({ question, page: to })}
+                />
+              </Box>
+            )}
+            <SaveMails key={question} ask={ask} columns={columns} order={isSorted ? order : ''} />
+          </Group>
+        )}
+      </Stack>
+    </>
+  );
+}

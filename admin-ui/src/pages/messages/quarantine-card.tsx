@@ -1,0 +1,31 @@
+/** The parts of a mail that are held: why, on which gateway, what they consist of, and the ways on. */
+import { Stack, Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Surface } from '../../components/surface.tsx';
+import { HeldActions } from './quarantine-action.tsx';
+import { HeldOutline } from './quarantine-outline.tsx';
+
+export function HeldCards({ spoolId }: { spoolId: string }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const held = useQuery({
+    queryKey: ['mail', spoolId, 'held'],
+    queryFn: () => api.queue.heldEverywhere.query({ search: spoolId }),
+    enabled: may('queue.heldEverywhere'),
+  });
+  return held.data?.rows.map((part) => (
+    <Surface key={part.holdId} title={t('held.title')}>
+      <Stack gap="sm">
+        <Text size="sm" className="sg-long">
+          {part.recipients.join(', ')}: {t(`failure.${part.reason}`, part.reason)}
+          {part.gateway !== '' && ` (${part.gateway})`}
+        </Text>
+        <HeldActions mails={[part]} />
+        <HeldOutline holdId={part.holdId} />
+      </Stack>
+    </Surface>
+  ));
+}

@@ -1,0 +1,77 @@
+/** The structure of a held mail, when somebody asks for it: its way and its parts, never what they say. */
+import { Button, DataList, Stack, Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { MailOutline } from '../../api/types.ts';
+import { Waiting } from '../../components/query-result.tsx';
+import { bytesText } from '../../components/time.tsx';
+
+const INDENT_REM = 1;
+
+export function HeldOutline({ holdId }: { holdId: string }) {
+  const { t } = useTranslation();
+  const [wanted, setWanted] = useState(false);
+  const query = useQuery({
+    queryKey: ['mail', 'outline', holdId],
+    queryFn: () => api.queue.outline.query({ holdId }),
+    enabled: wanted,
+    retry: false,
+    staleTime: Number.POSITIVE_INFINITY,
+  });
+  return (
+    <>
+      <Button
+        size="compact-sm"
+        variant="subtle"
+        aria-expanded={wanted}
+        style={{ alignSelf: 'flex-start' }}
+        onClick={() => setWanted(!wanted)}
+      >
+        {t(wanted ? 'outline.hide' : 'outline.show')}
+      </Button>
+      {wanted && <Waiting query={query}>{(outline) => <Outline outline={outline} />}</Waiting>}
+    </>
+  );
+}
+
+function Outline({ outline }: { outline: MailOutline }) {
+  const { t, i18n } = useTranslation();
+  return (
+    <Stack gap="sm">
+      <Text size="sm" c="dimmed">
+        {t('outline.lead')}
+      </Text>
+      <DataList labelWidth={140}>
+        {outline.fields.map(({ name, value }, index) => (
+          // biome-ignore lint/suspicious/noArrayIndexKey: fields may be the same twice, and never change.
+          <DataList.Item key={index}>
+            <DataList.ItemLabel>{name}</DataList.ItemLabel>
+            <DataList.ItemValue className="sg-long">{value}</DataList.ItemValue>
+          </DataList.Item>
+        ))}
+      </DataList>
+      <Text size="sm" fw={600}>
+        {t('outline.parts')}
+      </Text>
+      <ul className="sg-parts">
+        {outline.parts.map((part, index) => (
+          // biome-ignore lint/suspicious/noArrayIndexKey: parts have no name of their own, and never change.
+          <li key={index} style={{ paddingInlineStart: `${part.depth * INDENT_REM}rem` }}>
+            <Text size="sm" className="sg-long">
+              {part.name === '' ? part.type : `${part.name} (${part.type})`}
+              <Text span size="xs" c="dimmed">
+                {' '}
+                {bytesText(part.sizeBytes, i18n.language)}
+                {part.protection &&
+                  ` · ${t(`technology.${part.protection.technology}`)}, ${t(`outline.kind.${part.protection.kind}`)}`}
+              </Text>
+            </Text>
+          </li>
+        ))}
+      </ul>
+      {outline.isCut && <Text size="sm">{t('outline.cut')}</Text>}
+    </Stack>
+  );
+}

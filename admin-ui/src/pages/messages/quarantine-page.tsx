@@ -1,0 +1,201 @@
+/** All held mails of all gateways: found by why, by whom and since when; acted on together. */
+
+import { Anchor, Checkbox, Group, Select, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
+import { useDebouncedValue } from '@mantine/hooks';
+import { IconMailCheck } from '@tabler/icons-react';
+import { Link } from '@tanstack/react-router';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { HeldList, HeldRow } from '../../api/types.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Teaching } from '../../components/empty-state.tsx';
+import { FromTo } from '../../components/from-to.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { OrderChoice } from '../../components/order-choice.tsx';
+import { PageHead } from '../../components/page-head.tsx';
+import { Waiting } from '../../components/query-result.tsx';
+import { SearchField } from '../../components/search-field.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { DigestCard } from './digest-card.tsx';
+import { mailColumns } from './message-columns.ts';
+import { HeldActions } from './quarantine-action.tsx';
+import { GapNotices, useWaitingPages, WaitingRows } from './waiting-list.tsx';
+import './messages.css';
+
+const TYPING_MS = 250;
+const AGES_HOURS = ['1', '24', '72', '168'] as const;
+const HOUR_MS = 3_600_000;
+
+const NOTHING = { search: '', rule: '', sender: '', recipient: '', kind: '', age: '', order: '' };
+
+type Order = Parameters<typeof api.queue.heldEverywhere.query>[0]['order'];
+
+export function HeldPage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const [typed, setTyped] = useState(NOTHING);
+  const [asked] = useDebouncedValue(typed, TYPING_MS);
+  const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
+  const { kind, age, order, ...texts } = asked;
+  const { query, pages } = useWaitingPages(['held', asked], (page) =>
+    api.queue.heldEverywhere.query({
+      ...texts,
+      ...page,
+      kind: (kind || null) as HeldRow['kind'] | null,
+      beforeMs: age === '' ? null : Date.now() - Number(age) * HOUR_MS,
+      order: (order || undefined) as Order,
+    }),
+  );
+  const columns: Column<HeldRow>[] = [
+    ...mailColumns(t, 'heldAtMs'),
+    { label: t('held.why'), value: (row) => row.rule ?? row.reason, order: 'reason' },
+  ];
+  const change = (what: Partial<typeof NOTHING>): void => setTyped({ ...typed, ...what });
+  const mark = (ids: readonly string[], isMarked: boolean): void => {
+    const next = new Set(chosen);
+    for (const id of ids) isMarked ? next.add(id) : next.delete(id);
+    setChosen(next);
+  };
+  return (
+    <>
+      <PageHead
+        title={t('held.page')}
+        lead={<Anchor renderRoot={(props) => <Link to="/mails" {...props} />}>← {t('mail.back')}</Anchor>}
+      />
+      <Stack gap="md">
+        <Filters typed={typed} kinds={query.data?.kinds ?? []} columns={columns} change={change} />
+        <Waiting query={query}>
+          {(list) => {
+            // What is not shown is not acted on.
+            const marked = list.rows.filter(({ holdId }) => chosen.has(holdId));
+            return (
+              <Stack gap="md">
+                <GapNotices list={list} />
+                {list.rows.length > 0 && may('queue.actOnHeld') && (
+                  <Group gap="md">
+                    <Checkbox
+                      label={t('held.all', { count: marked.length, total: list.total })}
+                      checked={marked.length === list.rows.length}
+                      indeterminate={marked.length > 0 && marked.length < list.rows.length}
+                      onChange={(event) =>
+                        mark(
+                          list.rows.map(({ holdId }) => holdId),
+                          event.currentTarget.checked,
+                        )
+                      }
+                    />
+                    <HeldActions mails={marked} onDone={() => setChosen(new Set())} />
+                  </Group>
+                )}
+                <Surface flush>
+                  <WaitingRows
+                    name={t('held.page')}
+                    {...{ list, pages, columns }}
+                    line={(row) => (
+                      <HeldLine
+                        key={row.holdId}
+                        row={row}
+                        isMarked={chosen.has(row.holdId)}
+                        mark={may('queue.actOnHeld') ? (isMarked) => mark([row.holdId], isMarked) : null}
+                      />
+                    )}
+                  />
+                  {list.rows.length === 0 && (
+                    <Teaching
+                      icon={<IconMailCheck />}
+                      title={t(list.kinds.length > 0 ? 'mails.notFound.title' : 'held.none')}
+                    >
+                      {t(list.kinds.length > 0 ? 'held.notFound' : 'held.noneText')}
+                    </Teaching>
+                  )}
+                </Surface>
+              </Stack>
+            );
+          }}
+        </Waiting>
+        {may('queue.digest') && <DigestCard />}
+      </Stack>
+    </>
+  );
+}
+
+interface FiltersProps {
+  readonly typed: typeof NOTHING;
+  readonly kinds: HeldList['kinds'];
+  readonly columns: readonly Column<HeldRow>[];
+  change(what: Partial<typeof NOTHING>): void;
+}
+
+function Filters({ typed, kinds, columns, change }: FiltersProps) {
+  const { t } = useTranslation();
+  const field = (name: 'sender' | 'recipient' | 'rule') => (
+    <TextInput
+      label={t(`mailFilter.${name}`)}
+      value={typed[name]}
+      onChange={(event) => change({ [name]: event.currentTarget.value })}
+    />
+  );
+  return (
+    <SimpleGrid cols={{ base: 2, sm: 4 }} spacing="md">
+      <SearchField
+        placeholder={t('held.placeholder')}
+        value={typed.search}
+        onType={(search) => change({ search })}
+      />
+      <Select
+        label={t('held.why')}
+        value={typed.kind}
+        onChange={(kind) => change({ kind: kind ?? '' })}
+        data={[
+          { value: '', label: t('mails.every') },
+          ...kinds.map(({ kind, mails }) => ({ value: kind, label: `${t(`heldKind.${kind}`)} (${mails})` })),
+        ]}
+      />
+      <Select
+        label={t('held.since')}
+        value={typed.age}
+        onChange={(age) => change({ age: age ?? '' })}
+        data={[
+          { value: '', label: t('held.anyAge') },
+          ...AGES_HOURS.map((hours) => ({ value: hours, label: t(`held.age.${hours}`) })),
+        ]}
+      />
+      <OrderChoice columns={columns} value={typed.order} onChange={(order) => change({ order })} />
+      {field('sender')}
+      {field('recipient')}
+      {field('rule')}
+    </SimpleGrid>
+  );
+}
+
+interface HeldLineProps {
+  readonly row: HeldRow;
+  readonly isMarked: boolean;
+  /** Null: who looks may not act. */
+  readonly mark: ((isMarked: boolean) => void) | null;
+}
+
+function HeldLine({ row, isMarked, mark }: HeldLineProps) {
+  const { t } = useTranslation();
+  const [first = ''] = row.recipients;
+  const why =
+    row.rule === null ? t(`failure.${row.reason}`, row.reason) : t('held.byRule', { rule: row.rule });
+  return (
+    <div className="sg-held-line">
+      {mark && (
+        <Checkbox
+          aria-label={t('held.choose', { sender: row.sender || t('mails.nullSender'), recipient: first })}
+          checked={isMarked}
+          onChange={(event) => mark(event.currentTarget.checked)}
+        />
+      )}
+      <Link to="/mails/$spoolId" params={{ spoolId: row.spoolId }} className="sg-row-link">
+        <FromTo sender={row.sender} recipients={row.recipients} atMs={row.heldAtMs} />
+        <Text size="xs" c="dimmed" className="sg-long">
+          {row.gateway === '' ? why : `${why} · ${row.gateway}`}
+        </Text>
+      </Link>
+    </div>
+  );
+}

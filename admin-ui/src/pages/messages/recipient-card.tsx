@@ -1,0 +1,136 @@
+/** What was decided for one recipient, why, and how its copies travelled. */
+import { Group, List, Stack, Text } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import type { CopyTrace, MailTrace, RecipientTrace } from '../../api/types.ts';
+import { Mark, type Tone } from '../../components/mark.tsx';
+import { reasonWords } from '../../components/reason-words.ts';
+import { Surface } from '../../components/surface.tsx';
+import { fullTime } from '../../components/time.tsx';
+import { InMailbox } from './in-mailbox.tsx';
+import { QueuedActions } from './queued-actions.tsx';
+import { PlainAnswer } from './summary.tsx';
+
+const END_TONES: Record<RecipientTrace['end'], Tone> = {
+  delivered: 'good',
+  deleted: 'none',
+  hold: 'warn',
+  'back-to-sender': 'bad',
+};
+const ATTEMPT_TONES: Record<CopyTrace['attempts'][number]['outcome'], Tone> = {
+  delivered: 'good',
+  deferred: 'warn',
+  failed: 'bad',
+  deleted: 'none',
+  stopped: 'warn',
+  resumed: 'calm',
+};
+
+function EndMark({ trace }: { trace: RecipientTrace }) {
+  const { t } = useTranslation();
+  const isGone =
+    trace.acts.some(({ act }) => act === 'dropped') ||
+    (trace.copies.length > 0 && trace.copies.every((copy) => copy.attempts.at(-1)?.outcome === 'deleted'));
+  if (isGone) return <Mark tone="none">{t('mailAct.dropped')}</Mark>;
+  return <Mark tone={END_TONES[trace.end]}>{t(`end.${trace.end}`)}</Mark>;
+}
+
+interface RecipientCardProps {
+  readonly spoolId: string;
+  readonly trace: RecipientTrace;
+  readonly answer: MailTrace['answers'][number] | undefined;
+}
+
+export function RecipientCard({ spoolId, trace, answer }: RecipientCardProps) {
+  const { t } = useTranslation();
+  return (
+    <Surface title={trace.recipient} aside={<EndMark trace={trace} />}>
+      <Stack gap="sm">
+        {answer && <PlainAnswer answer={answer} recipient={trace.recipient} />}
+        <div>
+          <Text size="sm" fw={600}>
+            {t('mail.why')}
+          </Text>
+          <List size="sm" type="ordered" spacing={2}>
+            {trace.reasons.map((reason) => (
+              <List.Item key={reason}>{reasonWords(reason, t)}</List.Item>
+            ))}
+          </List>
+        </div>
+        {trace.copies.map((copy) => (
+          <CopyStory key={copy.queueId} copy={copy} recipient={trace.recipient} />
+        ))}
+        {trace.mailbox && <InMailbox spoolId={spoolId} recipient={trace.recipient} marks={trace.mailbox} />}
+      </Stack>
+    </Surface>
+  );
+}
+
+/** The attempts of one delivery, each with the server's answer. */
+export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
+  const { t, i18n } = useTranslation();
+  if (attempts.length === 0) return <Mark tone="calm">{t('mail.waits')}</Mark>;
+  return attempts.map((attempt) =>
+    attempt.by !== '' ? (
+      <ByHand
+        key={attempt.atMs}
+        atMs={attempt.atMs}
+        words={t(`attempt.${attempt.outcome}`)}
+        by={attempt.by}
+        reason={attempt.reason}
+      />
+    ) : (
+      <div key={attempt.atMs}>
+        <Group gap="xs">
+          <Mark tone={ATTEMPT_TONES[attempt.outcome]}>{t(`attempt.${attempt.outcome}`)}</Mark>
+          <Text size="xs" c="dimmed">
+            {fullTime(attempt.atMs, i18n.language)} · {attempt.host}
+            {attempt.tls !== '' && ` · ${attempt.tls}`}
+          </Text>
+        </Group>
+        <Text size="xs" ff="monospace" className="sg-long">
+          {attempt.answer}
+        </Text>
+      </div>
+    ),
+  );
+}
+
+interface ByHandProps {
+  readonly atMs: number;
+  /** What was done. */
+  readonly words: string;
+  readonly by: string;
+  readonly reason: string;
+}
+
+/** “deleted by olga: sent by accident” */
+function ByHand({ atMs, words, by, reason }: ByHandProps) {
+  const { t, i18n } = useTranslation();
+  const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
+  return (
+    <Text size="sm" className="sg-long">
+      {t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act: words, name, reason })}{' '}
+      <Text span size="xs" c="dimmed">
+        {fullTime(atMs, i18n.language)}
+      </Text>
+    </Text>
+  );
+}
+
+/** How it stands; the timeline has each attempt. */
+function CopyStory({ copy, recipient }: { copy: CopyTrace; recipient: string }) {
+  const { t } = useTranslation();
+  const last = copy.attempts.at(-1)?.outcome;
+  return (
+    <div className="sg-copy">
+      <Text size="sm" fw={600}>
+        {t(`protection.${copy.protection}`, copy.protection)}
+      </Text>
+      {copy.deliverTo !== recipient && (
+        <Text size="sm">{t('mail.deliverTo', { address: copy.deliverTo })}</Text>
+      )}
+      <Mark tone={last ? ATTEMPT_TONES[last] : 'calm'}>{t(last ? `attempt.${last}` : 'mail.waits')}</Mark>
+      <QueuedActions queueId={copy.queueId} last={copy.attempts.at(-1)?.outcome} />
+    </div>
+  );
+}

@@ -1,0 +1,78 @@
+/** The decision about a mail, made again with the rules of that time: the same, or not; and each condition with what it saw. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { MailTrace, Replay } from '../../api/types.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Mark } from '../../components/mark.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { fullTime } from '../../components/time.tsx';
+import { AskedRules } from '../policy/evaluated-rules.tsx';
+import { resultWords } from '../policy/result-words.ts';
+
+export function ReplayCard({ mail }: { mail: MailTrace }) {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const { spoolId, looks } = mail;
+  const replay = useMutation({
+    mutationFn: () => api.decisions.replay.mutate({ spoolId }),
+    onSuccess: () => client.invalidateQueries({ queryKey: ['mail', spoolId] }),
+  });
+  if (!may('decisions.replay')) return null;
+  return (
+    <Surface title={t('replay.title')}>
+      <Stack gap="sm">
+        <Text size="sm">{t('replay.lead')}</Text>
+        <Group>
+          <Button variant="default" loading={replay.isPending} onClick={() => replay.mutate()}>
+            {t('replay.action')}
+          </Button>
+        </Group>
+        <ErrorNotice error={replay.error} />
+        <Stack gap="md" aria-live="polite">
+          {replay.data && <Replayed replay={replay.data} />}
+        </Stack>
+        {looks.map(({ atMs, by }) => (
+          <Text key={`${atMs} ${by}`} size="sm" c="dimmed">
+            {t('replay.look', { time: fullTime(atMs, i18n.language), by })}
+          </Text>
+        ))}
+      </Stack>
+    </Surface>
+  );
+}
+
+function Replayed({ replay: { recipients, missing, silent } }: { replay: Replay }) {
+  const { t } = useTranslation();
+  return (
+    <>
+      {recipients.map((one) => (
+        <Stack key={one.recipient} gap="xs">
+          <Group gap="sm" justify="space-between">
+            <Text fw={600} className="sg-long">
+              {one.recipient}
+            </Text>
+            <Mark tone={one.differences.length === 0 ? 'good' : 'bad'}>
+              {t(one.differences.length === 0 ? 'replay.same' : 'replay.differs')}
+            </Mark>
+          </Group>
+          <Text size="sm">{resultWords(one.result, t)}</Text>
+          {one.differences.map(({ what, before, now }) => (
+            <Notice key={`${what} ${now}`} tone="bad" title={t(`replay.what.${what}`)}>
+              <Text size="sm">{t('replay.before', { value: before })}</Text>
+              <Text size="sm">{t('replay.now', { value: now })}</Text>
+            </Notice>
+          ))}
+          <AskedRules rules={one.asked.map((asked) => ({ ...asked, matched: asked.holds, why: '' }))} />
+        </Stack>
+      ))}
+      {missing.length > 0 && (
+        <Notice tone="warn" title={t('replay.missing', { recipients: missing.join(', ') })} />
+      )}
+      {silent.length > 0 && <Notice tone="warn" title={t('replay.silent', { names: silent.join(', ') })} />}
+    </>
+  );
+}

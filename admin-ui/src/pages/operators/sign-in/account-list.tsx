@@ -1,0 +1,121 @@
+/** How each operator signs in; removing a lost factor, and linking an operator to a person of the identity provider. */
+import { Button, Group, NativeSelect, Text, TextInput } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Mark } from '../../../components/mark.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { type SignInState, useRefresh } from './sign-in-state.ts';
+
+type Account = SignInState['accounts'][number];
+type Act = 'removeFactor' | 'bind';
+
+const hasFactor = (one: Account): boolean => one.appSinceMs !== null || one.passkeys.length > 0;
+const wayOf = (one: Account) => (one.subject !== null ? 'provider' : hasFactor(one) ? 'factor' : 'password');
+
+export function AccountList({ state: { accounts, provider } }: { state: SignInState }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const [open, setOpen] = useState<{ act: Act; account: Account } | null>(null);
+  const detailsOf = (one: Account): string =>
+    [
+      one.subject ?? [],
+      one.appSinceMs === null ? [] : t('factors.app'),
+      one.passkeys.map(({ name }) => `${t('factors.passkey')} ${name}`),
+      hasFactor(one) ? `${t('factors.recovery')}: ${one.recoveryCodes}` : [],
+      one.enabled ? [] : t('operators.disabled'),
+    ]
+      .flat()
+      .join(' · ');
+  const button = (act: Act, account: Account) =>
+    may(`signIn.${act}`) && (
+      <Button
+        variant="subtle"
+        size="compact-sm"
+        aria-label={`${account.id}: ${t(`accounts.${act}`)}`}
+        onClick={() => setOpen({ act, account })}
+      >
+        {t(`accounts.${act}`)}
+      </Button>
+    );
+  return (
+    <Surface title={t('accounts.title')} flush>
+      <RowList
+        name={t('accounts.title')}
+        rows={accounts}
+        columns={[
+          { label: t('sessions.operator'), value: (one) => one.id },
+          { label: t('sessions.by'), value: (one) => t(`accounts.way.${wayOf(one)}`), filter: true },
+          { label: t('factors.title'), value: detailsOf },
+        ]}
+        line={(one) => (
+          <Group key={one.id} className="sg-row" justify="space-between" gap="sm">
+            <div className="sg-long">
+              <Text size="sm" fw={600}>
+                {one.id}
+              </Text>
+              <Text size="xs" c="dimmed">
+                {detailsOf(one)}
+              </Text>
+            </div>
+            <Group gap="xs">
+              <Mark tone={wayOf(one) === 'password' ? 'warn' : 'calm'}>
+                {t(`accounts.way.${wayOf(one)}`)}
+              </Mark>
+              {hasFactor(one) && button('removeFactor', one)}
+              {provider && button('bind', one)}
+            </Group>
+          </Group>
+        )}
+      />
+      {open && <AccountDialog {...open} onClose={() => setOpen(null)} />}
+    </Surface>
+  );
+}
+
+function AccountDialog({ act, account, onClose }: { act: Act; account: Account; onClose(): void }) {
+  const { t } = useTranslation();
+  const refresh = useRefresh();
+  const [subject, setSubject] = useState(account.subject ?? '');
+  const [factor, setFactor] = useState('all');
+  const { id } = account;
+  const perform = async (reason: string): Promise<void> => {
+    if (act === 'bind') await api.signIn.bind.mutate({ id, subject: subject.trim() || null, reason });
+    else await api.signIn.removeFactor.mutate({ id, factor, reason });
+    await refresh();
+  };
+  return (
+    <ReasonDialog
+      opened
+      title={t(`accounts.${act}`)}
+      explanation={t(`accounts.${act}Text`, { id })}
+      action={t(`accounts.${act}`)}
+      onClose={onClose}
+      onConfirm={perform}
+    >
+      {act === 'bind' ? (
+        <TextInput
+          label={t('accounts.subject')}
+          description={t('accounts.subjectHelp')}
+          value={subject}
+          onChange={(event) => setSubject(event.currentTarget.value)}
+          data-autofocus
+        />
+      ) : (
+        <NativeSelect
+          label={t('accounts.which')}
+          data={[
+            { value: 'all', label: t('accounts.all') },
+            ...(account.appSinceMs === null ? [] : [{ value: 'app', label: t('factors.app') }]),
+            ...account.passkeys.map(({ id: value, name }) => ({ value, label: name })),
+          ]}
+          value={factor}
+          onChange={(event) => setFactor(event.currentTarget.value)}
+        />
+      )}
+    </ReasonDialog>
+  );
+}

@@ -1,0 +1,72 @@
+/** The account for emergencies: whether there is one, a new password for it, and its uses that nobody has acknowledged. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay, useSession } from '../../../auth/use-session.ts';
+import { Dialog } from '../../../components/dialog.tsx';
+import { Mark } from '../../../components/mark.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ShownPassword } from '../../../components/shown-password.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { fullTime } from '../../../components/time.tsx';
+import { type SignInState, useRefresh } from './sign-in-state.ts';
+
+export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: { state: SignInState }) {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const refresh = useRefresh();
+  const isItself = useSession().method === 'break-glass';
+  const [act, setAct] = useState<'make' | 'renew' | 'acknowledge' | null>(null);
+  const [made, setMade] = useState<{ id: string; password: string } | null>(null);
+  const perform = async (reason: string): Promise<void> => {
+    const sessions = uses.map(({ id }) => id);
+    if (act === 'acknowledge') await api.signIn.acknowledgeBreakGlass.mutate({ sessions, reason });
+    else setMade(await api.signIn.makeBreakGlass.mutate({ reason }));
+    await refresh();
+  };
+  const making = breakGlass?.enabled ? 'renew' : 'make';
+  const mark = (
+    <Mark tone={breakGlass?.enabled ? 'good' : 'none'}>
+      {t(breakGlass?.enabled ? 'breakGlass.ready' : 'breakGlass.none')}
+    </Mark>
+  );
+  return (
+    <Surface title={t('breakGlass.title')} aside={mark}>
+      <Stack gap="sm">
+        <Text size="sm">{t('breakGlass.lead')}</Text>
+        {uses.map(({ id, address, openedAtMs }) => (
+          <Notice key={id} tone="bad">
+            {t('breakGlass.used', { address, time: fullTime(openedAtMs, i18n.language) })}
+          </Notice>
+        ))}
+        {may('signIn.makeBreakGlass') && !isItself && (
+          <Group gap="sm">
+            {uses.length > 0 && (
+              <Button onClick={() => setAct('acknowledge')}>{t('breakGlass.acknowledge')}</Button>
+            )}
+            <Button variant="default" onClick={() => setAct(making)}>
+              {t(`breakGlass.${making}`)}
+            </Button>
+          </Group>
+        )}
+      </Stack>
+      <ReasonDialog
+        opened={act !== null}
+        title={t(`breakGlass.${act ?? making}`)}
+        explanation={t(`breakGlass.${act ?? making}Text`)}
+        action={t(`breakGlass.${act ?? making}`)}
+        onClose={() => setAct(null)}
+        onConfirm={perform}
+      />
+      <Dialog opened={made !== null} title={t('breakGlass.title')} onClose={() => setMade(null)}>
+        <Stack>
+          <Notice tone="warn">{t('breakGlass.shown', { id: made?.id })}</Notice>
+          <ShownPassword password={made?.password ?? ''} />
+          <Button onClick={() => setMade(null)}>{t('factors.kept')}</Button>
+        </Stack>
+      </Dialog>
+    </Surface>
+  );
+}

@@ -1,0 +1,142 @@
+/** The company's identity provider: which one, and its settings. */
+import { Button, Group, NativeSelect, PasswordInput, Stack, Text, Textarea, TextInput } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { type FormEvent, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { ROLES, rolesQuery } from '../own-roles.ts';
+import { type SignInState, useRefresh } from './sign-in-state.ts';
+
+type Provider = NonNullable<SignInState['provider']>;
+type Meanings = Provider['roles'];
+
+export function ProviderCard({ provider }: Pick<SignInState, 'provider'>) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const refresh = useRefresh();
+  const [act, setAct] = useState<'set' | 'remove' | null>(null);
+  const onClose = () => setAct(null);
+  return (
+    <Surface title={t('provider.title')}>
+      <Stack gap="sm" className="sg-long">
+        <Text size="sm">
+          {provider ? `${provider.name} · ${provider.issuer} · ${provider.clientId}` : t('provider.lead')}
+        </Text>
+        {provider?.roles.map(({ value, role }) => (
+          <Text key={`${value} ${role}`} size="xs" c="dimmed">
+            {provider.rolesClaim} = {value}: {t(`role.${role}`, role)}
+          </Text>
+        ))}
+        {may('signIn.setProvider') && (
+          <Group gap="sm">
+            <Button variant="default" onClick={() => setAct('set')}>
+              {t(provider ? 'provider.change' : 'provider.add')}
+            </Button>
+            {provider && (
+              <Button variant="default" onClick={() => setAct('remove')}>
+                {t('provider.remove')}
+              </Button>
+            )}
+          </Group>
+        )}
+      </Stack>
+      {act === 'set' && <ProviderDialog provider={provider} onClose={onClose} />}
+      <ReasonDialog
+        opened={act === 'remove'}
+        title={t('provider.remove')}
+        explanation={t('provider.removeText')}
+        action={t('provider.remove')}
+        dangerous
+        onClose={onClose}
+        onConfirm={(reason) => api.signIn.removeProvider.mutate({ reason }).then(refresh)}
+      />
+    </Surface>
+  );
+}
+
+const NEW = { name: '', issuer: '', clientId: '', trust: '', scopes: 'profile', rolesClaim: '' };
+
+function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & { onClose(): void }) {
+  const { t } = useTranslation();
+  const refresh = useRefresh();
+  const [typed, setTyped] = useState({
+    ...NEW,
+    ...provider,
+    secret: '',
+    pages: provider?.pages.join(' ') ?? location.origin,
+  });
+  const [roles, setRoles] = useState<Meanings>(provider?.roles ?? []);
+  const field = (name: keyof typeof NEW | 'secret' | 'pages') => ({
+    label: t(`provider.field.${name}`),
+    description: t(`provider.help.${name}`),
+    value: typed[name],
+    onChange: ({ currentTarget: { value } }: FormEvent<HTMLInputElement | HTMLTextAreaElement>) =>
+      setTyped({ ...typed, [name]: value }),
+  });
+  const pages = typed.pages.split(/[\s,]+/).filter(Boolean);
+  const save = async (reason: string): Promise<void> => {
+    const meanings = typed.rolesClaim.trim() === '' ? [] : roles.filter(({ value }) => value.trim() !== '');
+    await api.signIn.setProvider.mutate({
+      ...typed,
+      secret: typed.secret || undefined,
+      pages,
+      roles: meanings,
+      reason,
+    });
+    await refresh();
+  };
+  const returns = pages.map((page) => `${page.replace(/\/$/, '')}/sign-in/return`).join(', ');
+  return (
+    <ReasonDialog
+      opened
+      title={t('provider.title')}
+      explanation={<span className="sg-long">{t('provider.setText', { returns })}</span>}
+      action={t('provider.save')}
+      onClose={onClose}
+      onConfirm={save}
+    >
+      <TextInput required data-autofocus {...field('name')} />
+      <TextInput required {...field('issuer')} />
+      <TextInput required {...field('clientId')} />
+      <PasswordInput required={provider?.issuer !== typed.issuer} autoComplete="off" {...field('secret')} />
+      <TextInput required {...field('pages')} />
+      <TextInput {...field('scopes')} />
+      <Textarea rows={2} {...field('trust')} />
+      <TextInput {...field('rolesClaim')} />
+      {typed.rolesClaim.trim() !== '' && <RoleMeanings roles={roles} onChange={setRoles} />}
+    </ReasonDialog>
+  );
+}
+
+/** One line more than there are: typing into it makes another, and one that is emptied is left out. */
+function RoleMeanings({ roles, onChange }: { roles: Meanings; onChange(roles: Meanings): void }) {
+  const { t } = useTranslation();
+  const own = useQuery(rolesQuery).data?.roles ?? [];
+  const choices = [
+    ...ROLES.map((value) => ({ value, label: t(`role.${value}`) })),
+    ...own.map(({ name }) => name),
+  ];
+  return [...roles, { value: '', role: 'auditor' }].map((one, at) => {
+    const put = (change: object): void =>
+      onChange([...roles.slice(0, at), { ...one, ...change }, ...roles.slice(at + 1)]);
+    return (
+      // biome-ignore lint/suspicious/noArrayIndexKey: lines are only added, and their text changes while it is typed.
+      <Group key={at} grow gap="sm">
+        <TextInput
+          label={t('provider.value')}
+          value={one.value}
+          onChange={(event) => put({ value: event.currentTarget.value })}
+        />
+        <NativeSelect
+          label={t('provider.role')}
+          data={choices}
+          value={one.role}
+          onChange={(event) => put({ role: event.currentTarget.value })}
+        />
+      </Group>
+    );
+  });
+}

@@ -1,0 +1,108 @@
+/** How operators sign in: what is demanded, the identity provider, the account for emergencies, who has what, who is there. */
+import { Stack, Switch } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { SessionList } from '../../../auth/session-list.tsx';
+import { useMay } from '../../../auth/use-session.ts';
+import { Notice } from '../../../components/notice.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { PolicyForm } from '../../../components/policy-form.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { useToast } from '../../../components/toast.tsx';
+import { OperatorTabs } from '../operator-tabs.tsx';
+import { AccountList } from './account-list.tsx';
+import { BreakGlassCard } from './break-glass-card.tsx';
+import { ProviderCard } from './provider-card.tsx';
+import { SIGN_IN_KEY, type SignInState, useRefresh } from './sign-in-state.ts';
+
+export function SignInSettingsPage() {
+  const { t } = useTranslation();
+  const query = useQuery({ queryKey: SIGN_IN_KEY, queryFn: () => api.signIn.state.query() });
+  return (
+    <>
+      <PageHead title={t('signInSettings.title')} lead={t('signInSettings.lead')} />
+      <OperatorTabs />
+      <Waiting query={query}>
+        {(state) => (
+          <>
+            <Policy policy={state.policy} />
+            <BreakGlassCard state={state} />
+            <ProviderCard provider={state.provider} />
+            <AccountList state={state} />
+            <AllSessions />
+          </>
+        )}
+      </Waiting>
+    </>
+  );
+}
+
+function Policy({ policy }: Pick<SignInState, 'policy'>) {
+  const { t } = useTranslation();
+  const may = useMay();
+  return (
+    <Surface title={t('signInSettings.policy')}>
+      <Stack>
+        {!policy.confirmDangerous && <Notice tone="calm">{t('signInSettings.offer')}</Notice>}
+        <PolicyForm
+          key={JSON.stringify(policy)}
+          policy={policy}
+          readOnly={!may('signIn.setPolicy')}
+          action={t('signInSettings.save')}
+          explanation={t('signInSettings.saveText')}
+          saved={t('signInSettings.saved')}
+          queryKey={[]}
+          onSave={(chosen, reason) => api.signIn.setPolicy.mutate({ ...chosen, reason })}
+        >
+          {({ policy: draft, put }) =>
+            (['secondFactor', 'confirmDangerous'] as const).map((name) => (
+              <Switch
+                key={name}
+                label={t(`signInSettings.${name}`)}
+                description={t(`signInSettings.${name}Help`)}
+                checked={draft[name]}
+                onChange={(event) => put({ [name]: event.currentTarget.checked })}
+              />
+            ))
+          }
+        </PolicyForm>
+      </Stack>
+    </Surface>
+  );
+}
+
+function AllSessions() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const toast = useToast();
+  const refresh = useRefresh();
+  const [ending, setEnding] = useState<{ id: string; operator: string } | null>(null);
+  const query = useQuery({
+    queryKey: [...SIGN_IN_KEY, 'sessions'],
+    queryFn: () => api.signIn.sessions.query(),
+  });
+  const end = async (reason: string): Promise<void> => {
+    const { isEverywhere } = await api.signIn.endSession.mutate({ id: ending?.id ?? '', reason });
+    toast(t(isEverywhere ? 'sessions.ended' : 'sessions.endedHere'));
+    await refresh();
+  };
+  return (
+    <Surface title={t('sessions.title')} flush>
+      <Waiting query={query}>
+        {(rows) => <SessionList rows={rows} onEnd={may('signIn.endSession') ? setEnding : null} />}
+      </Waiting>
+      <ReasonDialog
+        opened={ending !== null}
+        title={t('sessions.end')}
+        explanation={t('sessions.endText', { id: ending?.operator })}
+        action={t('sessions.end')}
+        onClose={() => setEnding(null)}
+        onConfirm={end}
+      />
+    </Surface>
+  );
+}

@@ -1,0 +1,117 @@
+/** The tokens with which programs call the gateway: whose they are, what they may do, and until when. */
+import { Anchor, Button, Group, Text } from '@mantine/core';
+import { IconApi } from '@tabler/icons-react';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { TokenRow } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Teaching } from '../../../components/empty-state.tsx';
+import type { Column } from '../../../components/list-view.ts';
+import { Mark } from '../../../components/mark.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { dayOf } from '../../../components/time.tsx';
+import { OperatorTabs } from '../operator-tabs.tsx';
+import { MakeTokenDialog } from './create-token-dialog.tsx';
+
+const makerOf = ({ maker }: TokenRow): string => maker.replace('operator/', '');
+
+export function TokensPage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const [making, setMaking] = useState(false);
+  const [revoking, setRevoking] = useState<string | null>(null);
+  const query = useQuery({ queryKey: ['tokens'], queryFn: () => api.tokens.list.query() });
+  const refresh = () => client.invalidateQueries({ queryKey: ['tokens'] });
+  const columns: Column<TokenRow>[] = [
+    { label: t('tokens.name'), value: (row) => row.id },
+    { label: t('tokens.maker'), value: makerOf, filter: true },
+    { label: t('tokens.scope'), value: (row) => row.scope.join(' ') },
+    { label: t('tokens.organisation'), value: (row) => row.organisation },
+    { label: t('tokens.until'), value: (row) => row.untilMs, isTime: true },
+    { label: t('tokens.stateName'), value: (row) => t(`tokens.state.${row.state}`), filter: true },
+  ];
+  const actions = (
+    <Group>
+      <Anchor size="sm" href="/api/v1/openapi.json" download="sealgate-openapi.json">
+        {t('tokens.describe')}
+      </Anchor>
+      {may('tokens.make') && <Button onClick={() => setMaking(true)}>{t('tokens.make')}</Button>}
+    </Group>
+  );
+  const line = (row: TokenRow) => (
+    <TokenLine key={row.id} row={row} onRevoke={may('tokens.revoke') ? setRevoking : null} />
+  );
+  const empty = (
+    <Teaching icon={<IconApi />} title={t('tokens.none')}>
+      {t('tokens.noneText')}
+    </Teaching>
+  );
+  return (
+    <>
+      <PageHead title={t('tokens.title')} lead={t('tokens.lead')} actions={actions} />
+      <OperatorTabs />
+      <Waiting query={query}>
+        {(rows) => (
+          <Surface flush>
+            <RowList name={t('tokens.title')} {...{ rows, columns, line, empty }} />
+          </Surface>
+        )}
+      </Waiting>
+      {making && <MakeTokenDialog onClose={() => setMaking(false)} onMade={refresh} />}
+      <ReasonDialog
+        opened={revoking !== null}
+        title={t('tokens.revoke')}
+        explanation={t('tokens.revokeText', { id: revoking ?? '' })}
+        action={t('tokens.revoke')}
+        dangerous
+        onClose={() => setRevoking(null)}
+        onConfirm={async (reason) => {
+          await api.tokens.revoke.mutate({ id: revoking ?? '', reason });
+          await refresh();
+        }}
+      />
+    </>
+  );
+}
+
+function TokenLine({ row, onRevoke }: { row: TokenRow; onRevoke: ((id: string) => void) | null }) {
+  const { t, i18n } = useTranslation();
+  const isValid = row.state === 'valid';
+  return (
+    <Group className="sg-row" justify="space-between" gap="sm">
+      <div style={{ minWidth: 0, flex: '1 1 200px' }}>
+        <Text size="sm" fw={600} className="sg-long">
+          {row.id}
+        </Text>
+        <Text size="xs" c="dimmed" className="sg-long">
+          {t('tokens.line', {
+            maker: makerOf(row),
+            day: dayOf(row.untilMs, i18n.language),
+            scope: row.scope.join(', '),
+          })}
+          {row.organisation !== null && ` · ${t('organisation.only', { name: row.organisation })}`}
+        </Text>
+      </div>
+      <Group gap="xs" wrap="nowrap">
+        <Mark tone={isValid ? 'good' : 'none'}>{t(`tokens.state.${row.state}`)}</Mark>
+        {isValid && onRevoke && (
+          <Button
+            variant="default"
+            size="compact-sm"
+            aria-label={`${t('tokens.revoke')}: ${row.id}`}
+            onClick={() => onRevoke(row.id)}
+          >
+            {t('tokens.revoke')}
+          </Button>
+        )}
+      </Group>
+    </Group>
+  );
+}

@@ -1,0 +1,87 @@
+/** The draft is not in force: who saved it, and the ways on: now, at a chosen time, or not at all. */
+import { Button, Group, Stack, TextInput } from '@mantine/core';
+import { useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { PolicyState } from '../../api/types.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Notice } from '../../components/notice.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { fullTime } from '../../components/time.tsx';
+import { useToast } from '../../components/toast.tsx';
+import { useWhoseRules } from './editor/policy-scope.ts';
+import { BookNotes } from './rule-set-notes.tsx';
+
+type Way = 'publish' | 'schedule' | 'unschedule' | 'discard';
+
+export function DraftNotice({ state: { draft, version } }: { state: PolicyState }) {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const toast = useToast();
+  const [way, setWay] = useState<Way | null>(null);
+  const [from, setFrom] = useState('');
+  const whose = useWhoseRules();
+  if (draft === null) return null;
+  const { schedule } = draft;
+  const perform = async (reason: string): Promise<void> => {
+    const request = { ...whose, version, reason };
+    if (way === 'publish') await api.policy.publish.mutate(request);
+    else if (way === 'discard') await api.policy.discardDraft.mutate(request);
+    else
+      await api.policy.schedule.mutate({ ...request, fromMs: way === 'schedule' ? Date.parse(from) : null });
+    toast(t(`rules.${way}Done`));
+    await client.invalidateQueries({ queryKey: ['policy'] });
+  };
+  const ways: readonly Way[] = ['publish', schedule ? 'unschedule' : 'schedule', 'discard'];
+  const shown = way ?? 'publish';
+  const comesIntoForce = shown === 'publish' || shown === 'schedule';
+  const title = schedule
+    ? t('rules.scheduled', { time: fullTime(schedule.fromMs, i18n.language), by: schedule.by })
+    : t('rules.draftTitle');
+  return (
+    <Notice tone="calm" title={title}>
+      <Stack gap="sm">
+        <span>{t('rules.draftBy', { time: fullTime(draft.savedAtMs, i18n.language), by: draft.by })}</span>
+        <BookNotes told={draft} />
+        {may('policy.publish') && (
+          <Group gap="sm">
+            {ways.map((one) => (
+              <Button
+                key={one}
+                size="xs"
+                variant={one === 'publish' ? 'filled' : 'default'}
+                onClick={() => setWay(one)}
+              >
+                {t(`rules.${one}`)}
+              </Button>
+            ))}
+          </Group>
+        )}
+      </Stack>
+      <ReasonDialog
+        opened={way !== null}
+        title={t(`rules.${shown}`)}
+        explanation={t(`rules.${shown}Text`)}
+        action={t(`rules.${shown}`)}
+        needed={shown !== 'discard'}
+        dangerous={shown === 'discard'}
+        blocked={shown === 'schedule' && from === ''}
+        onClose={() => setWay(null)}
+        onConfirm={perform}
+      >
+        {shown === 'schedule' && (
+          <TextInput
+            type="datetime-local"
+            label={t('rules.scheduleFrom', { zone: Intl.DateTimeFormat().resolvedOptions().timeZone })}
+            value={from}
+            onChange={(event) => setFrom(event.currentTarget.value)}
+            required
+          />
+        )}
+        {comesIntoForce && <BookNotes told={draft} />}
+      </ReasonDialog>
+    </Notice>
+  );
+}

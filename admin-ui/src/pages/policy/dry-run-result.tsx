@@ -1,0 +1,40 @@
+/** What the rules would do for one recipient, and the answer of each rule that was asked. */
+import { List, Stack, Text } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import type { DryRunDecision } from '../../api/types.ts';
+import { reasonWords } from '../../components/reason-words.ts';
+import { Surface } from '../../components/surface.tsx';
+import { TriedCopy } from './dry-run-copy.tsx';
+import { AskedRules } from './evaluated-rules.tsx';
+import { resultWords } from './result-words.ts';
+
+export function DryRunResult({ decision }: { decision: DryRunDecision }) {
+  const { t } = useTranslation();
+  return (
+    <Surface title={decision.recipient} aside={<Text size="sm">{t(`direction.${decision.direction}`)}</Text>}>
+      <Stack gap="sm">
+        <Text size="sm" fw={600}>
+          {resultWords(decision.result, t)}
+        </Text>
+        <Text size="sm">
+          {decision.rule === null ? t('mail.noRule') : t('mail.rule', { rule: decision.rule })}
+        </Text>
+        {decision.actions.length > 0 && (
+          <List size="sm" spacing={2}>
+            {decision.actions.map((action) => (
+              <List.Item key={action}>{reasonWords(action, t)}</List.Item>
+            ))}
+          </List>
+        )}
+        {decision.copies.map((copy) => (
+          <TriedCopy
+            key={`${copy.deliverTo} ${copy.result}`}
+            copy={copy}
+            isOnly={decision.copies.length === 1 && copy.deliverTo === decision.recipient}
+          />
+        ))}
+        <AskedRules rules={decision.reasons} />
+      </Stack>
+    </Surface>
+  );
+}

@@ -1,0 +1,64 @@
+/** A message that is never sent: what would the rules do with it, and why. */
+import { Button, Group, SegmentedControl, Stack } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { type FormEvent, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { DryRunFields } from './dry-run-form.tsx';
+import { EMPTY_SKETCH, explain } from './dry-run-mail.ts';
+import { DryRunResult } from './dry-run-result.tsx';
+import { useWhoseRules } from './editor/policy-scope.ts';
+
+const ZONES = ['inside', 'outside'] as const;
+const BOOKS = ['published', 'draft'] as const;
+
+export function DryRun({ hasDraft }: { hasDraft: boolean }) {
+  const { t } = useTranslation();
+  const [book, setBook] = useState<(typeof BOOKS)[number]>(hasDraft ? 'draft' : 'published');
+  const whose = useWhoseRules();
+  const [sketch, setSketch] = useState(EMPTY_SKETCH);
+  const answer = useMutation({ mutationFn: () => explain(sketch, { ...whose, book }) });
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    answer.mutate();
+  };
+  return (
+    <Stack gap="md">
+      <Surface title={t('dryRun.title')}>
+        <form onSubmit={submit}>
+          <Stack gap="sm">
+            <Group gap="sm">
+              <SegmentedControl
+                aria-label={t('dryRun.zone')}
+                value={sketch.zone}
+                onChange={(zone) => setSketch({ ...sketch, zone: zone as (typeof ZONES)[number] })}
+                data={ZONES.map((value) => ({ value, label: t(`dryRun.from.${value}`) }))}
+              />
+              {hasDraft && (
+                <SegmentedControl
+                  aria-label={t('dryRun.book')}
+                  value={book}
+                  onChange={(value) => setBook(value as (typeof BOOKS)[number])}
+                  data={BOOKS.map((value) => ({ value, label: t(`rules.${value}`) }))}
+                />
+              )}
+            </Group>
+            <DryRunFields sketch={sketch} onChange={(part) => setSketch({ ...sketch, ...part })} />
+            <ErrorNotice error={answer.error} />
+            <Group>
+              <Button type="submit" loading={answer.isPending}>
+                {t('dryRun.action')}
+              </Button>
+            </Group>
+          </Stack>
+        </form>
+      </Surface>
+      <Stack gap="md" aria-live="polite">
+        {answer.data?.map((decision) => (
+          <DryRunResult key={decision.recipient} decision={decision} />
+        ))}
+      </Stack>
+    </Stack>
+  );
+}

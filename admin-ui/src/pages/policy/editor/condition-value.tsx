@@ -1,0 +1,184 @@
+/** What a condition asks for: the field that fits its kind. */
+import { Group, NativeSelect, TagsInput, TextInput } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import { NumberField } from '../../../components/number-field.tsx';
+import { type ConditionField, conditionText, type SingleKind } from './condition-kinds.ts';
+import { type AskedAttribute, type AskedGroup, AttributeValue, GroupValue } from './directory-value.tsx';
+import { useListNames } from './rule-set-names.ts';
+import { type Time, TimeValue } from './time-value.tsx';
+
+interface ConditionValueProps {
+  readonly field: ConditionField;
+  readonly kind: SingleKind;
+  readonly value: unknown;
+  readonly commands: readonly string[];
+  onChange(value: unknown): void;
+}
+
+const MEGABYTE = 1024 * 1024;
+
+/** `a@x, b@x` as two entries. What holds names, quotes or expressions stays whole: the gateway reads it as a list, too. */
+function separated(text: string): string[] {
+  const parts = text.split(/[,;\s]+/).filter((part) => part !== '');
+  return !/["<(/]/.test(text) && parts.every((part) => /[@.*]/.test(part)) ? parts : [text.trim()];
+}
+
+export function ConditionValue({ field, kind, value, commands, onChange }: ConditionValueProps) {
+  const { t } = useTranslation();
+  const lists = useListNames();
+  const label = t('condition.value');
+  switch (field.type) {
+    case 'nothing':
+      return null;
+    case 'choice':
+      return (
+        <NativeSelect
+          aria-label={label}
+          value={String(value)}
+          onChange={(event) => onChange(event.currentTarget.value)}
+          data={field.options.map((option) => ({
+            value: option,
+            label: conditionText(t, `${kind}.labels.${option}`),
+          }))}
+        />
+      );
+    case 'yesno':
+      return (
+        <NativeSelect
+          aria-label={label}
+          value={value === true ? 'yes' : 'no'}
+          onChange={(event) => onChange(event.currentTarget.value === 'yes')}
+          data={[
+            { value: 'yes', label: t('yes') },
+            { value: 'no', label: t('no') },
+          ]}
+        />
+      );
+    case 'command':
+      return (
+        <NativeSelect
+          aria-label={label}
+          value={String(value)}
+          onChange={(event) => onChange(event.currentTarget.value)}
+          data={[...new Set(['', ...field.own, ...commands])]}
+        />
+      );
+    case 'text':
+      return (
+        <TextInput
+          aria-label={label}
+          value={String(value)}
+          onChange={(event) => onChange(event.currentTarget.value)}
+        />
+      );
+    case 'time':
+      return <TimeValue weekdays={field.weekdays} value={value as Time} onChange={onChange} />;
+    case 'texts':
+      return (
+        <TagsInput
+          aria-label={t('condition.texts')}
+          placeholder={t('condition.textsHelp')}
+          w={{ base: '100%', sm: 320 }}
+          value={[value].flat().map(String)}
+          onChange={(typed) => onChange(typed.length === 1 ? typed[0] : typed)}
+          data={lists}
+          splitChars={[';']}
+        />
+      );
+    case 'patterns':
+      return (
+        <TagsInput
+          aria-label={t('condition.patterns')}
+          data={lists}
+          placeholder={t('condition.patternsHelp')}
+          w={{ base: '100%', sm: 320 }}
+          value={[value].flat().map(String)}
+          onChange={(typed) => {
+            const list = typed.flatMap(separated);
+            onChange(list.length === 1 ? list[0] : list);
+          }}
+          splitChars={[';']}
+        />
+      );
+    case 'megabytes':
+      return (
+        <NumberField
+          aria-label={label}
+          suffix=" MB"
+          allowDecimal
+          min={0}
+          value={Number(value) / MEGABYTE}
+          onChange={(megabytes) => onChange(Math.round(megabytes * MEGABYTE))}
+        />
+      );
+    case 'group':
+      return <GroupValue value={value as AskedGroup} onChange={onChange} />;
+    case 'attribute':
+      return <AttributeValue value={value as AskedAttribute} onChange={onChange} />;
+    case 'attachment':
+      return <AttachmentValue value={value as Attachment} onChange={onChange} />;
+    case 'header':
+      return <HeaderValue value={value as Header} onChange={onChange} />;
+  }
+}
+
+interface Attachment {
+  readonly any?: boolean;
+  readonly name?: string;
+  readonly type?: string;
+  readonly countOver?: number;
+}
+
+function AttachmentValue({ value, onChange }: { value: Attachment; onChange(value: Attachment): void }) {
+  const { t } = useTranslation();
+  /** An empty field asks nothing; with nothing asked, any attachment will do. */
+  const put = (name: 'name' | 'type', text: string): void => {
+    const { any, [name]: _, ...others } = value;
+    const next: Attachment = text === '' ? others : { ...others, [name]: text };
+    onChange(Object.keys(next).length === 0 ? { any: true } : next);
+  };
+  return (
+    <Group gap="xs">
+      <TextInput
+        aria-label={t('condition.attachmentName')}
+        placeholder={t('condition.attachmentName')}
+        value={value.name ?? ''}
+        onChange={(event) => put('name', event.currentTarget.value)}
+      />
+      <TextInput
+        aria-label={t('condition.attachmentType')}
+        placeholder={t('condition.attachmentType')}
+        value={value.type ?? ''}
+        onChange={(event) => put('type', event.currentTarget.value)}
+      />
+    </Group>
+  );
+}
+
+interface Header {
+  readonly name: string;
+  readonly matches?: string;
+}
+
+function HeaderValue({ value, onChange }: { value: Header; onChange(value: Header): void }) {
+  const { t } = useTranslation();
+  const { name, matches } = value;
+  return (
+    <Group gap="xs">
+      <TextInput
+        aria-label={t('condition.headerName')}
+        value={name}
+        onChange={(event) => onChange({ ...value, name: event.currentTarget.value })}
+      />
+      <TextInput
+        aria-label={t('condition.headerMatches')}
+        placeholder={t('condition.headerMatches')}
+        value={matches ?? ''}
+        onChange={(event) => {
+          const text = event.currentTarget.value;
+          onChange(text === '' ? { name } : { name, matches: text });
+        }}
+      />
+    </Group>
+  );
+}

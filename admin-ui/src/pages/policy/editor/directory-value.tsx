@@ -1,0 +1,117 @@
+/** What a condition asks the directory of people: whose group, or whose attribute and its values. Known names are offered. */
+import { Autocomplete, Group, NativeSelect, TagsInput } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { conditionText } from './condition-kinds.ts';
+import { useListNames } from './rule-set-names.ts';
+
+type Who = 'sender' | 'recipient';
+type Patterns = string | string[];
+
+export interface AskedGroup {
+  readonly of: Who;
+  readonly is: Patterns;
+}
+
+export interface AskedAttribute {
+  readonly of: Who;
+  readonly name: string;
+  readonly matches: Patterns;
+}
+
+interface ValueProps<Asked> {
+  readonly value: Asked;
+  onChange(value: Asked): void;
+}
+
+const ANY = '*';
+
+const useNames = () =>
+  useQuery({ queryKey: ['directory', 'names'], queryFn: () => api.directory.names.query() }).data;
+
+export function GroupValue({ value, onChange }: ValueProps<AskedGroup>) {
+  const { t } = useTranslation();
+  return (
+    <Group gap="xs">
+      <WhoSelect kind="group" value={value.of} onChange={(of) => onChange({ ...value, of })} />
+      <NamePatterns
+        label={t('condition.groups')}
+        known={useNames()?.groups ?? []}
+        value={value.is}
+        onChange={(is) => onChange({ ...value, is })}
+      />
+    </Group>
+  );
+}
+
+export function AttributeValue({ value, onChange }: ValueProps<AskedAttribute>) {
+  const { t } = useTranslation();
+  const attributes = useNames()?.attributes ?? [];
+  const own = attributes.find(({ name }) => name.toLowerCase() === value.name.trim().toLowerCase());
+  return (
+    <Group gap="xs">
+      <WhoSelect kind="attribute" value={value.of} onChange={(of) => onChange({ ...value, of })} />
+      <Autocomplete
+        aria-label={t('condition.attributeName')}
+        data={attributes.map(({ name }) => name)}
+        value={value.name}
+        onChange={(name) => onChange({ ...value, name })}
+      />
+      <NamePatterns
+        label={t('condition.attributeValues')}
+        known={own?.values ?? []}
+        value={value.matches}
+        onChange={(matches) => onChange({ ...value, matches })}
+      />
+    </Group>
+  );
+}
+
+interface WhoSelectProps {
+  readonly kind: 'group' | 'attribute';
+  readonly value: Who;
+  onChange(value: Who): void;
+}
+
+function WhoSelect({ kind, value, onChange }: WhoSelectProps) {
+  const { t } = useTranslation();
+  return (
+    <NativeSelect
+      aria-label={t('condition.value')}
+      value={value}
+      onChange={(event) => onChange(event.currentTarget.value as Who)}
+      data={(['sender', 'recipient'] as const).map((who) => ({
+        value: who,
+        label: conditionText(t, `${kind}.of.${who}`),
+      }))}
+    />
+  );
+}
+
+interface NamePatternsProps {
+  readonly label: string;
+  readonly known: readonly string[];
+  readonly value: Patterns;
+  onChange(value: Patterns): void;
+}
+
+function NamePatterns({ label, known, value, onChange }: NamePatternsProps) {
+  const { t } = useTranslation();
+  const lists = useListNames();
+  return (
+    <TagsInput
+      aria-label={label}
+      placeholder={t('condition.nameOrAny')}
+      w={{ base: '100%', sm: 280 }}
+      data={[...new Set([...lists, ...known])]}
+      value={[value].flat()}
+      onChange={(typed) => {
+        // What stood there at first would make every name right.
+        const names = typed.length > 1 ? typed.filter((name) => name !== ANY) : typed;
+        onChange(names.length === 1 ? (names[0] ?? []) : names);
+      }}
+      splitChars={[';']}
+    />
+  );
+}

@@ -1,0 +1,197 @@
+/** The rules of a draft in their order: moved, added, copied, removed, and one of them opened for editing. */
+import { Button, Group, Stack } from '@mantine/core';
+import { IconPlus } from '@tabler/icons-react';
+import { useCallback, useMemo, useRef, useState } from 'react';
+import { flushSync } from 'react-dom';
+import { useTranslation } from 'react-i18next';
+import type { Rule, RuleBook, SourceProblem } from '../../../api/types.ts';
+import { CommandsEditor } from './commands-editor.tsx';
+import { MeetingChoice } from './meeting-choice.tsx';
+import { MeetingOffer } from './meeting-offer.tsx';
+import { NamesEditor } from './names-editor.tsx';
+import { RuleEditor } from './rule-editor.tsx';
+import { BookCard } from './rule-set-card.tsx';
+import { NamesOfBookProvider } from './rule-set-names.ts';
+import { BookSwitch } from './rule-set-switch.tsx';
+import type { RuleTool } from './rule-tools.tsx';
+import { WeakCiphersEditor } from './weak-ciphers-editor.tsx';
+import { WinmailChoice } from './winmail-choice.tsx';
+
+interface BookCardsProps {
+  readonly book: RuleBook;
+  readonly problems: readonly SourceProblem[];
+  onChange(change: (book: RuleBook) => RuleBook): void;
+}
+
+function freeName(book: RuleBook, wanted: string): string {
+  const names = new Set(book.rules.map((rule) => rule.name));
+  let name = wanted;
+  for (let n = 2; names.has(name); n++) name = `${wanted} ${n}`;
+  return name;
+}
+
+const NOTHING_SAID: readonly string[] = [];
+
+function problemsByRule(problems: readonly SourceProblem[]): ReadonlyMap<number, readonly string[]> {
+  const said = new Map<number, string[]>();
+  for (const { path, message } of problems) {
+    const [part, index, ...place] = path.split('.');
+    if (part !== 'rules' || index === undefined) continue;
+    const known = said.get(Number(index)) ?? [];
+    said.set(Number(index), [...known, `${place.join(' ')}: ${message}`]);
+  }
+  return said;
+}
+
+const problemsOf = (part: 'lists' | 'days', problems: readonly SourceProblem[]): string[] =>
+  problems.flatMap(({ path, message }) => {
+    const [first, ...place] = path.split('.');
+    return first === part ? [`${place.join(' ')}: ${message}`] : [];
+  });
+
+/** A book without names stays one that older gateways read. */
+function withNames(book: RuleBook, part: 'lists' | 'days', named: Record<string, string[]>): RuleBook {
+  const { [part]: _, ...others } = book;
+  return Object.keys(named).length === 0 ? others : { ...others, [part]: named };
+}
+
+const newRule = (name: string): Rule => ({
+  name,
+  when: { all: [{ direction: 'outgoing' }] },
+  passes: [{ actions: [{ do: 'hold' }] }],
+});
+
+/** What a tool of the card at `index` makes of the rules. */
+function toolUsed(book: RuleBook, tool: RuleTool, index: number): Rule[] {
+  const { rules } = book;
+  const rule = rules[index]!;
+  const without = rules.toSpliced(index, 1);
+  if (tool === 'up') return without.toSpliced(index - 1, 0, rule);
+  if (tool === 'down') return without.toSpliced(index + 1, 0, rule);
+  if (tool === 'remove') return without;
+  return rules.toSpliced(index + 1, 0, { ...structuredClone(rule), name: freeName(book, rule.name) });
+}
+
+/** The focus moves with a rule, so that the same key moves it further. At the end of the list it is on *Edit*. */
+function follow(card: Element | undefined, tool: RuleTool): void {
+  const button = (one: RuleTool) => card?.querySelector<HTMLElement>(`[data-tool=${one}]:enabled`);
+  (button(tool) ?? button('edit'))?.focus();
+}
+
+export function BookCards({ book, problems, onChange }: BookCardsProps) {
+  const { t } = useTranslation();
+  const [open, setOpen] = useState<number | null>(null);
+  const list = useRef<HTMLOListElement>(null);
+  const { rules } = book;
+  const said = useMemo(() => problemsByRule(problems), [problems]);
+  // The same function each time: a key typed into one rule must not draw a thousand others again.
+  const use = useCallback(
+    (tool: RuleTool, index: number): void => {
+      flushSync(() => {
+        if (tool !== 'edit') onChange((now) => ({ ...now, rules: toolUsed(now, tool, index) }));
+        setOpen(tool === 'edit' ? index : tool === 'copy' ? index + 1 : null);
+      });
+      if (tool === 'up' || tool === 'down')
+        follow(list.current?.children[index + (tool === 'up' ? -1 : 1)], tool);
+    },
+    [onChange],
+  );
+  const addAt = (index: number, text: string) => (
+    <Button
+      variant="default"
+      leftSection={<IconPlus size={16} aria-hidden />}
+      onClick={() => {
+        const rule = newRule(freeName(book, t('rules.newName')));
+        onChange((now) => ({ ...now, rules: now.rules.toSpliced(index, 0, rule) }));
+        setOpen(index);
+      }}
+    >
+      {text}
+    </Button>
+  );
+  const card = (rule: Rule, index: number) =>
+    open === index ? (
+      <li key={index} className="sg-surface sg-rule-open">
+        <RuleEditor
+          rule={rule}
+          commands={Object.keys(book.commands)}
+          problems={said.get(index) ?? NOTHING_SAID}
+          onChange={(changed) => onChange((now) => ({ ...now, rules: now.rules.with(index, changed) }))}
+          onDone={() => setOpen(null)}
+        />
+      </li>
+    ) : (
+      <BookCard
+        key={index}
+        rule={rule}
+        index={index}
+        isLast={index === rules.length - 1}
+        problems={said.get(index) ?? NOTHING_SAID}
+        onTool={use}
+      />
+    );
+  return (
+    <Stack gap="md">
+      <NamesOfBookProvider value={book}>
+        <ol className="sg-rules" ref={list}>
+          {rules.map(card)}
+        </ol>
+      </NamesOfBookProvider>
+      <Group>
+        {addAt(rules.length, t('rules.add'))}
+        {addAt(0, t('rules.addFirst'))}
+      </Group>
+      <MeetingOffer
+        book={book}
+        onAdd={(rule) => {
+          const named = { ...rule, name: freeName(book, rule.name) };
+          onChange((now) => ({ ...now, rules: [named, ...now.rules] }));
+          setOpen(null); // The places of the others have changed.
+        }}
+      />
+      <CommandsEditor
+        commands={book.commands}
+        onChange={(commands) => onChange((now) => ({ ...now, commands }))}
+      />
+      <BookSwitch
+        texts="commandsMayUnprotect"
+        isOn={book.commandsMayUnprotect ?? false}
+        onChange={(commandsMayUnprotect) => onChange((now) => ({ ...now, commandsMayUnprotect }))}
+      />
+      <NamesEditor
+        texts="lists"
+        named={book.lists ?? {}}
+        problems={problemsOf('lists', problems)}
+        onChange={(lists) => onChange((now) => withNames(now, 'lists', lists))}
+      />
+      <NamesEditor
+        texts="namedDays"
+        named={book.days ?? {}}
+        problems={problemsOf('days', problems)}
+        onChange={(days) => onChange((now) => withNames(now, 'days', days))}
+      />
+      <BookSwitch
+        texts="autocrypt"
+        isOn={book.autocrypt ?? true}
+        onChange={(autocrypt) => onChange((now) => ({ ...now, autocrypt }))}
+      />
+      <BookSwitch
+        texts="detachKeys"
+        isOn={book.detachKeys ?? false}
+        onChange={(detachKeys) => onChange((now) => ({ ...now, detachKeys }))}
+      />
+      <MeetingChoice
+        form={book.meetingRequests ?? 'encrypted'}
+        onChange={(meetingRequests) => onChange((now) => ({ ...now, meetingRequests }))}
+      />
+      <WinmailChoice
+        chosen={book.unpackWinmail}
+        onChange={(unpackWinmail) => onChange((now) => ({ ...now, unpackWinmail }))}
+      />
+      <WeakCiphersEditor
+        ciphers={book.weakCiphers ?? []}
+        onChange={(weakCiphers) => onChange((now) => ({ ...now, weakCiphers }))}
+      />
+    </Stack>
+  );
+}

@@ -1,0 +1,82 @@
+/** What a condition on the time of arrival asks: an empty field asks nothing. */
+import { Autocomplete, Checkbox, Group, NativeSelect, Stack, TextInput } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import { useDayNames } from './rule-set-names.ts';
+import { weekdayName } from './weekday-name.ts';
+
+export interface Time {
+  readonly weekdays?: readonly string[];
+  readonly hours?: string;
+  readonly days?: string;
+  readonly from?: string;
+  readonly until?: string;
+  readonly zone: string;
+}
+
+interface TimeValueProps {
+  readonly weekdays: readonly string[];
+  readonly value: Time;
+  onChange(value: Time): void;
+}
+
+const ZONES = Intl.supportedValuesOf('timeZone');
+const ZONES_SHOWN_MAX = 20;
+const FIELD_WIDTH = 260; // The example in an empty field can be read.
+
+export function TimeValue({ weekdays, value, onChange }: TimeValueProps) {
+  const { t, i18n } = useTranslation();
+  const dayNames = useDayNames();
+  const put = (name: keyof Time, given: string | string[]): void => {
+    const { [name]: _, ...others } = value;
+    onChange((given.length === 0 ? others : { ...others, [name]: given }) as Time);
+  };
+  const textField = (name: 'hours' | 'from' | 'until') => (
+    <TextInput
+      aria-label={t(`condition.${name}`)}
+      placeholder={t(`condition.${name}`)}
+      w={FIELD_WIDTH}
+      value={value[name] ?? ''}
+      onChange={(event) => put(name, event.currentTarget.value)}
+    />
+  );
+  return (
+    <Stack gap="xs">
+      <Checkbox.Group
+        aria-label={t('condition.weekdays')}
+        value={[...(value.weekdays ?? [])]}
+        onChange={(chosen) =>
+          put(
+            'weekdays',
+            weekdays.filter((day) => chosen.includes(day)),
+          )
+        }
+      >
+        <Group gap="sm">
+          {weekdays.map((day, index) => (
+            <Checkbox key={day} value={day} label={weekdayName(index, i18n.language)} />
+          ))}
+        </Group>
+      </Checkbox.Group>
+      <Group gap="xs">
+        {textField('hours')}
+        <NativeSelect
+          aria-label={t('condition.days')}
+          value={value.days ?? ''}
+          onChange={(event) => put('days', event.currentTarget.value)}
+          data={[{ value: '', label: t('condition.anyDay') }, ...dayNames]}
+        />
+      </Group>
+      <Group gap="xs">
+        {textField('from')}
+        {textField('until')}
+        <Autocomplete
+          aria-label={t('condition.zone')}
+          value={value.zone}
+          onChange={(zone) => onChange({ ...value, zone })}
+          data={ZONES}
+          limit={ZONES_SHOWN_MAX}
+        />
+      </Group>
+    </Stack>
+  );
+}

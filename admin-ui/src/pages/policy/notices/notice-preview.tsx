@@ -1,0 +1,72 @@
+/** The notice as people will read it, before it is saved, and what is wrong with its words in braces. */
+import { Stack, Text, Title } from '@mantine/core';
+import { useDebouncedValue } from '@mantine/hooks';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { useId } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { NoticeKind, NoticeTemplate } from '../../../api/types.ts';
+import { Notice } from '../../../components/notice.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+
+const TYPING_MS = 400;
+
+interface NoticePreviewProps {
+  readonly domain: string;
+  readonly template: NoticeTemplate;
+  readonly language: keyof NoticeTemplate;
+  readonly kind: NoticeKind;
+}
+
+export function NoticePreview({ domain, template, language, kind }: NoticePreviewProps) {
+  const { t } = useTranslation();
+  const id = useId();
+  const [settled] = useDebouncedValue(template, TYPING_MS);
+  const query = useQuery({
+    queryKey: ['notices', 'preview', domain, language, kind, settled],
+    queryFn: () => api.notices.preview.mutate({ domain, language, kind, template: settled }),
+    placeholderData: keepPreviousData,
+    gcTime: 0, // Each keystroke makes another one.
+  });
+  return (
+    <section aria-labelledby={id} className="sg-beside">
+      <Title order={3} id={id} mb="xs">
+        {t('pdf.template.preview.title')}
+      </Title>
+      <Waiting query={query}>
+        {({ subject, text, problems }) => (
+          <Stack gap="sm">
+            {problems.length > 0 && (
+              <Notice tone="warn">
+                {problems.map(({ language: code, kind: of, problem, word }) => (
+                  <div key={`${code} ${of} ${problem} ${word}`}>
+                    {t(`notices.problem.${problem}`, {
+                      word: `{${word}}`,
+                      notice: t(`notices.kindWord.${of}`),
+                      language: t(`pdf.language.${code}`),
+                    })}
+                  </div>
+                ))}
+              </Notice>
+            )}
+            <div className="sg-sheet sg-sheet-text">
+              {subject !== '' && (
+                <>
+                  <Text size="sm" c="dimmed">
+                    {t('pdf.template.preview.subject')}
+                  </Text>
+                  <Text fw={600} mb="sm" className="sg-long">
+                    {subject}
+                  </Text>
+                </>
+              )}
+              <Text size="sm" className="sg-long" style={{ whiteSpace: 'pre-wrap' }}>
+                {text}
+              </Text>
+            </div>
+          </Stack>
+        )}
+      </Waiting>
+    </section>
+  );
+}

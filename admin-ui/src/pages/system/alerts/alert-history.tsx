@@ -1,0 +1,71 @@
+/** The alarms that this gateway has raised, newest first. */
+import { Group, Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { Mark } from '../../../components/mark.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { fullTime } from '../../../components/time.tsx';
+import { AlarmLink, alarmWords } from './alert-words.tsx';
+
+type PastAlarm = Awaited<ReturnType<typeof api.alarms.history.query>>[number];
+
+const REFRESH_MS = 15_000;
+
+export function AlarmHistory() {
+  const { t, i18n } = useTranslation();
+  const query = useQuery({
+    queryKey: ['alarms', 'history'],
+    queryFn: () => api.alarms.history.query(),
+    refetchInterval: REFRESH_MS,
+  });
+  const stateOf = ({ endedAtMs, severity }: PastAlarm): string =>
+    t(`alarms.state.${endedAtMs === null ? severity : 'ended'}`);
+  const columns = [
+    { label: t('alarms.column.since'), value: (row: PastAlarm) => row.sinceMs, isTime: true },
+    { label: t('alarms.column.until'), value: (row: PastAlarm) => row.endedAtMs, isTime: true },
+    { label: t('alarms.column.state'), value: stateOf, filter: true },
+    { label: t('alarms.column.code'), value: (row: PastAlarm) => row.code, filter: true },
+    { label: t('alarms.column.what'), value: (row: PastAlarm) => alarmWords(row, t).what },
+  ];
+  const line = (row: PastAlarm) => {
+    const { what, todo } = alarmWords(row, t);
+    const times = [row.sinceMs, row.endedAtMs].flatMap((atMs) =>
+      atMs === null ? [] : fullTime(atMs, i18n.language),
+    );
+    return (
+      <div className="sg-row" key={`${row.sinceMs} ${row.code} ${row.sentence}`}>
+        <Group justify="space-between" gap="xs">
+          <Text size="sm" fw={600} className="sg-long">
+            {what}
+          </Text>
+          <Mark tone={row.endedAtMs !== null ? 'none' : row.severity === 'red' ? 'bad' : 'warn'}>
+            {stateOf(row)}
+          </Mark>
+        </Group>
+        <Text size="xs" c="dimmed">
+          {times.join(' – ')} · {row.code}
+        </Text>
+        {row.endedAtMs === null && (
+          <Text size="sm" className="sg-long">
+            {todo} <AlarmLink page={row.page} />
+          </Text>
+        )}
+      </div>
+    );
+  };
+  const empty = (
+    <Text size="sm" p="md">
+      {t('alarms.noHistory')}
+    </Text>
+  );
+  return (
+    <Surface title={t('alarms.history')} flush>
+      <Waiting query={query}>
+        {(rows) => <RowList name={t('alarms.history')} {...{ rows, columns, line, empty }} />}
+      </Waiting>
+    </Surface>
+  );
+}

@@ -1,0 +1,92 @@
+/** Who is told of alarms, and the alarms that this gateway has had. */
+import { Button, Stack } from '@mantine/core';
+import { IconBell, IconPlus } from '@tabler/icons-react';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Teaching } from '../../../components/empty-state.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { SystemTabs } from '../system-tabs.tsx';
+import { AlarmHistory } from './alert-history.tsx';
+import { ChannelDialog } from './channel-dialog.tsx';
+import { type Channel, ChannelLine } from './channel-row.tsx';
+
+const KEY = ['alarms', 'channels'];
+const REFRESH_MS = 15_000;
+
+export function AlarmsPage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const [editing, setEditing] = useState<Channel | 'new' | null>(null);
+  const [removing, setRemoving] = useState<string | null>(null);
+  const query = useQuery({
+    queryKey: KEY,
+    queryFn: () => api.alarms.channels.query(),
+    refetchInterval: REFRESH_MS,
+  });
+  const changed = (): Promise<void> => client.invalidateQueries({ queryKey: KEY });
+  const add = may('alarms.setChannel') ? (
+    <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setEditing('new')}>
+      {t('alarms.add')}
+    </Button>
+  ) : undefined;
+  const columns = [
+    { label: t('alarms.field.name'), value: ({ name }: Channel) => name },
+    { label: t('alarms.field.kind'), value: ({ kind }: Channel) => t(`alarms.kind.${kind}`), filter: true },
+    { label: t('alarms.field.target'), value: ({ target }: Channel) => target },
+  ];
+  const line = (one: Channel) => (
+    <ChannelLine
+      key={one.name}
+      channel={one}
+      onEdit={() => setEditing(one)}
+      onRemove={() => setRemoving(one.name)}
+      onTried={changed}
+    />
+  );
+  const empty = (
+    <Teaching icon={<IconBell />} title={t('alarms.none.title')}>
+      {t('alarms.none.text')}
+    </Teaching>
+  );
+  return (
+    <>
+      <PageHead title={t('alarms.title')} lead={t('alarms.lead')} actions={add} />
+      <SystemTabs />
+      <Stack gap="lg">
+        <Surface title={t('alarms.channels')} flush>
+          <Waiting query={query}>
+            {(rows) => <RowList name={t('alarms.channels')} {...{ rows, columns, line, empty }} />}
+          </Waiting>
+        </Surface>
+        {may('alarms.history') && <AlarmHistory />}
+      </Stack>
+      {editing !== null && (
+        <ChannelDialog
+          channel={editing === 'new' ? null : editing}
+          taken={query.data ?? []}
+          onClose={() => setEditing(null)}
+          onDone={changed}
+        />
+      )}
+      <ReasonDialog
+        opened={removing !== null}
+        title={t('alarms.removeTitle')}
+        explanation={t('alarms.removeText', { name: removing ?? '' })}
+        action={t('alarms.remove')}
+        dangerous
+        onClose={() => setRemoving(null)}
+        onConfirm={(reason) =>
+          api.alarms.removeChannel.mutate({ name: removing ?? '', reason }).then(changed)
+        }
+      />
+    </>
+  );
+}

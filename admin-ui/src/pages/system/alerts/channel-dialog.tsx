@@ -1,0 +1,107 @@
+/** Adds a channel of alarms, or changes one. */
+import { FileInput, PasswordInput, TextInput } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { RadioChoice } from '../../../components/radio-choice.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { fileAsBase64 } from '../../../components/save-file.ts';
+import type { Channel } from './channel-row.tsx';
+
+interface DialogProps {
+  /** Null: a new one. */
+  readonly channel: Channel | null;
+  readonly taken: readonly Channel[];
+  onClose(): void;
+  onDone(): Promise<void>;
+}
+
+export function ChannelDialog({ channel, taken, onClose, onDone }: DialogProps) {
+  const { t } = useTranslation();
+  const isSealed = channel?.kind === 'webhook'; // Its whole address never comes back.
+  const [name, setName] = useState(channel?.name ?? '');
+  const [kind, setKind] = useState(channel?.kind ?? 'mail');
+  const [target, setTarget] = useState(isSealed ? '' : (channel?.target ?? ''));
+  const [secret, setSecret] = useState('');
+  const [file, setFile] = useState<File | null>(null);
+  const [least, setLeast] = useState(channel?.least ?? 'amber');
+  const isTaken = channel === null && taken.some((one) => one.name === name);
+  const given = {
+    ...(target.trim() !== '' && { target }),
+    ...(kind === 'webhook' && secret !== '' && { secret }),
+  };
+  const save = async (reason: string): Promise<void> => {
+    const trusted = kind === 'webhook' && file && { trusted: { base64: await fileAsBase64(file) } };
+    await api.alarms.setChannel.mutate({ name, kind, least, ...given, ...trusted, reason });
+    await onDone();
+  };
+  const kinds = {
+    mail: t('alarms.kind.mail'),
+    webhook: t('alarms.kind.webhook'),
+    syslog: t('alarms.kind.syslog'),
+  };
+  return (
+    <ReasonDialog
+      opened
+      title={t(channel ? 'alarms.editTitle' : 'alarms.add')}
+      explanation={t('alarms.dialogText')}
+      action={t('alarms.save')}
+      blocked={name === '' || isTaken || (!isSealed && target.trim() === '')}
+      onClose={onClose}
+      onConfirm={save}
+    >
+      <TextInput
+        data-autofocus
+        label={t('alarms.field.name')}
+        value={name}
+        onChange={(event) => setName(event.currentTarget.value.toLowerCase().replace(/[^a-z0-9]/g, '-'))}
+        error={isTaken && t('alarms.taken')}
+        maxLength={40}
+        readOnly={channel !== null}
+        required
+      />
+      {channel === null && (
+        <RadioChoice<Channel['kind']>
+          label={t('alarms.field.kind')}
+          value={kind}
+          choices={kinds}
+          onChange={setKind}
+        />
+      )}
+      <TextInput
+        label={t('alarms.field.target')}
+        description={t(isSealed ? 'alarms.keeps' : `alarms.target.${kind}`)}
+        value={target}
+        onChange={(event) => setTarget(event.currentTarget.value)}
+        autoComplete="off"
+        required={!isSealed}
+      />
+      {kind === 'webhook' && (
+        <PasswordInput
+          label={t('alarms.field.secret')}
+          description={t('alarms.secretHelp')}
+          value={secret}
+          onChange={(event) => setSecret(event.currentTarget.value)}
+          autoComplete="new-password"
+        />
+      )}
+      {kind === 'webhook' && (
+        <FileInput
+          label={t('alarms.trusted')}
+          description={t('alarms.trustedHelp')}
+          placeholder={t('timeStamps.choose')}
+          accept=".pem,.crt,.cer,.der,.p7b,.p7c"
+          value={file}
+          onChange={setFile}
+          clearable
+        />
+      )}
+      <RadioChoice<Channel['least']>
+        label={t('alarms.field.least')}
+        value={least}
+        choices={{ amber: t('alarms.least.amber'), red: t('alarms.least.red') }}
+        onChange={setLeast}
+      />
+    </ReasonDialog>
+  );
+}

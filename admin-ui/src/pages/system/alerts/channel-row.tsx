@@ -1,0 +1,64 @@
+/** One channel of alarms: where it leads, whether it works, and a test. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Mark } from '../../../components/mark.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { fullTime } from '../../../components/time.tsx';
+
+export type Channel = Awaited<ReturnType<typeof api.alarms.channels.query>>[number];
+
+interface LineProps {
+  readonly channel: Channel;
+  onEdit(): void;
+  onRemove(): void;
+  onTried(): Promise<void>;
+}
+
+export function ChannelLine({ channel, onEdit, onRemove, onTried }: LineProps) {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const { name, kind, target, least, sentAtMs, failure } = channel;
+  const test = useMutation({ mutationFn: () => api.alarms.test.mutate({ name }), onSuccess: onTried });
+  const button = (needs: string, text: string, onClick: () => void, loading = false) =>
+    may(needs) && (
+      <Button size="compact-sm" variant="default" aria-label={`${text}: ${name}`} {...{ onClick, loading }}>
+        {text}
+      </Button>
+    );
+  return (
+    <Stack className="sg-row" gap={4}>
+      <Text size="sm" fw={600}>
+        {name}
+      </Text>
+      <Text size="sm" className="sg-long">
+        {[t(`alarms.kind.${kind}`), target, t(`alarms.least.${least}`)].join(' · ')}
+      </Text>
+      {failure !== null && (
+        <Mark tone="bad" wraps>
+          {t('alarms.fails', { time: fullTime(failure.sinceMs, i18n.language), problem: failure.problem })}
+        </Mark>
+      )}
+      {failure === null && sentAtMs !== null && (
+        <Mark tone="none" wraps>
+          {t('alarms.lastSent', { time: fullTime(sentAtMs, i18n.language) })}
+        </Mark>
+      )}
+      <Group gap="xs" my={4}>
+        {button('alarms.test', t('alarms.test'), () => test.mutate(), test.isPending)}
+        {button('alarms.setChannel', t('alarms.edit'), onEdit)}
+        {button('alarms.removeChannel', t('alarms.remove'), onRemove)}
+      </Group>
+      {test.data && (
+        <Notice tone={test.data.problem === null ? 'calm' : 'bad'}>
+          {test.data.problem === null
+            ? t('alarms.sent')
+            : t('alarms.notSent', { problem: test.data.problem })}
+        </Notice>
+      )}
+      <ErrorNotice error={test.error} />
+    </Stack>
+  );
+}

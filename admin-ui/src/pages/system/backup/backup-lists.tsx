@@ -1,0 +1,104 @@
+/** The last backups as the log tells them, and the files that lie at the target now. */
+import { Button, Group, Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { Mark, type Tone } from '../../../components/mark.tsx';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { bytesText, fullTime } from '../../../components/time.tsx';
+import { detailOf } from './backup-status.tsx';
+import type { BackupRun } from './use-backups.ts';
+
+const TONES: Readonly<Record<NonNullable<BackupRun['end']>['outcome'] | 'running', Tone>> = {
+  tested: 'good',
+  'test-failed': 'bad',
+  failed: 'bad',
+  interrupted: 'warn',
+  restored: 'calm',
+  running: 'calm',
+};
+
+const outcomeOf = ({ end }: BackupRun) => end?.outcome ?? 'running';
+const sizeOf = ({ end }: BackupRun): number | null => (end && 'sizeBytes' in end ? end.sizeBytes : null);
+
+export function RunList({ runs }: { runs: readonly BackupRun[] }) {
+  const { t, i18n } = useTranslation();
+  const wordOf = (run: BackupRun): string => t(`backup.outcome.${outcomeOf(run)}`);
+  const line = (run: BackupRun) => {
+    const size = sizeOf(run);
+    const facts = [fullTime(run.begunAt, i18n.language), run.gateway, size && bytesText(size, i18n.language)];
+    return (
+      <div key={run.name} className="sg-row">
+        <Group justify="space-between" gap="xs">
+          <Text size="sm" fw={600}>
+            {facts.filter(Boolean).join(' · ')}
+          </Text>
+          <Mark tone={TONES[outcomeOf(run)]}>{wordOf(run)}</Mark>
+        </Group>
+        <Text size="sm" c="dimmed" className="sg-long">
+          {detailOf(run, t)}
+        </Text>
+      </div>
+    );
+  };
+  return (
+    <Surface title={t('backup.runs')} flush>
+      <RowList
+        name={t('backup.runs')}
+        rows={runs}
+        columns={[
+          { label: t('backup.column.begun'), value: (run) => run.begunAt, isTime: true },
+          { label: t('backup.column.gateway'), value: (run) => run.gateway, filter: true },
+          { label: t('backup.column.result'), value: wordOf, filter: true },
+          { label: t('backup.column.size'), value: sizeOf },
+          { label: t('backup.column.file'), value: (run) => run.name },
+        ]}
+        line={line}
+      />
+    </Surface>
+  );
+}
+
+/** Asked for by a click: a store may be slow, and may charge for each request. */
+export function StoredList() {
+  const { t, i18n } = useTranslation();
+  const query = useQuery({
+    queryKey: ['stored backups'],
+    queryFn: () => api.backups.stored.query(),
+    enabled: false,
+    retry: false,
+    gcTime: 0,
+  });
+  const look = (
+    <Button size="compact-sm" variant="default" loading={query.isFetching} onClick={() => query.refetch()}>
+      {t('backup.stored.look')}
+    </Button>
+  );
+  const note = (text: string) => (
+    <Text size="sm" c="dimmed" px="md" pb="md">
+      {text}
+    </Text>
+  );
+  return (
+    <Surface title={t('backup.stored.title')} aside={look} flush>
+      <ErrorNotice error={query.error} />
+      <RowList
+        name={t('backup.stored.title')}
+        rows={query.data ?? []}
+        columns={[
+          { label: t('backup.column.file'), value: (file) => file.name },
+          { label: t('backup.column.begun'), value: (file) => file.madeAtMs, isTime: true },
+          { label: t('backup.column.size'), value: (file) => file.sizeBytes },
+        ]}
+        line={({ name, sizeBytes }) => (
+          <Text key={name} size="sm" className="sg-row sg-long">
+            {name} · {bytesText(sizeBytes, i18n.language)}
+          </Text>
+        )}
+        empty={note(t(query.data ? 'backup.stored.none' : 'backup.stored.text'))}
+      />
+    </Surface>
+  );
+}

@@ -1,0 +1,156 @@
+/** Backups: their plan, the last ones, how to restore; and the support bundle. */
+import { Button, Code, Group, Stack, Text } from '@mantine/core';
+import { IconArchive } from '@tabler/icons-react';
+import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { CopyTextButton } from '../../../components/copy-text-button.tsx';
+import { Teaching } from '../../../components/empty-state.tsx';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { saveFile } from '../../../components/save-file.ts';
+import { Surface } from '../../../components/surface.tsx';
+import { SystemTabs } from '../system-tabs.tsx';
+import { RunList, StoredList } from './backup-lists.tsx';
+import { BackupStanding } from './backup-status.tsx';
+import { PlanDialog } from './plan-dialog.tsx';
+import { BACKUPS_KEY, type BackupPlan, useBackups } from './use-backups.ts';
+
+export function BackupPage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const query = useBackups();
+  const [open, setOpen] = useState<'plan' | 'start' | null>(null);
+  const changed = (): Promise<void> => client.invalidateQueries({ queryKey: BACKUPS_KEY });
+  const plan = query.data?.plan ?? null;
+  const edit = may('backups.set') && (
+    <Button {...(plan && { variant: 'default', size: 'compact-sm' })} onClick={() => setOpen('plan')}>
+      {t(plan ? 'backup.change' : 'backup.setUp')}
+    </Button>
+  );
+  const start = (
+    <Button disabled={Boolean(query.data?.running)} onClick={() => setOpen('start')}>
+      {t('backup.now')}
+    </Button>
+  );
+  return (
+    <>
+      <PageHead
+        title={t('backup.title')}
+        lead={t('backup.lead')}
+        actions={plan && may('backups.start') ? start : undefined}
+      />
+      <SystemTabs />
+      <Waiting query={query}>
+        {(state) => (
+          <Stack gap="lg">
+            {plan ? (
+              <>
+                <Surface title={t('backup.of', { gateway: state.gateway })}>
+                  <BackupStanding state={state} />
+                </Surface>
+                <PlanCard plan={plan} edit={edit} />
+                {state.signer !== null && <RestoreCard plan={plan} signer={state.signer} />}
+                {state.runs.length > 0 && <RunList runs={state.runs} />}
+                {may('backups.stored') && <StoredList />}
+              </>
+            ) : (
+              <Surface flush>
+                <Teaching icon={<IconArchive />} title={t('backup.none.title')} action={edit || undefined}>
+                  {t('backup.none.text')}
+                </Teaching>
+              </Surface>
+            )}
+            {may('backups.supportBundle') && <SupportCard />}
+          </Stack>
+        )}
+      </Waiting>
+      {open === 'plan' && <PlanDialog plan={plan} onClose={() => setOpen(null)} onDone={changed} />}
+      <ReasonDialog
+        opened={open === 'start'}
+        title={t('backup.now')}
+        explanation={t('backup.nowText')}
+        action={t('backup.begin')}
+        onClose={() => setOpen(null)}
+        onConfirm={(reason) => api.backups.start.mutate({ reason }).then(changed)}
+      />
+    </>
+  );
+}
+
+function PlanCard({ plan, edit }: { plan: BackupPlan; edit: ReactNode }) {
+  const { t } = useTranslation();
+  const { target, keys, everyHours, atHourUtc, keepDays } = plan;
+  const facts = [
+    ['kind', target.kind === 'folder' ? target.path : target.url],
+    ['keys', keys.join(', ')],
+    ['everyHours', t(`backup.every.${everyHours}`)],
+    ...(everyHours > 1 ? [['atHourUtc', `${atHourUtc}:00`]] : []),
+    ['keepDays', keepDays],
+  ];
+  return (
+    <Surface title={t('backup.plan')} aside={edit}>
+      <Stack gap={4}>
+        {facts.map(([name, value]) => (
+          <Text key={name} size="sm" className="sg-long">
+            <b>{t(`backup.field.${name}`)}:</b> {value}
+          </Text>
+        ))}
+      </Stack>
+    </Surface>
+  );
+}
+
+/** For a shell. */
+const quoted = (word: string): string =>
+  /^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+
+function RestoreCard({ plan: { target }, signer }: { plan: BackupPlan; signer: string }) {
+  const { t } = useTranslation();
+  const from =
+    target.kind === 'folder'
+      ? [target.path]
+      : [
+          target.url,
+          '--region',
+          target.region,
+          '--access-key-id',
+          target.accessKeyId,
+          '--secret-file',
+          's3.secret',
+        ];
+  const words = ['sealgate', 'restore', ...from, '--key', 'sealgate-backup.key', '--signer', signer];
+  const command = words.map(quoted).join(' ');
+  return (
+    <Surface title={t('backup.restore.title')}>
+      <Stack gap="sm" align="flex-start">
+        <Text size="sm">{t('backup.restore.text')}</Text>
+        <Code className="sg-long">{command}</Code>
+        <CopyTextButton text={command} />
+      </Stack>
+    </Surface>
+  );
+}
+
+function SupportCard() {
+  const { t } = useTranslation();
+  const bundle = useMutation({ mutationFn: () => api.backups.supportBundle.query().then(saveFile) });
+  return (
+    <Surface title={t('backup.support.title')}>
+      <Stack gap="sm">
+        <Text size="sm">{t('backup.support.text')}</Text>
+        <Group>
+          <Button variant="default" loading={bundle.isPending} onClick={() => bundle.mutate()}>
+            {t('backup.support.save')}
+          </Button>
+        </Group>
+        <ErrorNotice error={bundle.error} />
+      </Stack>
+    </Surface>
+  );
+}

@@ -1,0 +1,56 @@
+/** This gateway's backups in short: the last tested one, a failure since, the one that is being made. */
+import { Progress, Stack, Text } from '@mantine/core';
+import type { TFunction } from 'i18next';
+import { useTranslation } from 'react-i18next';
+import { Mark } from '../../../components/mark.tsx';
+import { Ago, bytesText, fullTime } from '../../../components/time.tsx';
+import type { BackupRun, BackupState } from './use-backups.ts';
+
+/** What the test has found, or why the backup failed. */
+export function detailOf({ end }: BackupRun, t: TFunction): string {
+  if (end && 'problem' in end) return end.problem;
+  if (end?.outcome !== 'tested') return '';
+  return `${t('backup.proof', { position: end.position, mails: end.mails })} ${t(`backup.key.${end.key}`)}`;
+}
+
+export function BackupStanding({ state }: { state: BackupState }) {
+  const { t, i18n } = useTranslation();
+  const { plan, lastTested, failed, running, isOld, nextAtMs } = state;
+  return (
+    <Stack gap="xs">
+      {failed && (
+        <Text size="sm" component="div" className="sg-long">
+          <Mark tone="bad">{t(`backup.outcome.${failed.end?.outcome}`)}</Mark> <Ago atMs={failed.begunAt} />
+          <div>{detailOf(failed, t)}</div>
+        </Text>
+      )}
+      <Text size="sm" component="div">
+        <Mark tone={lastTested && !isOld && !failed ? 'good' : 'warn'} wraps>
+          {t(lastTested ? 'backup.lastTested' : plan ? 'backup.noneTested' : 'backup.none.title')}
+        </Mark>{' '}
+        {lastTested && <Ago atMs={lastTested.begunAt} />}
+        {lastTested && <div>{detailOf(lastTested, t)}</div>}
+      </Text>
+      {running && (
+        <div role="status">
+          <Text size="sm">
+            {t(`backup.step.${running.step}`, { done: bytesText(running.doneBytes, i18n.language) })}
+          </Text>
+          {running.sizeBytes !== null && (
+            <Progress
+              value={(100 * running.doneBytes) / running.sizeBytes}
+              aria-label={t('backup.outcome.running')}
+            />
+          )}
+        </div>
+      )}
+      {plan && !running && (
+        <Text size="sm" c="dimmed">
+          {nextAtMs === null
+            ? t('backup.every.0')
+            : t('backup.next', { at: fullTime(nextAtMs, i18n.language) })}
+        </Text>
+      )}
+    </Stack>
+  );
+}

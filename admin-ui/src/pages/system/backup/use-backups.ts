@@ -1,0 +1,19 @@
+/** How backups stand; asked often while one is being made. */
+import { useQuery } from '@tanstack/react-query';
+import { api } from '../../../api/client.ts';
+
+export type BackupState = Awaited<ReturnType<typeof api.backups.state.query>>;
+export type BackupPlan = NonNullable<BackupState['plan']>;
+export type BackupRun = BackupState['runs'][number];
+
+export const BACKUPS_KEY = ['backups'];
+const RUNNING_MS = 1000;
+const RESTING_MS = 5000; // The plan may begin one.
+
+export function useBackups() {
+  return useQuery({
+    queryKey: BACKUPS_KEY,
+    queryFn: () => api.backups.state.query(),
+    refetchInterval: ({ state }) => (state.data?.running ? RUNNING_MS : RESTING_MS),
+  });
+}

@@ -1,0 +1,161 @@
+/** One machine, and what can be done to it. */
+import { Button, Group, SimpleGrid, Stack, Text } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import type { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Mark } from '../../../components/mark.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { Ago, bytesText, fullTime } from '../../../components/time.tsx';
+import { type MachineAct, MachineDialog } from './machine-dialog.tsx';
+
+type MachineRow = Awaited<ReturnType<typeof api.system.machines.query>>[number];
+type MachineState = NonNullable<MachineRow['state']>;
+
+const TONES = { running: 'good', draining: 'warn', stopped: 'bad' } as const;
+const LEVELS = ['running', 'draining', 'stopped'] as const;
+
+export function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void }) {
+  const { t } = useTranslation();
+  const may = useMay();
+  const [act, setAct] = useState<MachineAct | null>(null);
+  const { name, isThis, state } = row;
+  const title = isThis ? t('machines.this', { name }) : name;
+  if (state === null)
+    return (
+      <Surface title={title} aside={<Mark tone="bad">{t('machines.silent')}</Mark>}>
+        <Text size="sm">{t('machines.silentText')}</Text>
+      </Surface>
+    );
+  const level = state.runLevel?.level ?? 'running';
+  return (
+    <Surface title={title} aside={<Mark tone={TONES[level]}>{t(`machines.level.${level}.name`)}</Mark>}>
+      <Stack gap="md">
+        <Facts state={state} />
+        <Group gap="xs">
+          {may('system.setRunLevel') &&
+            LEVELS.filter((to) => to !== level).map((to) => (
+              <Button
+                key={to}
+                variant={to === 'running' ? 'filled' : 'default'}
+                onClick={() => setAct({ level: to })}
+              >
+                {t(`machines.level.${to}.action`)}
+              </Button>
+            ))}
+          {may('system.setLogLevel') && (
+            <Button variant="default" onClick={() => setAct('log')}>
+              {t('machines.log.action')}
+            </Button>
+          )}
+        </Group>
+        <Processes state={state} onRestart={state.isSupervised && may('system.restart') ? setAct : null} />
+      </Stack>
+      {act !== null && (
+        <MachineDialog gateway={name} act={act} onClose={() => setAct(null)} onDone={onChanged} />
+      )}
+    </Surface>
+  );
+}
+
+function Facts({ state }: { state: MachineState }) {
+  const { t, i18n } = useTranslation();
+  const { language } = i18n;
+  const { runLevel, logLevel, mails } = state;
+  const left = mails.inLine + mails.fresh;
+  const end = mails.deferred + mails.held > 0 ? 'machines.drain.waiting' : 'machines.drain.empty';
+  const lines = [
+    t('machines.mails', mails),
+    t('machines.about', {
+      hostname: state.hostname,
+      version: state.version,
+      at: fullTime(state.bootedAtMs, language),
+    }),
+    t('machines.room', {
+      load: state.load.toLocaleString(language, { maximumFractionDigits: 1 }),
+      processors: state.processors,
+      free: bytesText(state.freeMemoryBytes, language),
+      memory: bytesText(state.memoryBytes, language),
+      disk: bytesText(state.freeDiskBytes, language),
+    }),
+    ...(logLevel
+      ? [t('machines.log.until', { level: logLevel.level, at: fullTime(logLevel.untilMs, language) })]
+      : []),
+  ];
+  return (
+    <Stack gap={4}>
+      {runLevel && runLevel.level !== 'running' && (
+        <Notice
+          tone="warn"
+          title={
+            runLevel.level === 'stopped'
+              ? t('machines.halted')
+              : t(left > 0 ? 'machines.drain.left' : end, { count: left })
+          }
+        >
+          {t('machines.since', {
+            at: fullTime(runLevel.sinceMs, language),
+            actor: runLevel.actor,
+            reason: runLevel.reason,
+          })}
+        </Notice>
+      )}
+      {lines.map((line) => (
+        <Text key={line} size="sm" className="sg-long">
+          {line}
+        </Text>
+      ))}
+    </Stack>
+  );
+}
+
+function Processes({
+  state,
+  onRestart,
+}: {
+  state: MachineState;
+  onRestart: ((act: MachineAct) => void) | null;
+}) {
+  const { t } = useTranslation();
+  return (
+    <>
+      <SimpleGrid cols={{ base: 1, md: 2 }} spacing="xl" verticalSpacing="xs">
+        {state.processes.map(({ name, isUp, sinceMs }) => (
+          <Group key={name} gap="sm" wrap="nowrap">
+            <Stack gap={0} flex={1} miw={0}>
+              <Text size="sm" fw={600}>
+                {t(`process.${name}`)}
+              </Text>
+              <Text size="xs" c="dimmed">
+                {name}
+                {sinceMs !== null && (
+                  <>
+                    {' · '}
+                    <Ago atMs={sinceMs} />
+                  </>
+                )}
+              </Text>
+            </Stack>
+            <Mark tone={isUp ? 'good' : 'bad'}>{t(isUp ? 'processState.ready' : 'processState.down')}</Mark>
+            {onRestart && (
+              <Button
+                size="compact-sm"
+                variant="default"
+                aria-label={`${t('machines.restart.action')}: ${name}`}
+                onClick={() => onRestart({ process: name })}
+              >
+                {t('machines.restart.action')}
+              </Button>
+            )}
+          </Group>
+        ))}
+      </SimpleGrid>
+      {!state.isSupervised && (
+        <Text size="sm" c="dimmed">
+          {t('machines.units')}
+        </Text>
+      )}
+    </>
+  );
+}

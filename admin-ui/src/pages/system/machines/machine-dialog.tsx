@@ -1,0 +1,91 @@
+/** Asks before a machine gets another run level or log level, or one of its processes is restarted. */
+import { NativeSelect } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { durationText } from '../../../components/time.tsx';
+import { useToast } from '../../../components/toast.tsx';
+
+type RunLevel = Parameters<typeof api.system.setRunLevel.mutate>[0]['level'];
+type ProcessName = Parameters<typeof api.system.restart.mutate>[0]['process'];
+export type MachineAct = { readonly level: RunLevel } | { readonly process: ProcessName } | 'log';
+
+interface DialogProps {
+  readonly gateway: string;
+  onClose(): void;
+  onDone(): void;
+}
+
+const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'usual'] as const;
+const MINUTES = [10, 30, 120, 1440];
+
+export function MachineDialog({ act, ...props }: DialogProps & { readonly act: MachineAct }) {
+  const { t } = useTranslation();
+  const toast = useToast();
+  const { gateway, ...ends } = props;
+  if (act === 'log') return <LogLevelDialog {...props} />;
+  if ('level' in act)
+    return (
+      <ReasonDialog
+        opened
+        title={`${gateway}: ${t(`machines.level.${act.level}.action`)}`}
+        explanation={t(`machines.level.${act.level}.text`)}
+        action={t(`machines.level.${act.level}.action`)}
+        dangerous={act.level === 'stopped'}
+        onConfirm={(reason) => api.system.setRunLevel.mutate({ gateway, ...act, reason })}
+        {...ends}
+      />
+    );
+  const isSpecial = act.process === 'web' || act.process === 'hsm';
+  return (
+    <ReasonDialog
+      opened
+      title={t('machines.restart.title', { gateway, process: act.process })}
+      explanation={t(`machines.restart.${isSpecial ? act.process : 'text'}`)}
+      action={t('machines.restart.action')}
+      onConfirm={async (reason) => {
+        await api.system.restart.mutate({ gateway, ...act, reason });
+        toast(t(act.process === 'web' ? 'machines.restart.follows' : 'machines.restart.done'));
+      }}
+      {...ends}
+    />
+  );
+}
+
+function LogLevelDialog({ gateway, ...ends }: DialogProps) {
+  const { t, i18n } = useTranslation();
+  const [level, setLevel] = useState<(typeof LOG_LEVELS)[number]>('debug');
+  const [minutes, setMinutes] = useState(30);
+  return (
+    <ReasonDialog
+      opened
+      needed={false}
+      title={`${gateway}: ${t('machines.log.action')}`}
+      explanation={t('machines.log.text')}
+      action={t('machines.log.set')}
+      onConfirm={(reason) =>
+        api.system.setLogLevel.mutate({ gateway, level: level === 'usual' ? null : level, minutes, reason })
+      }
+      {...ends}
+    >
+      <NativeSelect
+        label={t('machines.log.level')}
+        value={level}
+        onChange={(event) => setLevel(event.currentTarget.value as typeof level)}
+        data={LOG_LEVELS.map((value) => ({ value, label: t(`machines.log.levels.${value}`) }))}
+      />
+      {level !== 'usual' && (
+        <NativeSelect
+          label={t('machines.log.time')}
+          value={String(minutes)}
+          onChange={(event) => setMinutes(Number(event.currentTarget.value))}
+          data={MINUTES.map((one) => ({
+            value: String(one),
+            label: durationText(one * 60e6, i18n.language),
+          }))}
+        />
+      )}
+    </ReasonDialog>
+  );
+}

@@ -1,0 +1,108 @@
+/** Tries another setting of one interface, or of the machine's name, DNS and time servers. */
+import { Checkbox, NativeSelect, Textarea, TextInput } from '@mantine/core';
+import { type ChangeEvent, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { durationText } from '../../../components/time.tsx';
+
+export type NetworkView = Awaited<ReturnType<typeof api.network.view.query>>;
+export type LinkState = NetworkView['state']['interfaces'][number];
+type Change = Parameters<typeof api.network.try.mutate>[0]['change'];
+
+interface DialogProps {
+  readonly state: NetworkView['state'];
+  /** Null: name, DNS and time. */
+  readonly link: LinkState | null;
+  onClose(): void;
+  onDone(): void;
+}
+
+const SECONDS = [120, 300, 900, 1800];
+
+const listOf = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean);
+
+function formOf({ state, link }: DialogProps) {
+  return {
+    hostname: state.hostname,
+    servers: state.dns.servers.join(', '),
+    search: state.dns.search.join(', '),
+    timeServers: state.timeServers.join(', '),
+    addresses: link?.addresses.join(', ') ?? '',
+    routes: link?.routes.map(({ to, via }) => `${to} via ${via}`).join('\n') ?? '',
+    dhcp: link?.dhcp ?? false,
+  };
+}
+type Form = ReturnType<typeof formOf>;
+
+/** Only what differs: the rest of the machine is not touched. */
+function changeOf(form: Form, before: Form, link: LinkState | null): Change {
+  const differs = (...names: (keyof Form)[]): boolean => names.some((name) => form[name] !== before[name]);
+  const routes = form.routes.split(/[\n,]/).flatMap((line) => {
+    const [to, ...via] = listOf(line).filter((word) => word !== 'via');
+    return to === undefined ? [] : [{ to, via: via.join(' ') }];
+  });
+  return {
+    ...(link &&
+      differs('dhcp', 'addresses', 'routes') && {
+        interfaces: [{ name: link.name, dhcp: form.dhcp, addresses: listOf(form.addresses), routes }],
+      }),
+    ...(differs('hostname') && { hostname: form.hostname.trim() }),
+    ...(differs('servers', 'search') && {
+      dns: { servers: listOf(form.servers), search: listOf(form.search) },
+    }),
+    ...(differs('timeServers') && { timeServers: listOf(form.timeServers) }),
+  };
+}
+
+export function NetworkDialog(props: DialogProps) {
+  const { t, i18n } = useTranslation();
+  const { link, onClose, onDone } = props;
+  const [before] = useState(() => formOf(props));
+  const [form, setForm] = useState(before);
+  const [seconds, setSeconds] = useState(300);
+  const change = changeOf(form, before, link);
+  const field = (name: Exclude<keyof Form, 'dhcp'>) => ({
+    label: t(`network.field.${name}`),
+    description: t(`network.help.${name}`),
+    value: form[name],
+    onChange: (event: ChangeEvent<HTMLInputElement | HTMLTextAreaElement>) =>
+      setForm({ ...form, [name]: event.currentTarget.value }),
+  });
+  return (
+    <ReasonDialog
+      opened
+      title={link?.name ?? t('network.names')}
+      explanation={t('network.tryText')}
+      action={t('network.try')}
+      blocked={Object.keys(change).length === 0}
+      onConfirm={(reason) => api.network.try.mutate({ change, seconds, reason })}
+      {...{ onClose, onDone }}
+    >
+      {link ? (
+        <>
+          <TextInput {...field('addresses')} data-autofocus />
+          <Textarea {...field('routes')} autosize minRows={2} />
+          <Checkbox
+            label={t('network.dhcp')}
+            checked={form.dhcp}
+            onChange={(event) => setForm({ ...form, dhcp: event.currentTarget.checked })}
+          />
+        </>
+      ) : (
+        <>
+          <TextInput {...field('hostname')} data-autofocus required />
+          <TextInput {...field('servers')} />
+          <TextInput {...field('search')} />
+          <TextInput {...field('timeServers')} />
+        </>
+      )}
+      <NativeSelect
+        label={t('network.time')}
+        value={String(seconds)}
+        onChange={(event) => setSeconds(Number(event.currentTarget.value))}
+        data={SECONDS.map((one) => ({ value: String(one), label: durationText(one * 1e6, i18n.language) }))}
+      />
+    </ReasonDialog>
+  );
+}

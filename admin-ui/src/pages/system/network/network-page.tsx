@@ -1,0 +1,151 @@
+/** This machine's network: as it is, and a change that is being tried. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Mark } from '../../../components/mark.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { fullTime } from '../../../components/time.tsx';
+import { SystemTabs } from '../system-tabs.tsx';
+import { type LinkState, NetworkDialog, type NetworkView } from './network-dialog.tsx';
+
+const POLL_MS = 2000;
+
+export function NetworkPage() {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const [editing, setEditing] = useState<LinkState | 'names' | null>(null);
+  const query = useQuery({
+    queryKey: ['network'],
+    queryFn: () => api.network.view.query(),
+    refetchInterval: POLL_MS,
+  });
+  const changed = (): void => void query.refetch();
+  const { readOnly, trial, last } = query.data ?? {};
+  const changeButton = (what: LinkState | 'names', name: string) =>
+    may('network.try') &&
+    readOnly === null &&
+    !trial && (
+      <Button
+        variant="default"
+        mt="xs"
+        w="fit-content"
+        aria-label={`${t('network.change')}: ${name}`}
+        onClick={() => setEditing(what)}
+      >
+        {t('network.change')}
+      </Button>
+    );
+  return (
+    <>
+      <PageHead title={t('network.title')} lead={t('network.lead')} />
+      <SystemTabs />
+      {readOnly && <Notice tone="calm">{t(`network.readOnly.${readOnly}`)}</Notice>}
+      {trial && <TrialNotice trial={trial} untilMs={query.dataUpdatedAt + trial.leftMs} onEnded={changed} />}
+      {last && !trial && (
+        <Notice tone={last.end === 'kept' ? 'good' : 'warn'}>
+          {t(`network.end.${last.end}`, { at: fullTime(last.atMs, i18n.language), problem: last.problem })}
+        </Notice>
+      )}
+      <Waiting query={query}>
+        {({ state }) => (
+          <>
+            <Surface title={t('network.names')}>
+              <Stack gap={4}>
+                <Line name="hostname" values={[state.hostname]} />
+                <Line name="servers" values={state.dns.servers} />
+                <Line name="search" values={state.dns.search} />
+                <Line
+                  name="timeServers"
+                  values={state.timeServers.length > 0 ? state.timeServers : [t('network.ofSystem')]}
+                />
+                {changeButton('names', t('network.names'))}
+              </Stack>
+            </Surface>
+            {state.interfaces.map((link) => (
+              <Surface
+                key={link.name}
+                title={link.name}
+                aside={
+                  <Mark tone={link.isUp ? 'good' : 'none'}>
+                    {t(link.isUp ? 'network.up' : 'network.down')}
+                  </Mark>
+                }
+              >
+                <Stack gap={4}>
+                  <Line name="addresses" values={link.addresses} />
+                  <Line name="routes" values={link.routes.map(({ to, via }) => `${to} via ${via}`)} />
+                  <Line name="given" values={link.given} />
+                  <Line name="mac" values={[link.mac]} />
+                  {link.fixedBy === null
+                    ? changeButton(link, link.name)
+                    : readOnly === null && <Text size="sm">{t(`network.fixedBy.${link.fixedBy}`)}</Text>}
+                </Stack>
+              </Surface>
+            ))}
+            {editing && (
+              <NetworkDialog
+                state={state}
+                link={editing === 'names' ? null : editing}
+                onClose={() => setEditing(null)}
+                onDone={changed}
+              />
+            )}
+          </>
+        )}
+      </Waiting>
+    </>
+  );
+}
+
+function Line({ name, values }: { name: string; values: readonly string[] }) {
+  const { t } = useTranslation();
+  return (
+    <Text size="sm" className="sg-long">
+      <Text span inherit c="dimmed">
+        {t(`network.field.${name}`)}:
+      </Text>{' '}
+      {values.join(', ') || '–'}
+    </Text>
+  );
+}
+
+interface TrialProps {
+  readonly trial: NonNullable<NetworkView['trial']>;
+  readonly untilMs: number;
+  onEnded(): void;
+}
+
+function TrialNotice({ trial: { id, stage, change }, untilMs, onEnded }: TrialProps) {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const keep = useMutation({ mutationFn: () => api.network.keep.mutate({ id }), onSuccess: onEnded });
+  const undo = useMutation({ mutationFn: () => api.network.undo.mutate({ id }), onSuccess: onEnded });
+  const addresses =
+    change.interfaces?.flatMap((link) => link.addresses.map((one) => one.split('/')[0])) ?? [];
+  // To the minute: a text that changed with each look would be read out again and again.
+  const at = new Intl.DateTimeFormat(i18n.language, { timeStyle: 'short' }).format(untilMs);
+  return (
+    <>
+      <Notice tone="warn" title={t(`network.stage.${stage}`, { at })}>
+        {addresses.length > 0 && t('network.elsewhere', { addresses: addresses.join(', ') })}
+        {stage !== 'undoing' && may('network.keep') && (
+          <Group gap="xs" mt="xs">
+            <Button disabled={stage !== 'waits'} loading={keep.isPending} onClick={() => keep.mutate()}>
+              {t('network.keep')}
+            </Button>
+            <Button variant="default" loading={undo.isPending} onClick={() => undo.mutate()}>
+              {t('network.undo')}
+            </Button>
+          </Group>
+        )}
+      </Notice>
+      <ErrorNotice error={keep.error ?? undo.error} />
+    </>
+  );
+}

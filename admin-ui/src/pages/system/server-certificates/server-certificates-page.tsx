@@ -1,0 +1,112 @@
+/** The certificates that this machine's pages and STARTTLS show: where each comes from, and the ways to replace it. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Mark } from '../../../components/mark.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { PageHead } from '../../../components/page-head.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { dayOf, fullTime } from '../../../components/time.tsx';
+import { SystemTabs } from '../system-tabs.tsx';
+import { ServerCertificateDialog, type ServerRow, type Way } from './server-certificate-dialog.tsx';
+
+const POLL_MS = 3000; // An order by ACME takes seconds.
+const SOON_MS = 14 * 86_400_000; // As the alarm.
+
+export function ServerCertificatesPage() {
+  const { t } = useTranslation();
+  const [open, setOpen] = useState<{ row: ServerRow; way: Way } | null>(null);
+  const [hasChangedPage, setHasChangedPage] = useState(false);
+  const query = useQuery({
+    queryKey: ['server-certificates'],
+    queryFn: () => api.serverCertificates.list.query(),
+    refetchInterval: POLL_MS,
+  });
+  return (
+    <>
+      <PageHead title={t('servers.title')} lead={t('servers.lead')} />
+      <SystemTabs />
+      {hasChangedPage && (
+        <Notice tone="calm">{t('servers.byHttps', { address: `https://${location.host}/` })}</Notice>
+      )}
+      <Waiting query={query}>
+        {({ rows }) =>
+          rows.map((row) => <ServerCard key={row.server} row={row} onWay={(way) => setOpen({ row, way })} />)
+        }
+      </Waiting>
+      {open && (
+        <ServerCertificateDialog
+          {...open}
+          hostname={query.data?.hostname ?? ''}
+          onClose={() => setOpen(null)}
+          onDone={() => {
+            setHasChangedPage(open.row.server === 'web' && open.row.source === 'none' && open.way !== 'stop');
+            void query.refetch();
+          }}
+        />
+      )}
+    </>
+  );
+}
+
+function ServerCard({ row, onWay }: { row: ServerRow; onWay(way: Way): void }) {
+  const { t, i18n } = useTranslation();
+  const may = useMay();
+  const { server, source, certificate, acme } = row;
+  const leftMs = (certificate?.notAfterMs ?? 0) - Date.now();
+  const ways: [Way, boolean][] = [
+    ['upload', may('serverCertificates.upload')],
+    ['acme', may('serverCertificates.order')],
+    ['own', may('serverCertificates.useOwnAuthority') && row.mayUseOwnAuthority && source !== 'own-ca'],
+    ['stop', may('serverCertificates.stopOrdering') && acme !== null],
+  ];
+  const mark = certificate ? (
+    <Mark tone={leftMs < 0 ? 'bad' : leftMs < SOON_MS ? 'warn' : 'good'}>
+      {t(leftMs < 0 ? 'servers.ended' : 'servers.until', {
+        day: dayOf(certificate.notAfterMs, i18n.language),
+      })}
+    </Mark>
+  ) : (
+    <Mark tone={source === 'none' ? 'none' : 'bad'}>{t('servers.none')}</Mark>
+  );
+  const order = acme && { directory: acme.directory, at: fullTime(acme.dueAtMs, i18n.language) };
+  return (
+    <Surface title={t(`servers.name.${server}`)} aside={mark}>
+      <Stack gap="xs">
+        <Text size="sm">{t(`servers.source.${source}`)}</Text>
+        {certificate && (
+          <Text size="sm" className="sg-long">
+            {t('servers.facts', {
+              names: certificate.names.join(', ') || '–',
+              issuer: certificate.issuer,
+              intermediates: certificate.intermediates,
+            })}
+          </Text>
+        )}
+        {order && (
+          <Notice tone="calm">{t(acme.isUnderWay ? 'servers.ordering' : 'servers.due', order)}</Notice>
+        )}
+        {acme?.problem && (
+          <Notice tone="warn" title={t('servers.failed')}>
+            {acme.problem}
+          </Notice>
+        )}
+        <Group gap="xs">
+          {ways.flatMap(([way, isOpen]) =>
+            isOpen ? (
+              <Button key={way} variant="default" onClick={() => onWay(way)}>
+                {t(`servers.${way}.action`)}
+              </Button>
+            ) : (
+              []
+            ),
+          )}
+        </Group>
+      </Stack>
+    </Surface>
+  );
+}

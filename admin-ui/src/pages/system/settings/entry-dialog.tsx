@@ -1,0 +1,68 @@
+/** Changes one entry: the new value, its difference to the present one, and why. */
+import { Button, Group, Text, Textarea } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { SettingsDifference } from './settings-difference.tsx';
+import { type SettingsEntry, useFollowChange } from './use-settings.ts';
+
+const MOVES_THE_PAGE = ['web.address', 'web.port', 'web.tls'];
+
+export function EntryDialog({ entry, onClose }: { entry: SettingsEntry; onClose(): void }) {
+  const { t } = useTranslation();
+  const follow = useFollowChange();
+  const [text, setText] = useState(entry.value);
+  const entries = [{ name: entry.name, value: text.trim() === '' ? null : text }];
+  const preview = useMutation({ mutationFn: () => api.settings.preview.mutate({ entries }) });
+  const difference = preview.data?.difference;
+
+  async function change(reason: string): Promise<void> {
+    const request = { entries, version: preview.data?.version, reason };
+    const isNetwork = entry.keeper === 'network';
+    await follow(
+      await (isNetwork
+        ? api.settings.changeNetwork.mutate(request)
+        : api.settings.changeSystem.mutate(request)),
+    );
+  }
+
+  return (
+    <ReasonDialog
+      opened
+      title={entry.name}
+      explanation={t(`settings.does.${entry.name.replaceAll('.', '_')}`)}
+      action={t('settings.apply')}
+      blocked={!difference?.length}
+      onClose={onClose}
+      onConfirm={change}
+    >
+      <Textarea
+        label={t('settings.value')}
+        description={t('settings.valueHelp')}
+        value={text}
+        onChange={(event) => {
+          setText(event.currentTarget.value);
+          preview.reset();
+        }}
+        styles={{ input: { fontFamily: 'var(--mantine-font-family-monospace)' } }}
+        spellCheck={false}
+        autosize
+        maxRows={16}
+        data-autofocus
+      />
+      <Group>
+        <Button variant="default" loading={preview.isPending} onClick={() => preview.mutate()}>
+          {t('settings.preview')}
+        </Button>
+      </Group>
+      <ErrorNotice error={preview.error} />
+      {difference?.length === 0 && <Notice tone="calm">{t('settings.same')}</Notice>}
+      {difference && <SettingsDifference entries={difference} />}
+      {MOVES_THE_PAGE.includes(entry.name) && <Notice tone="warn">{t('settings.movesPage')}</Notice>}
+      <Text size="sm">{t('settings.restarts')}</Text>
+    </ReasonDialog>
+  );
+}

@@ -1,0 +1,98 @@
+/** What the answers change, whether the try-out ends, and doing it. */
+import { Button, Group, List, Stack, TextInput } from '@mantine/core';
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useEffect, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { RadioChoice } from '../../../components/radio-choice.tsx';
+import { RestartNotice } from '../settings/restart-notice.tsx';
+import { SettingsDifference } from '../settings/settings-difference.tsx';
+import { useFollowChange, useSettings } from '../settings/use-settings.ts';
+import { Findings } from './findings.tsx';
+import { SETUP_KEY, type StepProps } from './use-setup.ts';
+
+type Plan = Awaited<ReturnType<typeof api.setup.plan.query>>;
+
+function Changes({ plan }: { plan: Plan }) {
+  const { t } = useTranslation();
+  const lines = [
+    ...plan.addedDomains.map((domain) => t('setup.plan.added', { domain })),
+    ...plan.removedDomains.map((domain) => t('setup.plan.removed', { domain })),
+    ...(plan.authority === null ? [] : [t('setup.plan.authority', { name: plan.authority })]),
+    ...(plan.book === null ? [] : [t('setup.plan.book', { name: t(`setup.choice.${plan.book}`) })]),
+  ];
+  return (
+    <>
+      {lines.length + plan.settings.length === 0 && <Notice tone="calm">{t('setup.plan.nothing')}</Notice>}
+      <List size="sm" className="sg-long">
+        {lines.map((line) => (
+          <List.Item key={line}>{line}</List.Item>
+        ))}
+      </List>
+      <SettingsDifference entries={plan.settings} />
+      <Findings findings={plan.findings} />
+      {plan.leavesTryOut && <Notice tone="warn">{t('setup.plan.leaves')}</Notice>}
+    </>
+  );
+}
+
+export function ApplyStep({ state, onNext }: StepProps) {
+  const { t } = useTranslation();
+  const client = useQueryClient();
+  const follow = useFollowChange();
+  const [mode, setMode] = useState<string>('stay');
+  const [reason, setReason] = useState(() => t('setup.title'));
+  const leaveTryOut = mode === 'leave';
+  const settings = useSettings().data;
+  const isRestarting = settings?.isRestarting === true;
+  const plan = useQuery({
+    queryKey: [...SETUP_KEY, 'plan', leaveTryOut],
+    queryFn: () => api.setup.plan.query({ leaveTryOut }),
+    enabled: !isRestarting,
+    staleTime: 0,
+  });
+  const apply = useMutation({
+    mutationFn: () => api.setup.carryOut.mutate({ leaveTryOut, reason }),
+    onSettled: follow,
+  });
+  const { reset } = apply;
+  const outcome = isRestarting ? undefined : apply.data?.kind;
+  const hasWorked = outcome === 'restarting' ? settings?.last?.problem === null : outcome !== 'put-back';
+  useEffect(() => {
+    if (outcome === undefined || outcome === 'written') return;
+    reset();
+    // All of it: the menu, too, is another one without the try-out.
+    void client.invalidateQueries().then(() => hasWorked && onNext());
+  }, [outcome, hasWorked, reset, client, onNext]);
+  if (settings && isRestarting) return <RestartNotice state={settings} />;
+  const modes = { stay: t('setup.mode.stay'), leave: t('setup.mode.leave') };
+  return (
+    <Stack>
+      {state.tryOut && (
+        <RadioChoice label={t('setup.mode.label')} value={mode} choices={modes} onChange={setMode} />
+      )}
+      <Waiting query={plan}>{(known) => <Changes plan={known} />}</Waiting>
+      <TextInput
+        label={t('reason.label')}
+        description={t('reason.help')}
+        value={reason}
+        onChange={(event) => setReason(event.currentTarget.value)}
+        maw={560}
+      />
+      {settings && <RestartNotice state={settings} />}
+      {apply.isPending && <Notice tone="calm">{t('setup.working')}</Notice>}
+      {outcome === 'written' && <Notice tone="warn">{t('setup.written')}</Notice>}
+      <ErrorNotice error={apply.error} />
+      <Group gap="sm">
+        <Button loading={apply.isPending} disabled={!plan.isSuccess} onClick={() => apply.mutate()}>
+          {t(state.tryOut && leaveTryOut ? 'setup.applyLeaving' : 'setup.apply')}
+        </Button>
+        <Button variant="subtle" onClick={onNext}>
+          {t('setup.skip')}
+        </Button>
+      </Group>
+    </Stack>
+  );
+}

@@ -1,0 +1,19 @@
+/** What a test has found, each with its cause and what to do. */
+import { Stack } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import { Notice } from '../../../components/notice.tsx';
+import type { Finding } from './use-setup.ts';
+
+export function Findings({ findings = [] }: { findings: readonly Finding[] | undefined }) {
+  const { t } = useTranslation();
+  if (findings.length === 0) return null;
+  return (
+    <Stack gap="xs">
+      {findings.map(({ code, tone, name, detail, text }) => (
+        <Notice key={text} tone={tone}>
+          {t(`setup.finding.${code}`, { name, detail })}
+        </Notice>
+      ))}
+    </Stack>
+  );
+}

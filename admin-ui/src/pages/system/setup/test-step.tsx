@@ -1,0 +1,106 @@
+/** A test mail through the own mail server, and its way through the gateway as the trace has it. */
+import { Anchor, Button, Group, Stack, TextInput } from '@mantine/core';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { getRouteApi, Link } from '@tanstack/react-router';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { MailTrace } from '../../../api/types.ts';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { RecipientCard } from '../../messages/recipient-card.tsx';
+import { StageLine } from '../../messages/stage-progress.tsx';
+import { Findings } from './findings.tsx';
+import type { StepProps } from './use-setup.ts';
+import '../../messages/messages.css';
+
+const POLL_MS = 2_000;
+const route = getRouteApi('/system/setup');
+const TONES = { protected: 'good', kept: 'calm', going: 'calm', clear: 'warn', stopped: 'bad' } as const;
+
+/** Good only for a mail that the gateway has encrypted and that a real server has taken. */
+function verdictOf(mail: MailTrace, tryOut: boolean): keyof typeof TONES {
+  if (mail.state === 'in-line' || mail.state === 'sending') return 'going';
+  if (mail.state !== 'sent') return 'stopped';
+  const copies = mail.decision?.recipients.flatMap((one) => one.copies) ?? [];
+  const isEncrypted =
+    copies.length > 0 && copies.every((c) => /^pdf|^webmail$|encrypted$/.test(c.protection));
+  if (!isEncrypted) return 'clear';
+  return tryOut ? 'kept' : 'protected';
+}
+
+function Way({ from, to, sinceMs, tryOut }: { from: string; to: string; sinceMs: number; tryOut: boolean }) {
+  const { t } = useTranslation();
+  const { data: mail, error } = useQuery({
+    queryKey: ['test-mail', from, to, sinceMs],
+    async queryFn() {
+      const [row] = (await api.mails.list.query({ from, to, sinceMs, limit: 1 })).rows;
+      return row ? (await api.mails.get.query({ spoolId: row.spoolId })).mail : null;
+    },
+    refetchInterval: POLL_MS,
+  });
+  if (error) return <ErrorNotice error={error} />;
+  if (!mail) return <Notice tone="calm">{t('setup.test.waiting', { from, to })}</Notice>;
+  const verdict = verdictOf(mail, tryOut);
+  const { spoolId } = mail;
+  return (
+    <>
+      <Notice tone={TONES[verdict]}>{t(`setup.test.${verdict}`)}</Notice>
+      <StageLine mail={mail} />
+      {mail.decision?.recipients.map((one, index) => (
+        <RecipientCard key={one.recipient} spoolId={spoolId} trace={one} answer={mail.answers[index]} />
+      ))}
+      <Anchor renderRoot={(props) => <Link to="/mails/$spoolId" params={{ spoolId }} {...props} />}>
+        {t('setup.test.whole')}
+      </Anchor>
+    </>
+  );
+}
+
+export function TestStep({ state }: StepProps) {
+  const { t } = useTranslation();
+  const { from, to, since } = route.useSearch();
+  const navigate = route.useNavigate();
+  const [mail, setMail] = useState({ sender: from ?? '', recipient: to ?? '' });
+  const typed = { sender: mail.sender.trim(), recipient: mail.recipient.trim() };
+  const send = useMutation({
+    mutationFn: () => api.setup.sendTestMail.mutate(typed),
+    onSuccess: ({ sinceMs }) =>
+      navigate({ search: { step: 'test', from: typed.sender, to: typed.recipient, since: sinceMs } }),
+  });
+  return (
+    <Stack>
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          send.mutate();
+        }}
+      >
+        <Stack>
+          {(['sender', 'recipient'] as const).map((name) => (
+            <TextInput
+              key={name}
+              type="email"
+              label={t(`setup.field.${name}`)}
+              description={t(`setup.help.${name}`)}
+              value={mail[name]}
+              onChange={(event) => setMail({ ...mail, [name]: event.currentTarget.value })}
+              required
+              maw={560}
+            />
+          ))}
+          <Group gap="sm">
+            <Button type="submit" loading={send.isPending}>
+              {t('setup.test.send')}
+            </Button>
+            <Button variant="subtle" renderRoot={(props) => <Link to="/" {...props} />}>
+              {t('setup.test.end')}
+            </Button>
+          </Group>
+        </Stack>
+      </form>
+      <ErrorNotice error={send.error} />
+      <Findings findings={send.data && [send.data.finding]} />
+      {from && to && since && <Way from={from} to={to} sinceMs={since} tryOut={state.tryOut} />}
+    </Stack>
+  );
+}

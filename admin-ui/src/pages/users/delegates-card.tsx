@@ -1,0 +1,116 @@
+/** Who reads the mail of absent colleagues, now and later. */
+
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { DeputyRow } from '../../api/types.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Mark } from '../../components/mark.tsx';
+import { Waiting } from '../../components/query-result.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { dayOf } from '../../components/time.tsx';
+import { DeputyDialog } from './delegate-dialog.tsx';
+
+const DEPUTIES_KEY = ['deputies'];
+
+export function DeputiesCard() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const [appointing, setAppointing] = useState(false);
+  const [ending, setEnding] = useState<string | null>(null);
+  const query = useQuery({ queryKey: DEPUTIES_KEY, queryFn: () => api.deputies.list.query() });
+  const end = async (reason: string): Promise<void> => {
+    await api.deputies.dismiss.mutate({ address: ending ?? '', reason });
+    await client.invalidateQueries({ queryKey: DEPUTIES_KEY });
+  };
+  return (
+    <Surface title={t('deputies.title')}>
+      <Stack gap="sm">
+        <Waiting query={query}>
+          {(rows) => (
+            <>
+              {rows.length === 0 && (
+                <Text size="sm" c="dimmed">
+                  {t('deputies.none')}
+                </Text>
+              )}
+              <RowList
+                name={t('deputies.title')}
+                rows={rows}
+                columns={[
+                  { label: t('list.address'), value: (row) => row.address },
+                  { label: t('list.who'), value: (row) => row.deputy },
+                  { label: t('list.since'), value: (row) => row.fromMs, isTime: true },
+                  { label: t('list.until'), value: (row) => row.untilMs, isTime: true },
+                ]}
+                line={(row) => (
+                  <DeputyLine
+                    key={row.address}
+                    row={row}
+                    onEnd={may('deputies.dismiss') ? () => setEnding(row.address) : null}
+                  />
+                )}
+              />
+            </>
+          )}
+        </Waiting>
+        {may('deputies.appoint') && (
+          <Group>
+            <Button variant="default" onClick={() => setAppointing(true)}>
+              {t('deputies.appoint')}
+            </Button>
+          </Group>
+        )}
+      </Stack>
+      <DeputyDialog opened={appointing} onClose={() => setAppointing(false)} />
+      <ReasonDialog
+        opened={ending !== null}
+        title={t('deputies.endTitle')}
+        explanation={t('deputies.endText', { address: ending ?? '' })}
+        action={t('deputies.end')}
+        onClose={() => setEnding(null)}
+        onConfirm={end}
+      />
+    </Surface>
+  );
+}
+
+function DeputyLine({ row, onEnd }: { row: DeputyRow; onEnd: (() => void) | null }) {
+  const { t, i18n } = useTranslation();
+  const day = (ms: number): string => dayOf(ms, i18n.language);
+  // The end is exclusive: people think of the last day.
+  const times = { from: day(row.fromMs), until: day(row.untilMs - 1) };
+  const more = [
+    t('deputies.time', times),
+    ...(row.keepsMail ? [] : [t('deputies.alone')]),
+    ...(row.withPrivate ? [t('deputies.withPrivate')] : []),
+  ];
+  return (
+    <Group justify="space-between" gap="sm">
+      <div style={{ minWidth: 0, flex: '1 1 200px' }}>
+        <Text size="sm" fw={600} style={{ overflowWrap: 'anywhere' }}>
+          {t('deputies.line', { address: row.address, deputy: row.deputy })}
+        </Text>
+        <Text size="xs" c="dimmed">
+          {more.join(' · ')}
+        </Text>
+      </div>
+      <Mark tone={row.isActive ? 'good' : 'none'}>{t(row.isActive ? 'deputies.now' : 'deputies.later')}</Mark>
+      {onEnd && (
+        <Button
+          size="xs"
+          variant="default"
+          aria-label={t('deputies.endOf', { address: row.address })}
+          onClick={onEnd}
+        >
+          {t('deputies.end')}
+        </Button>
+      )}
+    </Group>
+  );
+}

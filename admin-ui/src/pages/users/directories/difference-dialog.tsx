@@ -1,0 +1,145 @@
+/** What reading a directory would change now, and the word that lets it. */
+import { Checkbox, Stack, Text } from '@mantine/core';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { ClientCertificatesPreview, PublishedPreview, SeatsPreview } from '../../../api/types.ts';
+import { Notice } from '../../../components/notice.tsx';
+import { Waiting } from '../../../components/query-result.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { useToast } from '../../../components/toast.tsx';
+import { haltWords } from './directory-row.tsx';
+import { ImportPreviewView, Some } from './import-preview.tsx';
+import { NotAsked } from './test-result.tsx';
+
+export function DifferenceDialog({ name, onClose }: { name: string; onClose(): void }) {
+  const { t } = useTranslation();
+  const client = useQueryClient();
+  const toast = useToast();
+  const [confirmed, setConfirmed] = useState(false);
+  const preview = useQuery({
+    queryKey: ['directories-difference', name],
+    queryFn: () => api.directories.preview.mutate({ name }),
+    retry: false,
+    gcTime: 0, // The directory may change meanwhile.
+    refetchOnWindowFocus: false,
+  });
+  const halts = preview.data?.halts ?? [];
+  const sync = async (reason: string): Promise<void> => {
+    // It is read again: what would vanish only since the preview is not let through unseen.
+    const isSeen = preview.data?.isStarted === false || halts.length > 0;
+    await api.directories.sync.mutate({ name, confirmed: isSeen, reason });
+    toast(t('directories.done', { name }));
+    await Promise.all(
+      ['directories', 'directory', 'people', 'certificates'].map((key) =>
+        client.invalidateQueries({ queryKey: [key] }),
+      ),
+    );
+  };
+  return (
+    <ReasonDialog
+      opened
+      title={t('directories.difference', { name })}
+      explanation={t('directories.differenceText')}
+      action={t('directories.take')}
+      blocked={!preview.data || preview.isFetching || (halts.length > 0 && !confirmed)}
+      onClose={onClose}
+      onConfirm={sync}
+    >
+      <Waiting query={preview}>
+        {({ people, groups, seats, certificates, published, notAsked }) => (
+          <Stack gap="sm">
+            {halts.length > 0 && (
+              <Notice tone="warn" title={t('directories.muchVanishes')}>
+                {halts.map((reason) => (
+                  <div key={`${reason.what} ${reason.name}`}>{haltWords(reason, t)}</div>
+                ))}
+                {halts.some(({ what }) => what === 'rule') && (
+                  <Text size="sm" fw={600}>
+                    {t('directories.ruleFirst')}
+                  </Text>
+                )}
+              </Notice>
+            )}
+            <NotAsked hosts={notAsked} />
+            <Text fw={600}>{t('directories.people', { count: people.size })}</Text>
+            <ImportPreviewView preview={people} />
+            {groups && (
+              <>
+                <Text fw={600}>{t('directories.groups')}</Text>
+                <ImportPreviewView preview={groups} />
+              </>
+            )}
+            {seats && <Seats seats={seats} />}
+            {certificates && <Certificates certificates={certificates} />}
+            {published && <Published published={published} />}
+            {halts.length > 0 && (
+              <Checkbox
+                label={t('directory.confirm')}
+                checked={confirmed}
+                onChange={(event) => setConfirmed(event.currentTarget.checked)}
+              />
+            )}
+          </Stack>
+        )}
+      </Waiting>
+    </ReasonDialog>
+  );
+}
+
+function Seats({ seats }: { seats: SeatsPreview }) {
+  const { t } = useTranslation();
+  const { size, given, retired, renamed, operators, strangers, emptyGroups } = seats;
+  return (
+    <>
+      <Text fw={600}>{t('directories.seats', { count: size })}</Text>
+      <Some title={t('directories.given')} lines={given.first} count={given.count} />
+      <Some title={t('directories.retired')} lines={retired.first} count={retired.count} />
+      <Some
+        title={t('directories.renamed')}
+        lines={renamed.first.map(({ from, to }) => `${from} → ${to}`)}
+        count={renamed.count}
+      />
+      <Some title={t('directories.operators')} lines={operators.first} count={operators.count} />
+      <Some title={t('directories.emptyGroups')} lines={emptyGroups} count={emptyGroups.length} />
+      {strangers > 0 && <Text size="sm">{t('directories.strangers', { count: strangers })}</Text>}
+    </>
+  );
+}
+
+function Certificates({ certificates }: { certificates: ClientCertificatesPreview }) {
+  const { t } = useTranslation();
+  const { size, taken, gone, passedOver } = certificates;
+  return (
+    <>
+      <Text fw={600}>{t('directories.certificates.size', { count: size })}</Text>
+      <Some title={t('directories.certificates.taken')} lines={taken.first} count={taken.count} />
+      <Some title={t('directories.certificates.gone')} lines={gone.first} count={gone.count} />
+      <Some
+        title={t('directories.certificates.passedOver')}
+        lines={passedOver.first.map(
+          ({ address, why }) => `${address}: ${t(`directories.certificates.why.${why}`)}`,
+        )}
+        count={passedOver.count}
+      />
+    </>
+  );
+}
+
+export function Published({ published }: { published: PublishedPreview }) {
+  const { t } = useTranslation();
+  return (
+    <>
+      <Text fw={600}>{t('directories.published.count', { count: published.added.count })}</Text>
+      {(['added', 'removed', 'absent', 'hidden'] as const).map((what) => (
+        <Some
+          key={what}
+          title={t(`directories.published.${what}`)}
+          lines={published[what].first}
+          count={published[what].count}
+        />
+      ))}
+    </>
+  );
+}

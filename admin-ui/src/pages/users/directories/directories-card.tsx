@@ -1,0 +1,108 @@
+/** Directories of the company that the gateway reads by itself: how each of them is, and what can be done. */
+import { Button, Group, Stack, Text } from '@mantine/core';
+import { IconPlugConnected } from '@tabler/icons-react';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { DirectoryRow, DirectorySettings } from '../../../api/types.ts';
+import { useMay } from '../../../auth/use-session.ts';
+import { Waiting } from '../../../components/query-result.tsx';
+import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { DifferenceDialog } from './difference-dialog.tsx';
+import { DirectoryDialog } from './directory-dialog.tsx';
+import { DirectoryLine, stateOf } from './directory-row.tsx';
+import { newDirectory } from './new-directory.ts';
+import { OnceDialog } from './one-time-import-dialog.tsx';
+
+export function DirectoriesCard() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const [editing, setEditing] = useState<DirectorySettings | null>(null);
+  const [looking, setLooking] = useState<string | null>(null);
+  const [removing, setRemoving] = useState<string | null>(null);
+  const [isOnce, setOnce] = useState(false);
+  const query = useQuery({ queryKey: ['directories'], queryFn: () => api.directories.list.query() });
+  const rows: readonly DirectoryRow[] = query.data ?? [];
+  const remove = async (reason: string): Promise<void> => {
+    await api.directories.remove.mutate({ name: removing ?? '', reason });
+    await client.invalidateQueries({ queryKey: ['directories'] });
+  };
+  return (
+    <Surface title={t('directories.title')}>
+      <Stack gap="sm">
+        <Text size="sm" c="dimmed">
+          {t('directories.lead')}
+        </Text>
+        <Waiting query={query}>
+          {(all) => (
+            <RowList
+              name={t('directories.title')}
+              rows={all}
+              columns={[
+                { label: t('list.name'), value: (row) => row.settings.name },
+                { label: t('directories.servers'), value: (row) => row.settings.servers.join(', ') },
+                {
+                  label: t('list.state'),
+                  value: (row) => t(`directories.state.${stateOf(row)}`),
+                  filter: true,
+                },
+                { label: t('list.time'), value: (row) => row.readAtMs, isTime: true },
+              ]}
+              line={(row) => (
+                <DirectoryLine
+                  key={row.settings.name}
+                  row={row}
+                  onLook={() => setLooking(row.settings.name)}
+                  onChange={() => setEditing(row.settings)}
+                  onRemove={() => setRemoving(row.settings.name)}
+                />
+              )}
+            />
+          )}
+        </Waiting>
+        <Group>
+          {may('directories.set') && (
+            <Button
+              variant="default"
+              leftSection={<IconPlugConnected size={16} aria-hidden />}
+              onClick={() => setEditing(newDirectory(rows.map(({ settings }) => settings)))}
+            >
+              {t('directories.connect')}
+            </Button>
+          )}
+          {may('directory.read') && (
+            <Button variant="default" onClick={() => setOnce(true)}>
+              {t('once.title')}
+            </Button>
+          )}
+        </Group>
+      </Stack>
+      {editing && (
+        <DirectoryDialog
+          settings={editing}
+          isNew={editing.name === ''}
+          onClose={() => setEditing(null)}
+          onDone={(name) => {
+            setEditing(null);
+            setLooking(name);
+          }}
+        />
+      )}
+      {isOnce && <OnceDialog onClose={() => setOnce(false)} />}
+      {looking !== null && <DifferenceDialog name={looking} onClose={() => setLooking(null)} />}
+      <ReasonDialog
+        opened={removing !== null}
+        title={t('directories.removeTitle')}
+        explanation={t('directories.removeText', { name: removing ?? '' })}
+        action={t('directories.remove')}
+        dangerous
+        onClose={() => setRemoving(null)}
+        onConfirm={remove}
+      />
+    </Surface>
+  );
+}

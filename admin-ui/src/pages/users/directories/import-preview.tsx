@@ -1,0 +1,81 @@
+/** What an import would change: numbers first, then the first names of each, then what an operator should look at. */
+import { Text } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import type { ImportPreview } from '../../../api/types.ts';
+import { Notice } from '../../../components/notice.tsx';
+import { Circles } from './group-cycles.tsx';
+
+export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
+  const { t } = useTranslation();
+  const { added, changed, gone, losing, problems, attributes, idleRules, circles, withoutAddress } = preview;
+  return (
+    <>
+      <Notice tone={preview.mustConfirm ? 'warn' : 'calm'}>
+        <Text size="sm" fw={600}>
+          {t('directory.counts', { added: added.count, changed: changed.count, gone: gone.count })}
+        </Text>
+        {preview.kind === 'people' && (
+          <div>{t('directory.attributes', { names: attributes.join(', ') || '–' })}</div>
+        )}
+        {preview.kind === 'groups' && <div>{t('directory.ofGroups')}</div>}
+        {losing.count > 0 && (
+          <div>
+            {t(preview.kind === 'groups' ? 'directory.losingMembers' : 'directory.losing', {
+              count: losing.count,
+            })}
+          </div>
+        )}
+        {withoutAddress > 0 && <div>{t('directory.withoutAddress', { count: withoutAddress })}</div>}
+      </Notice>
+      <Some title={t('directory.added')} lines={added.first} count={added.count} />
+      <Some
+        title={t('directory.changed')}
+        lines={changed.first.map(({ name, what }) => `${name}: ${what}`)}
+        count={changed.count}
+      />
+      <Some title={t('directory.gone')} lines={gone.first} count={gone.count} />
+      {problems.count > 0 && (
+        <Notice tone="warn" title={t('directory.notRead', { count: problems.count })}>
+          {problems.first.map(({ line, message }) => (
+            <div key={`${line} ${message}`}>{t('directory.line', { line, message })}</div>
+          ))}
+          {problems.count > problems.first.length &&
+            t('directory.more', { count: problems.count - problems.first.length })}
+        </Notice>
+      )}
+      {idleRules.length > 0 && (
+        <Notice tone="warn" title={t('directory.idleRules')}>
+          {idleRules.map((rule) => (
+            <div key={rule}>{rule}</div>
+          ))}
+        </Notice>
+      )}
+      {circles.length > 0 && <Circles circles={circles} />}
+    </>
+  );
+}
+
+interface SomeProps {
+  readonly title: string;
+  readonly lines: readonly string[];
+  readonly count: number;
+}
+
+/** Closed at first: most operators look at the numbers. */
+export function Some({ title, lines, count }: SomeProps) {
+  const { t } = useTranslation();
+  if (count === 0) return null;
+  return (
+    <details>
+      <Text component="summary" size="sm">
+        {title} ({count})
+      </Text>
+      <Text size="sm" component="div" className="sg-long">
+        {[...new Set(lines)].map((line) => (
+          <div key={line}>{line}</div>
+        ))}
+        {count > lines.length && <div>{t('directory.more', { count: count - lines.length })}</div>}
+      </Text>
+    </details>
+  );
+}

@@ -1,0 +1,107 @@
+/** What rules know of people: the lists that are imported, and the number of seats. */
+
+import { ActionIcon, Button, Group, Stack, Text } from '@mantine/core';
+import { IconFileImport, IconTrash } from '@tabler/icons-react';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { ImportedList } from '../../api/types.ts';
+import { useMay } from '../../auth/use-session.ts';
+import { Waiting } from '../../components/query-result.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { RowList } from '../../components/row-list.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Ago } from '../../components/time.tsx';
+import { Circles } from './directories/group-cycles.tsx';
+import { ImportListDialog } from './directories/import-list-dialog.tsx';
+import { SeatsLine } from './seats-summary.tsx';
+
+export function DirectoryCard() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const [importing, setImporting] = useState(false);
+  const [removing, setRemoving] = useState<string | null>(null);
+  const query = useQuery({ queryKey: ['directory', 'lists'], queryFn: () => api.directory.lists.query() });
+  const remove = async (reason: string): Promise<void> => {
+    await api.directory.remove.mutate({ list: removing ?? '', reason });
+    await client.invalidateQueries({ queryKey: ['directory'] });
+  };
+  return (
+    <Surface title={t('directory.title')}>
+      <Stack gap="sm">
+        <Text size="sm" c="dimmed">
+          {t('directory.lead')}
+        </Text>
+        <Waiting query={query}>
+          {({ lists, circles }) => (
+            <>
+              <RowList
+                name={t('directory.title')}
+                rows={lists}
+                columns={[{ label: t('list.name'), value: (row) => row.name }]}
+                line={(list) => (
+                  <ListLine
+                    key={list.name}
+                    list={list}
+                    onRemove={may('directory.remove') ? () => setRemoving(list.name) : null}
+                  />
+                )}
+              />
+              {circles.length > 0 && <Circles circles={circles} />}
+            </>
+          )}
+        </Waiting>
+        {may('directory.import') && (
+          <Group>
+            <Button
+              variant="default"
+              leftSection={<IconFileImport size={16} aria-hidden />}
+              onClick={() => setImporting(true)}
+            >
+              {t('directory.import')}
+            </Button>
+          </Group>
+        )}
+        {may('directory.seats') && <SeatsLine />}
+      </Stack>
+      {importing && <ImportListDialog onClose={() => setImporting(false)} />}
+      <ReasonDialog
+        opened={removing !== null}
+        title={t('directory.removeTitle')}
+        explanation={t('directory.removeText', { list: removing ?? '' })}
+        action={t('directory.remove')}
+        dangerous
+        onClose={() => setRemoving(null)}
+        onConfirm={remove}
+      />
+    </Surface>
+  );
+}
+
+function ListLine({ list, onRemove }: { list: ImportedList; onRemove: (() => void) | null }) {
+  const { t } = useTranslation();
+  return (
+    <Group justify="space-between" gap="sm" wrap="nowrap">
+      <div style={{ minWidth: 0 }}>
+        <Text size="sm" fw={600} truncate>
+          {list.name}
+        </Text>
+        <Text size="xs" c="dimmed">
+          {t(`directory.size.${list.kind}`, { count: list.size })} · <Ago atMs={list.atMs} />
+        </Text>
+      </div>
+      {onRemove && (
+        <ActionIcon
+          variant="subtle"
+          color="gray.7"
+          aria-label={t('directory.removeOf', { list: list.name })}
+          onClick={onRemove}
+        >
+          <IconTrash size={18} />
+        </ActionIcon>
+      )}
+    </Group>
+  );
+}

@@ -1,0 +1,125 @@
+/** What rules see of somebody whose address is typed: attributes, groups, where they are from, and which rules ask for them. */
+import { Button, Group, List, Stack, Text, TextInput } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { type FormEvent, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { PersonSource, PersonView } from '../../api/types.ts';
+import { Mark } from '../../components/mark.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { Waiting } from '../../components/query-result.tsx';
+import { Surface } from '../../components/surface.tsx';
+import { Ago } from '../../components/time.tsx';
+import { conditionKindsQuery } from '../policy/editor/condition-kinds.ts';
+import { conditionWords } from '../policy/editor/rule-words.ts';
+
+export function PersonCard() {
+  const { t } = useTranslation();
+  const [typed, setTyped] = useState('');
+  const [address, setAddress] = useState('');
+  const query = useQuery({
+    queryKey: ['directory', 'person', address],
+    queryFn: () => api.directory.person.query({ address }),
+    enabled: address !== '',
+    retry: false,
+  });
+  const ask = (event: FormEvent): void => {
+    event.preventDefault();
+    setAddress(typed.trim());
+    if (typed.trim() === address && address !== '') void query.refetch();
+  };
+  return (
+    <Surface title={t('person.title')}>
+      <form onSubmit={ask}>
+        <Stack gap="sm">
+          <Group align="flex-end" gap="sm">
+            <TextInput
+              label={t('person.address')}
+              placeholder="anna@example.org"
+              value={typed}
+              maxLength={320}
+              style={{ flex: '1 1 14rem' }}
+              onChange={(event) => setTyped(event.currentTarget.value)}
+            />
+            <Button type="submit" variant="default" disabled={typed.trim() === ''} loading={query.isFetching}>
+              {t('person.look')}
+            </Button>
+          </Group>
+          {address !== '' && <Waiting query={query}>{(person) => <Person person={person} />}</Waiting>}
+        </Stack>
+      </form>
+    </Surface>
+  );
+}
+
+function Person({ person }: { person: PersonView }) {
+  const { t } = useTranslation();
+  const { attributes, ways, sources, unknown } = person;
+  const isKnown = Object.keys(attributes).length + ways.length > 0;
+  return (
+    <Stack gap="sm" className="sg-long">
+      {unknown && <Notice tone="warn">{t('person.unknown', { directory: unknown.directory })}</Notice>}
+      {!isKnown && !unknown && <Notice tone="calm">{t('person.nobody')}</Notice>}
+      {isKnown && (
+        <List size="sm" listStyleType="none" aria-label={t('person.known')}>
+          {Object.entries(attributes).map(([name, values]) => (
+            <List.Item key={name}>
+              {name}: <strong>{values.join(', ')}</strong>
+            </List.Item>
+          ))}
+          {ways.map(({ name, through }) => (
+            <List.Item key={name}>
+              {t('person.group')} <strong>{name}</strong>
+              {through !== null && ` (${t('person.through', { group: through })})`}
+            </List.Item>
+          ))}
+        </List>
+      )}
+      {sources.map((source) => (
+        <SourceLine key={`${source.kind} ${source.name}`} source={source} />
+      ))}
+      <Rules rules={person.rules} />
+    </Stack>
+  );
+}
+
+function SourceLine({ source: { kind, name, atMs, silence } }: { source: PersonSource }) {
+  const { t } = useTranslation();
+  return (
+    <Text size="sm" c="dimmed">
+      {t(`person.from.${kind}`, { name })}
+      {atMs !== null && (
+        <>
+          {' · '}
+          <Ago atMs={atMs} />
+        </>
+      )}
+      {silence !== '' && ` · ${t('person.silent', { why: silence })}`}
+    </Text>
+  );
+}
+
+const TONES = { always: 'good', never: 'none', perhaps: 'warn' } as const;
+
+function Rules({ rules }: Pick<PersonView, 'rules'>) {
+  const { t } = useTranslation();
+  const { data: kinds } = useQuery(conditionKindsQuery);
+  if (!kinds) return null;
+  if (rules.length === 0)
+    return (
+      <Text size="sm" c="dimmed">
+        {t('person.noRules')}
+      </Text>
+    );
+  return (
+    <List size="sm" listStyleType="none" aria-label={t('person.rules')}>
+      {rules.map(({ rule, condition, answer }) => (
+        <List.Item key={`${rule} ${JSON.stringify(condition)}`}>
+          <Mark tone={TONES[answer]} wraps>
+            {rule}: {conditionWords(condition, kinds, t)}: {t(`person.answer.${answer}`)}
+          </Mark>
+        </List.Item>
+      ))}
+    </List>
+  );
+}

@@ -1,0 +1,169 @@
+/** Our mail domains and our people: who may sign, whose mail is opened here. */
+
+import { ActionIcon, Button, Group, Text } from '@mantine/core';
+import { IconKey, IconUserMinus, IconUserPlus, IconUsers } from '@tabler/icons-react';
+import { useQueryClient } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { PersonRow } from '../../api/types.ts';
+import { HistoryLink } from '../../auth/history-link.tsx';
+import { useMay } from '../../auth/use-session.ts';
+import { Teaching } from '../../components/empty-state.tsx';
+import { Mark } from '../../components/mark.tsx';
+import { PageHead } from '../../components/page-head.tsx';
+import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { SearchedList } from '../../components/searched-list.tsx';
+import { useToast } from '../../components/toast.tsx';
+import { CreateKeysDialog } from './create-keys-dialog.tsx';
+import { DeputiesCard } from './delegates-card.tsx';
+import { DirectoriesCard } from './directories/directories-card.tsx';
+import { DirectoryCard } from './directory-card.tsx';
+import { DomainsCard } from './domains-card.tsx';
+import { EnrollDialog } from './enroll-dialog.tsx';
+import { EnrollListDialog } from './enroll-list-dialog.tsx';
+import { ErasureCard } from './erasure-card.tsx';
+import { PersonCard } from './user-card.tsx';
+
+export function PeoplePage() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const [enrolling, setEnrolling] = useState(false);
+  const [listing, setListing] = useState(false);
+  return (
+    <>
+      <PageHead
+        title={t('people.title')}
+        lead={t('people.lead')}
+        actions={
+          may('people.enroll') && (
+            <>
+              <Button variant="default" onClick={() => setListing(true)}>
+                {t('people.fromList')}
+              </Button>
+              <Button leftSection={<IconUserPlus size={16} aria-hidden />} onClick={() => setEnrolling(true)}>
+                {t('people.enroll')}
+              </Button>
+            </>
+          )
+        }
+      />
+      <DomainsCard />
+      {may('deputies.list') && <DeputiesCard />}
+      {may('directories.list') && <DirectoriesCard />}
+      {may('people.list') && <PeopleList />}
+      {may('directory.lists') && <DirectoryCard />}
+      {may('directory.person') && <PersonCard />}
+      {may('erasure.list') && <ErasureCard />}
+      <EnrollListDialog opened={listing} onClose={() => setListing(false)} />
+      <EnrollDialog opened={enrolling} onClose={() => setEnrolling(false)} />
+    </>
+  );
+}
+
+function PeopleList() {
+  const { t } = useTranslation();
+  const may = useMay();
+  const client = useQueryClient();
+  const toast = useToast();
+  const [leaving, setLeaving] = useState<PersonRow | null>(null);
+  const [equipping, setEquipping] = useState<string | null>(null);
+  const withdraw = async (reason: string): Promise<void> => {
+    if (leaving === null) return;
+    await api.people.withdraw.mutate({ address: leaving.address, reason });
+    toast(t('people.withdrawn', { address: leaving.address }));
+    await client.invalidateQueries({ queryKey: ['people'] });
+  };
+  return (
+    <>
+      <SearchedList
+        title={t('people.list')}
+        placeholder={t('people.placeholder')}
+        queryKey={['people']}
+        ask={(request) => api.people.list.query(request)}
+        columns={[
+          { label: t('list.address'), value: (row) => row.address, order: 'address' },
+          { label: t('list.name'), value: (row) => row.name, order: 'name' },
+          { label: t('technology.smime'), value: (row) => row.smime },
+          { label: t('technology.openpgp'), value: (row) => row.openpgp },
+          { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
+        ]}
+        line={(row) => (
+          <PersonLine
+            key={row.address}
+            row={row}
+            onKeys={may('certificates.createKeys') ? () => setEquipping(row.address) : null}
+            onWithdraw={may('people.withdraw') ? () => setLeaving(row) : null}
+          />
+        )}
+        empty={
+          <Teaching icon={<IconUsers />} title={t('people.none.title')}>
+            {t('people.none.text')}
+          </Teaching>
+        }
+      />
+      {equipping && <CreateKeysDialog address={equipping} onClose={() => setEquipping(null)} />}
+      <ReasonDialog
+        opened={leaving !== null}
+        title={t('people.withdrawTitle')}
+        explanation={t('people.withdrawText', { address: leaving?.address ?? '' })}
+        action={t('people.withdraw')}
+        dangerous
+        onClose={() => setLeaving(null)}
+        onConfirm={withdraw}
+      />
+    </>
+  );
+}
+
+interface PersonLineProps {
+  readonly row: PersonRow;
+  readonly onKeys: (() => void) | null;
+  readonly onWithdraw: (() => void) | null;
+}
+
+function PersonLine({ row, onKeys, onWithdraw }: PersonLineProps) {
+  const { t } = useTranslation();
+  return (
+    <Group className="sg-row" justify="space-between" gap="sm">
+      <div style={{ minWidth: 0, flex: '1 1 180px' }}>
+        <Text size="sm" fw={600} truncate>
+          {row.address}
+        </Text>
+        <Text size="xs" c="dimmed" truncate>
+          {row.name !== '' && `${row.name} · `}
+          {row.smime + row.openpgp === 0
+            ? t('people.noKeys')
+            : t('people.keys', { smime: row.smime, openpgp: row.openpgp })}
+        </Text>
+      </div>
+      <Group gap="xs" wrap="nowrap">
+        <Mark tone={row.enrolled ? 'good' : 'none'}>
+          {t(row.enrolled ? 'people.enrolled' : 'people.notEnrolled')}
+        </Mark>
+        <HistoryLink of="person" id={row.address} />
+        {onKeys && row.enrolled && (
+          <ActionIcon
+            variant="subtle"
+            color="gray.7"
+            aria-label={t('people.createKeys.title', { address: row.address })}
+            title={t('domainKeys.renew.action')}
+            onClick={onKeys}
+          >
+            <IconKey size={18} />
+          </ActionIcon>
+        )}
+        {onWithdraw && row.enrolled && (
+          <ActionIcon
+            variant="subtle"
+            color="gray.7"
+            aria-label={t('people.withdrawOf', { address: row.address })}
+            onClick={onWithdraw}
+          >
+            <IconUserMinus size={18} />
+          </ActionIcon>
+        )}
+      </Group>
+    </Group>
+  );
+}
