@@ -1,11 +1,11 @@
 /** The two ways in: a link from a PDF, with the pair's password; a link from an invitation, to choose one. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { Frame } from '#node/partners/page-kit/frame.ts';
+import { invitationPage } from '#node/partners/page-kit/password-form.ts';
+import { isLanguage } from '#node/partners/page-kit/texts/languages.ts';
 import type { Opening, SignedIn } from '#node/partners/portal/backend/port.ts';
-import type { Frame } from './pages/frame.ts';
-import { invitationPage } from './pages/password-page.ts';
 import { codePage, deadEndPage, type SignInTrouble, signInPage } from './pages/sign-in-page.ts';
 import { fieldsOf, type Portal, plainFrame, sendPage } from './portal.ts';
-import { isLanguage } from './texts/languages.ts';
 
 type LinkRequest = FastifyRequest<{ Params: { link: string } }>;
 type Known = Extract<Opening, { kind: 'reply' | 'invitation' }>;

@@ -7,14 +7,14 @@
  */
 import type { Server as HttpsServer } from 'node:https';
 import fastify, { type FastifyInstance, type FastifyRequest } from 'fastify';
+import { serveAssets } from '#node/partners/page-kit/serve-assets.ts';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { OpenConnections } from '#node/pki/tls/open-connections.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { cookies } from './cookies.ts';
 import { deadEndPage } from './pages/sign-in-page.ts';
 import { type Portal, type PortalParts, plainFrame, sendPage } from './portal.ts';
-import { cookies } from './portal-session.ts';
-import { serveAssets } from './serve-assets.ts';
 import { serveLinks } from './serve-links.ts';
 import { serveReplies } from './serve-replies.ts';
 

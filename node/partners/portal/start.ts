@@ -9,7 +9,7 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { spoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
-import { deskClient } from './desk-client.ts';
+import { deskClient } from './backend/client.ts';
 import { startPortalServer } from './server.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {

@@ -12,19 +12,14 @@ import { chosenSince } from '#domain/partners/pdf/letter-password.ts';
 import { passwordInForce, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
 import type { Outbox } from '#node/mail/protect/answers/outbox.ts';
+import type { Look } from '#node/partners/page-kit/branding.ts';
+import { lookOfDomain } from '#node/partners/page-kit/branding.ts';
 import { addressLockedUntil, recordAddress } from '#node/partners/pdf-passwords/address-lock.ts';
 import { type OpenedLink, openLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { logIn } from '#node/partners/pdf-passwords/pair-login.ts';
 import { readPair, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import { registerPartner } from '#node/partners/pdf-passwords/registration.ts';
-import { lookOfDomain } from '#node/partners/portal/backend/branding.ts';
-import type {
-  Look,
-  Opening,
-  PortalDesk,
-  Registered,
-  SessionView,
-} from '#node/partners/portal/backend/port.ts';
+import type { Opening, PortalDesk, Registered, SessionView } from '#node/partners/portal/backend/port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, errorCode, execute } from '#node/storage/ledger/execute.ts';
 import { isLogAway } from '#node/storage/ledger/log-away.ts';

@@ -2,8 +2,8 @@
 
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { lookOfDomain } from '#node/partners/portal/backend/branding.ts';
-import { LANGUAGES } from '#node/partners/portal/texts/languages.ts';
+import { lookOfDomain } from '#node/partners/page-kit/branding.ts';
+import { LANGUAGES } from '#node/partners/page-kit/texts/languages.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';

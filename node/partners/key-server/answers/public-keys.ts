@@ -14,7 +14,7 @@ import type {
   PublishedKey,
   PublishedPerson,
 } from '#node/partners/key-server/questions/port.ts';
-import { lookOfDomain } from '#node/partners/portal/backend/branding.ts';
+import { lookOfDomain } from '#node/partners/page-kit/branding.ts';
 import { smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { EnrolledPerson } from '#projections/people.ts';

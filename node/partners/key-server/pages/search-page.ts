@@ -8,9 +8,9 @@ import { EN } from '#node/partners/key-server/texts/en.ts';
 import { FR } from '#node/partners/key-server/texts/fr.ts';
 import { NL } from '#node/partners/key-server/texts/nl.ts';
 import type { SearchTexts } from '#node/partners/key-server/texts/texts.ts';
-import { alertBox, type Frame, page } from '#node/partners/portal/pages/frame.ts';
-import { type Html, html } from '#node/partners/portal/pages/html.ts';
-import { fill, LANGUAGES, TEXTS as PORTAL_TEXTS, waitText } from '#node/partners/portal/texts/languages.ts';
+import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
+import { fill, LANGUAGES, TEXTS as PORTAL_TEXTS, waitText } from '#node/partners/page-kit/texts/languages.ts';
 
 const TEXTS: Readonly<Record<Language, SearchTexts>> = { en: EN, de: DE, nl: NL, fr: FR };
 

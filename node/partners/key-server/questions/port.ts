@@ -7,7 +7,7 @@
  */
 
 import type { Language } from '#domain/kernel/language.ts';
-import type { Look } from '#node/partners/portal/backend/port.ts';
+import type { Look } from '#node/partners/page-kit/branding.ts';
 
 /** An OpenPGP key as strangers get it. */
 export interface PublishedKey {

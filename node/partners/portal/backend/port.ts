@@ -8,18 +8,10 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
+import type { Look } from '#node/partners/page-kit/branding.ts';
 
 /** Name of the listener that an answer comes from, for rules and the trace. */
 export const PORTAL_LISTENER = 'portal';
-
-/** How the pages look: from the template of the sender's mail domain. */
-export interface Look {
-  readonly organisation: string;
-  /** `#rrggbb` */
-  readonly colour: string;
-  readonly logo: { readonly type: string; readonly base64: string } | null;
-  readonly footer: string;
-}
 
 /** A link before anyone has signed in. */
 export type Opening =

@@ -1,9 +1,15 @@
 /** Signed in: what is answered, the form of the answer, what comes after it, and what was answered before. */
+
+import {
+  answerForm,
+  type FormProblem,
+  problemText,
+  type ReplyLimits,
+} from '#node/partners/page-kit/compose-form.ts';
+import { alertBox, type Frame, page, timeOf } from '#node/partners/page-kit/frame.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
+import { fill, sizeText, TEXTS } from '#node/partners/page-kit/texts/languages.ts';
 import type { EarlierReply, SessionView } from '#node/partners/portal/backend/port.ts';
-import { fill, sizeText, TEXTS } from '#node/partners/portal/texts/languages.ts';
-import { answerForm, type FormProblem, problemText, type ReplyLimits } from './answer-form.ts';
-import { alertBox, type Frame, page, timeOf } from './frame.ts';
-import { type Html, html } from './html.ts';
 
 export type ValidView = Extract<SessionView, { kind: 'valid' }>;
 

@@ -1,8 +1,8 @@
 /** Before sign-in: the password of the conversation, or a plain word why there is no way in. */
 
-import { fill, TEXTS, waitText } from '#node/partners/portal/texts/languages.ts';
-import { alertBox, type Frame, page, timeOf } from './frame.ts';
-import { Html, html } from './html.ts';
+import { alertBox, type Frame, page, timeOf } from '#node/partners/page-kit/frame.ts';
+import { Html, html } from '#node/partners/page-kit/html.ts';
+import { fill, TEXTS, waitText } from '#node/partners/page-kit/texts/languages.ts';
 
 export type SignInTrouble = { readonly kind: 'wrong' } | { readonly kind: 'locked'; readonly waitMs: number };
 

@@ -4,9 +4,9 @@
  */
 import { randomBytes } from 'node:crypto';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import { type Frame, PLAIN_LOOK } from '#node/partners/portal/pages/frame.ts';
-import { serveAssets } from '#node/partners/portal/serve-assets.ts';
-import { isLanguage } from '#node/partners/portal/texts/languages.ts';
+import { type Frame, PLAIN_LOOK } from '#node/partners/page-kit/frame.ts';
+import { serveAssets } from '#node/partners/page-kit/serve-assets.ts';
+import { isLanguage } from '#node/partners/page-kit/texts/languages.ts';
 import { pdfSignInPage } from '#node/partners/webmail/pages/pdf-sign-in-page.ts';
 import { goingOnPage, type SignInTrouble, signInPage } from '#node/partners/webmail/pages/sign-in-page.ts';
 import { welcomePage } from '#node/partners/webmail/pages/welcome-page.ts';
@@ -150,7 +150,7 @@ export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log)
       request,
       reply,
       { address: mailboxOfPdf(request), next },
-      // Whoever writes sees then what to do; text and files stay in the window (node/partners/portal/assets/portal.js).
+      // Whoever writes sees then what to do; text and files stay in the window (node/partners/page-kit/assets/portal.js).
       isOld || request.method === 'POST' ? 401 : 200,
       isOld ? { kind: 'ended' } : null,
     );

@@ -3,8 +3,8 @@
  * back in a form that keeps it as a draft, once the partner has signed in again in another window.
  */
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { Frame } from '#node/partners/portal/pages/frame.ts';
-import { readFields } from '#node/partners/portal/upload.ts';
+import type { Frame } from '#node/partners/page-kit/frame.ts';
+import { readFields } from '#node/partners/page-kit/upload.ts';
 import { textBackPage } from '#node/partners/webmail/pages/text-back-page.ts';
 
 /** At the same time; nobody has signed in, and each may hold some MB. */

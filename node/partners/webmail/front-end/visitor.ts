@@ -3,8 +3,8 @@ import { createHash, createHmac } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { browserLanguage } from '#node/partners/portal/portal.ts';
-import { isLanguage } from '#node/partners/portal/texts/languages.ts';
+import { browserLanguage } from '#node/partners/page-kit/http.ts';
+import { isLanguage } from '#node/partners/page-kit/texts/languages.ts';
 import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import { networkOf } from '#node/platform/auth/lock-out.ts';
 

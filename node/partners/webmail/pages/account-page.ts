@@ -1,7 +1,7 @@
 /** A partner's own account: password, second factor, where somebody is or was signed in, and its end. */
-import { alertBox, type Frame, page, timeOf } from '#node/partners/portal/pages/frame.ts';
-import { type Html, html } from '#node/partners/portal/pages/html.ts';
-import { fill, TEXTS } from '#node/partners/portal/texts/languages.ts';
+import { alertBox, type Frame, page, timeOf } from '#node/partners/page-kit/frame.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
+import { fill, TEXTS } from '#node/partners/page-kit/texts/languages.ts';
 import { ACCOUNT_TEXTS } from '#node/partners/webmail/texts/account-texts.ts';
 import { SECOND_FACTOR_TEXTS } from '#node/partners/webmail/texts/second-factor-texts.ts';
 import { ways } from './ways.ts';

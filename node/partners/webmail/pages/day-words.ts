@@ -2,7 +2,7 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { type Html, html } from '#node/partners/portal/pages/html.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 

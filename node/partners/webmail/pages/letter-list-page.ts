@@ -1,8 +1,8 @@
 /** A list of letters: what came, or what was sent. */
 import type { Language } from '#domain/kernel/language.ts';
-import { type Frame, page } from '#node/partners/portal/pages/frame.ts';
-import { Html, html } from '#node/partners/portal/pages/html.ts';
-import { fill } from '#node/partners/portal/texts/languages.ts';
+import { type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { Html, html } from '#node/partners/page-kit/html.ts';
+import { fill } from '#node/partners/page-kit/texts/languages.ts';
 import type { Box, ListedLetter } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { isNew } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { MAILBOX_TEXTS } from '#node/partners/webmail/texts/mailbox-texts.ts';

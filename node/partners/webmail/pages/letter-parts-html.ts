@@ -3,7 +3,7 @@ import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import { type Html, html } from '#node/partners/portal/pages/html.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
 import type { LetterPart } from '#node/partners/webmail/mailbox/letter-parts.ts';
 import { MAILBOX_TEXTS } from '#node/partners/webmail/texts/mailbox-texts.ts';
 import { textHtml } from './text-html.ts';

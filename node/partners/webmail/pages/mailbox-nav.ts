@@ -1,7 +1,7 @@
 /** Above each page of an open mailbox: its lists. */
 
-import type { Frame } from '#node/partners/portal/pages/frame.ts';
-import { type Html, html } from '#node/partners/portal/pages/html.ts';
+import type { Frame } from '#node/partners/page-kit/frame.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { MAILBOX_TEXTS } from '#node/partners/webmail/texts/mailbox-texts.ts';
 import { WRITING_TEXTS } from '#node/partners/webmail/texts/writing-texts.ts';
 

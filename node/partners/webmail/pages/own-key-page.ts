@@ -1,6 +1,6 @@
 /** Where a partner uploads a certificate or OpenPGP key of her own. */
-import { alertBox, type Frame, page } from '#node/partners/portal/pages/frame.ts';
-import { html } from '#node/partners/portal/pages/html.ts';
+import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { html } from '#node/partners/page-kit/html.ts';
 import { MAILBOX_TEXTS } from '#node/partners/webmail/texts/mailbox-texts.ts';
 import { OWN_KEY_TEXTS } from '#node/partners/webmail/texts/own-key-texts.ts';
 import type { OwnKeyProblem } from '#node/partners/webmail/writing/own-key.ts';

@@ -1,6 +1,6 @@
 /** A form that the script fills with what the browser says of a passkey (node/partners/webmail/assets/passkey.js). */
-import type { Frame } from '#node/partners/portal/pages/frame.ts';
-import { type Html, html } from '#node/partners/portal/pages/html.ts';
+import type { Frame } from '#node/partners/page-kit/frame.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { SECOND_FACTOR_TEXTS } from '#node/partners/webmail/texts/second-factor-texts.ts';
 
 export interface PasskeyQuestion {

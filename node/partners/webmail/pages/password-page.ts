@@ -1,8 +1,8 @@
 /** Choosing another password, of one's own accord or after the first sign-in. */
-import { alertBox, type Frame } from '#node/partners/portal/pages/frame.ts';
-import { html } from '#node/partners/portal/pages/html.ts';
-import { chooseForm, type PasswordForm as PortalForm } from '#node/partners/portal/pages/password-page.ts';
-import { TEXTS } from '#node/partners/portal/texts/languages.ts';
+import { alertBox, type Frame } from '#node/partners/page-kit/frame.ts';
+import { html } from '#node/partners/page-kit/html.ts';
+import { chooseForm, type PasswordForm as PortalForm } from '#node/partners/page-kit/password-form.ts';
+import { TEXTS } from '#node/partners/page-kit/texts/languages.ts';
 import { ACCOUNT_TEXTS } from '#node/partners/webmail/texts/account-texts.ts';
 import { passwordField } from './account-page.ts';
 

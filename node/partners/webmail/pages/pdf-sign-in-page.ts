@@ -1,7 +1,7 @@
 /** Asks for the password of a PDF, whose button leads here: its mailbox is named by the link, and nobody has an account. */
-import { alertBox, type Frame, page } from '#node/partners/portal/pages/frame.ts';
-import { html } from '#node/partners/portal/pages/html.ts';
-import { fill, TEXTS, waitText } from '#node/partners/portal/texts/languages.ts';
+import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { html } from '#node/partners/page-kit/html.ts';
+import { fill, TEXTS, waitText } from '#node/partners/page-kit/texts/languages.ts';
 import { ACCOUNT_TEXTS } from '#node/partners/webmail/texts/account-texts.ts';
 import { PDF_LETTER_TEXTS } from '#node/partners/webmail/texts/pdf-letter-texts.ts';
 import type { SignInTrouble } from './sign-in-page.ts';

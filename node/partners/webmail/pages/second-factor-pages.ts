@@ -1,7 +1,7 @@
 /** Setting up the second step behind the password, and taking it off. */
-import { alertBox, type Frame, page, timeOf } from '#node/partners/portal/pages/frame.ts';
-import { type Html, html } from '#node/partners/portal/pages/html.ts';
-import { fill } from '#node/partners/portal/texts/languages.ts';
+import { alertBox, type Frame, page, timeOf } from '#node/partners/page-kit/frame.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
+import { fill } from '#node/partners/page-kit/texts/languages.ts';
 import type { SecondFactor } from '#node/partners/webmail/second-factor/second-factor.ts';
 import { ACCOUNT_TEXTS } from '#node/partners/webmail/texts/account-texts.ts';
 import { SECOND_FACTOR_TEXTS } from '#node/partners/webmail/texts/second-factor-texts.ts';

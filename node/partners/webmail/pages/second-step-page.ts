@@ -1,7 +1,7 @@
 /** Behind the password: a code of the app, of a mail or for recovery, or a passkey. */
-import { alertBox, type Frame, page } from '#node/partners/portal/pages/frame.ts';
-import { html } from '#node/partners/portal/pages/html.ts';
-import { TEXTS } from '#node/partners/portal/texts/languages.ts';
+import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { html } from '#node/partners/page-kit/html.ts';
+import { TEXTS } from '#node/partners/page-kit/texts/languages.ts';
 import { SECOND_FACTOR_TEXTS } from '#node/partners/webmail/texts/second-factor-texts.ts';
 import { type PasskeyQuestion, passkeyForm } from './passkey-form.ts';
 

@@ -1,7 +1,7 @@
 /** Address and password; and a page for who comes by a link of another site. */
-import { alertBox, type Frame, page } from '#node/partners/portal/pages/frame.ts';
-import { Html, html } from '#node/partners/portal/pages/html.ts';
-import { fill, TEXTS, waitText } from '#node/partners/portal/texts/languages.ts';
+import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { Html, html } from '#node/partners/page-kit/html.ts';
+import { fill, TEXTS, waitText } from '#node/partners/page-kit/texts/languages.ts';
 import { ACCOUNT_TEXTS } from '#node/partners/webmail/texts/account-texts.ts';
 
 export type SignInTrouble =

@@ -1,7 +1,7 @@
 /** What somebody wrote until the session had ended, to be kept as a draft in the next one. */
-import { alertBox, type Frame, page } from '#node/partners/portal/pages/frame.ts';
-import { html } from '#node/partners/portal/pages/html.ts';
-import { TEXTS } from '#node/partners/portal/texts/languages.ts';
+import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { html } from '#node/partners/page-kit/html.ts';
+import { TEXTS } from '#node/partners/page-kit/texts/languages.ts';
 import { ACCOUNT_TEXTS } from '#node/partners/webmail/texts/account-texts.ts';
 import { WRITING_TEXTS } from '#node/partners/webmail/texts/writing-texts.ts';
 

@@ -1,6 +1,6 @@
 /** A plain text as HTML: paragraphs, quotations, addresses as links. */
 import type { TextLine } from '#domain/kernel/text/text-lines.ts';
-import { Html, html } from '#node/partners/portal/pages/html.ts';
+import { Html, html } from '#node/partners/page-kit/html.ts';
 
 /** Signs behind an address belong to the sentence around it. */
 const ADDRESS = /\bhttps?:\/\/[^\s<>"'`\u2066-\u2069]{1,2000}/gi;

@@ -1,7 +1,7 @@
 /** Below each page of a mailbox: what concerns the account. */
-import type { Frame } from '#node/partners/portal/pages/frame.ts';
-import { type Html, html } from '#node/partners/portal/pages/html.ts';
-import { TEXTS } from '#node/partners/portal/texts/languages.ts';
+import type { Frame } from '#node/partners/page-kit/frame.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
+import { TEXTS } from '#node/partners/page-kit/texts/languages.ts';
 import { ACCOUNT_TEXTS } from '#node/partners/webmail/texts/account-texts.ts';
 import { OWN_KEY_TEXTS } from '#node/partners/webmail/texts/own-key-texts.ts';
 

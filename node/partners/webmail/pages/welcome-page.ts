@@ -1,7 +1,7 @@
 /** Where the link of an invitation leads: one button, behind which the partner chooses a password. */
 import type { Language } from '#domain/kernel/language.ts';
-import { type Frame, page } from '#node/partners/portal/pages/frame.ts';
-import { html } from '#node/partners/portal/pages/html.ts';
+import { type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { html } from '#node/partners/page-kit/html.ts';
 
 interface WelcomeTexts {
   readonly title: string;

@@ -1,13 +1,9 @@
 /** Writing a message: to whom, about what, and the form that it shares with the portal. */
 import { addressKey } from '#domain/formats/address/address.ts';
-import {
-  type AnswerFormFacts,
-  answerForm,
-  type ReplyLimits,
-} from '#node/partners/portal/pages/answer-form.ts';
-import { alertBox, type Frame, page } from '#node/partners/portal/pages/frame.ts';
-import { type Html, html } from '#node/partners/portal/pages/html.ts';
-import { TEXTS } from '#node/partners/portal/texts/languages.ts';
+import { type AnswerFormFacts, answerForm, type ReplyLimits } from '#node/partners/page-kit/compose-form.ts';
+import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
+import { TEXTS } from '#node/partners/page-kit/texts/languages.ts';
 import { WRITING_TEXTS } from '#node/partners/webmail/texts/writing-texts.ts';
 import type { AboutLetter } from '#node/partners/webmail/writing/about-letter.ts';
 import type { DraftPlace } from '#node/partners/webmail/writing/drafts.ts';

@@ -1,7 +1,7 @@
 /** What comes after writing: where the message is, and the list of drafts. */
-import { type Frame, page, timeOf } from '#node/partners/portal/pages/frame.ts';
-import { html } from '#node/partners/portal/pages/html.ts';
-import { fill, TEXTS } from '#node/partners/portal/texts/languages.ts';
+import { type Frame, page, timeOf } from '#node/partners/page-kit/frame.ts';
+import { html } from '#node/partners/page-kit/html.ts';
+import { fill, TEXTS } from '#node/partners/page-kit/texts/languages.ts';
 import { MAILBOX_TEXTS } from '#node/partners/webmail/texts/mailbox-texts.ts';
 import { WRITING_TEXTS } from '#node/partners/webmail/texts/writing-texts.ts';
 import type { Drafts } from '#node/partners/webmail/writing/drafts.ts';

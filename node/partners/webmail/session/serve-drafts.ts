@@ -1,6 +1,6 @@
 /** Drafts: kept while somebody writes, listed, removed. */
 import type { FastifyInstance } from 'fastify';
-import { readFields } from '#node/partners/portal/upload.ts';
+import { readFields } from '#node/partners/page-kit/upload.ts';
 import { draftsPage, otherAccountPage } from '#node/partners/webmail/pages/written-pages.ts';
 import { WRITING_TEXTS } from '#node/partners/webmail/texts/writing-texts.ts';
 import { placeIn } from '#node/partners/webmail/writing/drafts.ts';

@@ -1,7 +1,7 @@
 /** A letter's page, the HTML in its frames, and the page for printing. */
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import { Html, html } from '#node/partners/portal/pages/html.ts';
+import { Html, html } from '#node/partners/page-kit/html.ts';
 import { documentHeaders, documentOctets } from '#node/partners/webmail/mailbox/letter-document.ts';
 import { letterFiles } from '#node/partners/webmail/mailbox/letter-files.ts';
 import { letterParts } from '#node/partners/webmail/mailbox/letter-parts.ts';

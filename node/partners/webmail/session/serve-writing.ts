@@ -4,8 +4,8 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { addressKey } from '#domain/formats/address/address.ts';
-import type { FormProblem } from '#node/partners/portal/pages/answer-form.ts';
-import { readFields, takeUpload } from '#node/partners/portal/upload.ts';
+import type { FormProblem } from '#node/partners/page-kit/compose-form.ts';
+import { readFields, takeUpload } from '#node/partners/page-kit/upload.ts';
 import { noLetterPage } from '#node/partners/webmail/pages/letter-pages.ts';
 import { otherAccountPage, sentPage } from '#node/partners/webmail/pages/written-pages.ts';
 import { WRITING_TEXTS } from '#node/partners/webmail/texts/writing-texts.ts';

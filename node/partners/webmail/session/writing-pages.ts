@@ -6,7 +6,7 @@ import { createHmac } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
-import { type FormProblem, problemText, type ReplyLimits } from '#node/partners/portal/pages/answer-form.ts';
+import { type FormProblem, problemText, type ReplyLimits } from '#node/partners/page-kit/compose-form.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { writePage } from '#node/partners/webmail/pages/write-page.ts';
 import { type AboutLetter, aboutLetter } from '#node/partners/webmail/writing/about-letter.ts';

@@ -6,8 +6,8 @@
 import { mkdirSync } from 'node:fs';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
 import type { WrittenHeader } from '#domain/partners/webmail/written.ts';
-import type { AnswerFile } from '#node/partners/portal/answer-upload.ts';
-import { spoolFile } from '#node/partners/portal/spool-file.ts';
+import type { AnswerFile } from '#node/partners/page-kit/message-upload.ts';
+import { spoolFile } from '#node/partners/page-kit/spool-file.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { type SealedTo, sealedFolder } from './sealed-file-at.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { isWrittenBy } from '#domain/partners/webmail/written.ts';
-import { AnswerMail } from '#node/partners/portal/answer-mail.ts';
+import { AnswerMail } from '#node/partners/page-kit/message-builder.ts';
 
 const writtenBy = (from: string) =>
   octetsOf(

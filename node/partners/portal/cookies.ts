@@ -6,7 +6,7 @@
  */
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
-import { isLanguage } from './texts/languages.ts';
+import { isLanguage } from '#node/partners/page-kit/texts/languages.ts';
 
 const LANGUAGE_COOKIE = 'sealgate-portal-language';
 const YEAR_SECONDS = 365 * 86_400;

@@ -1,7 +1,15 @@
 /** How pages for partners look: from the template of a mail domain. */
 import type { Language } from '#domain/kernel/language.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { Look } from './port.ts';
+
+/** How the pages look: from the template of the sender's mail domain. */
+export interface Look {
+  readonly organisation: string;
+  /** `#rrggbb` */
+  readonly colour: string;
+  readonly logo: { readonly type: string; readonly base64: string } | null;
+  readonly footer: string;
+}
 
 const DEFAULT_COLOUR = '#1c5d99'; // Of the built-in template's pages.
 

@@ -1,6 +1,6 @@
 /** The form in which a partner writes: text and files, with what the script needs to know. For the portal and for webmail. */
 import type { Language } from '#domain/kernel/language.ts';
-import { fill, sizeText, TEXTS } from '#node/partners/portal/texts/languages.ts';
+import { fill, sizeText, TEXTS } from '#node/partners/page-kit/texts/languages.ts';
 import type { Frame } from './frame.ts';
 import { type Html, html } from './html.ts';
 

@@ -1,7 +1,7 @@
 /** An answer as a sealed file of a spool (AnswerUpload). */
 import type { SealedHeader } from '#node/storage/spool/incoming-mail.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
-import type { AnswerFile } from './answer-upload.ts';
+import type { AnswerFile } from './message-upload.ts';
 
 const HEADER_BYTES_MAX = 64 * 1024; // Of the sealed file: some addresses and facts.
 

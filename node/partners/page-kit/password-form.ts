@@ -1,6 +1,6 @@
 /** Choosing a password: at an invitation, and to change the one in use. */
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
-import { fill, TEXTS } from '#node/partners/portal/texts/languages.ts';
+import { fill, TEXTS } from '#node/partners/page-kit/texts/languages.ts';
 import { alertBox, type Frame, page } from './frame.ts';
 import { type Html, html } from './html.ts';
 

@@ -9,9 +9,9 @@ import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
-import { type AnswerHead, AnswerMail } from './answer-mail.ts';
+import type { ReplyLimits, ReplyProblem } from './compose-form.ts';
 import { keepField } from './keep-field.ts';
-import type { ReplyLimits, ReplyProblem } from './pages/answer-form.ts';
+import { type AnswerHead, AnswerMail } from './message-builder.ts';
 
 /** Where the sealed octets go. */
 export interface AnswerFile {

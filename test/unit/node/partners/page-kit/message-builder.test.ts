@@ -5,7 +5,7 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import { type AnswerHead, AnswerMail } from '#node/partners/portal/answer-mail.ts';
+import { type AnswerHead, AnswerMail } from '#node/partners/page-kit/message-builder.ts';
 
 const head: AnswerHead = {
   from: 'patient@mail.example',

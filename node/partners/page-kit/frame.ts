@@ -5,8 +5,8 @@
  * the portal's root (`./`, `../` …), so that the portal works below any path of a proxy.
  */
 import type { Language } from '#domain/kernel/language.ts';
-import type { Look } from '#node/partners/portal/backend/port.ts';
-import { dateTimeText, LANGUAGES, TEXTS } from '#node/partners/portal/texts/languages.ts';
+import { dateTimeText, LANGUAGES, TEXTS } from '#node/partners/page-kit/texts/languages.ts';
+import type { Look } from './branding.ts';
 import { Html, html, paragraphs } from './html.ts';
 
 export interface Frame {
