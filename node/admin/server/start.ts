@@ -1,7 +1,6 @@
-/**
- * The `web` process: the management page and its API, for browsers over HTTP and for the command line over a socket.
- */
+/** The `web` process: the admin UI and the admin API, over HTTP for browsers and over a Unix socket for the CLI. */
 
+import { clearJobFolder } from '#node/admin/backup/job-process.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import { sessionOutbox, shelfIn } from '#node/admin/features/access/operators/session-outbox.ts';
 import { askingGateways } from '#node/admin/features/mail/messages/ask-gateways.ts';
@@ -9,17 +8,13 @@ import { heldTraces } from '#node/admin/features/mail/messages/held-traces.ts';
 import { serveTraces } from '#node/admin/features/mail/messages/serve-traces.ts';
 import { allWaiting } from '#node/admin/features/mail/queue/all-waiting.ts';
 import { answerWaiting } from '#node/admin/features/mail/queue/answer-waiting.ts';
-import { watchDigest } from '#node/admin/features/mail/queue/held-digest.ts';
 import { ownWaiting } from '#node/admin/features/mail/queue/queue-adapter.ts';
 import { answerAlarmMail } from '#node/admin/features/monitoring/alerts/alarm-mails.ts';
 import { alarmWatch } from '#node/admin/features/monitoring/alerts/alarm-watch.ts';
-import { keepWatch } from '#node/admin/features/monitoring/alerts/keep-watch.ts';
-import { watchHandles } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
+import { alertsJob } from '#node/admin/features/monitoring/alerts/keep-watch.ts';
 import { heldRecords } from '#node/admin/features/policy/records/held-records.ts';
 import { recordReader } from '#node/admin/features/policy/records/record-reader.ts';
-import { watchSchedules } from '#node/admin/features/policy/rules/publish-when-due.ts';
 import { backupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
-import { keepSynchronised } from '#node/admin/features/users/directory-sync/keep-synchronised.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { otherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
@@ -35,66 +30,74 @@ import { keysClient } from '#node/pki/keys/client.ts';
 import { validateClient } from '#node/pki/revocation/client.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
+import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { textFile } from '#node/storage/ledger/text-file.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { presentPorts } from './admin-ports.ts';
-import { startAuditChores } from './audit-chores.ts';
-import { keepMachineChores } from './machine-chores.ts';
+import { adminJobs } from './jobs.ts';
 import { startPublicServer } from './publications.ts';
 import { startWebServer } from './web-server.ts';
 
 export const start: StartProcess = async (context) => {
   const { settings, layout, log } = context;
   await loadExtensions(settings.extensions);
-  const ledger = ledgerClient(layout.ledgerSocket);
-  const cluster = clusterClient(layout.ledgerSocket);
-  const others = othersClient(layout);
-  const keys = keysClient(layout);
-  const fetch = fetchClient(layout);
-  const validate = validateClient(layout);
+  const shutdown = new ShutdownStack();
+  const ledger = shutdown.add(ledgerClient(layout.ledgerSocket));
+  const cluster = shutdown.add(clusterClient(layout.ledgerSocket));
+  const others = shutdown.add(othersClient(layout));
+  const keys = shutdown.add(keysClient(layout));
+  const fetch = shutdown.add(fetchClient(layout));
+  const validate = shutdown.add(validateClient(layout));
   const models = new ReadModels(textFile(layout.modelTexts, { keeps: false }));
-  const feed = await feedModels(ledger, models);
+  const feed = shutdown.add(await feedModels(ledger, models));
   feed.done.catch((error: Error) => {
     log.fatal({ error: error.message }, 'the log cannot be followed');
     process.exit(1); // The supervisor starts it again.
   });
   const nowMs = (): number => Date.now();
-  const journal = openJournal(layout.trace, 'web', {
-    onError: (error) => log.error({ error: error.message }, 'trace not written'),
-  });
-  const parts: PortParts = { ...context, ledger, keys, models, feed };
-  const reader = recordReader(layout);
-  const held = await heldTraces(
-    layout,
-    log,
-    heldRecords(reader, models),
-    (address) => models.people.domainOf(address) !== null,
-    settings.protect.tracesKeptDays,
+  const journal = shutdown.add(
+    openJournal(layout.trace, 'web', {
+      onError: (error) => log.error({ error: error.message }, 'trace not written'),
+    }),
   );
-  const gateways = otherGateways(cluster);
+  const parts: PortParts = { ...context, ledger, keys, models, feed };
+  const reader = shutdown.add(recordReader(layout));
+  const held = shutdown.add(
+    await heldTraces(
+      layout,
+      log,
+      heldRecords(reader, models),
+      (address) => models.people.domainOf(address) !== null,
+      settings.protect.tracesKeptDays,
+    ),
+  );
+  const gateways = shutdown.add(otherGateways(cluster));
   const askTraces = askingGateways(held, others, gateways);
-  const looks = heldLooksClient(layout);
+  const looks = shutdown.add(heldLooksClient(layout));
   const waiting = ownWaiting({ ...parts, journal, looks, traces: held });
   const queue = allWaiting(waiting, gateways, others.waiting);
   const mailing = { ...parts, gateways, others, nowMs };
   const watch = alarmWatch({ ...mailing, fetch, leads: () => cluster.leads('alarms') });
   const backups = backupRunner({ ...parts, nowMs });
   const reading = { ...parts, fetch, nowMs, readings: readings(), alarmWatch: watch, backups };
-  const outbox = sessionOutbox(reading, shelfIn(layout));
+  const outbox = shutdown.add(sessionOutbox(reading, shelfIn(layout)));
   const sources = { ...reading, outbox, cluster, others, validate, journal, reader, askTraces, queue };
-  const { ports, trace, upgrading, within, stop: stopPorts } = presentPorts(sources);
-  const traces = await serveTraces(
-    layout,
-    held,
-    (asked) =>
-      ports.system.answer(asked) ??
-      upgrading.answer(asked) ??
-      answerAlarmMail(mailing, asked) ??
-      answerWaiting(waiting, asked),
-    log,
+  const { ports, trace, upgrading, within } = shutdown.add(presentPorts(sources));
+  shutdown.add(
+    await serveTraces(
+      layout,
+      held,
+      (asked) =>
+        ports.system.answer(asked) ??
+        upgrading.answer(asked) ??
+        answerAlarmMail(mailing, asked) ??
+        answerWaiting(waiting, asked),
+      log,
+    ),
   );
   const authorities = publishedAuthorities(models, nowMs);
   const publications: Publications = (path) => publicationAt(authorities().authorities, path);
@@ -108,43 +111,13 @@ export const start: StartProcess = async (context) => {
     within,
     flow: held.flow,
   });
-  // Last: a page that cannot be served, as when its port is in use, must not use up the password that is shown once.
+  shutdown.add(() => Promise.all([server.stop(), lists?.stop(), published?.close()]));
+  // After the listeners: a failed start, such as a port in use, must not use up the password that is shown only once.
   const first = await ensureFirstOperator(ledger, { mustChange: !settings.tryOut });
   if (first) console.log(`First sign-in: name ${first.name}, password ${first.password} (shown only now)`);
-  const stopWatch = keepWatch(context, watch, ports.status, held.flow);
-  backups.keepPlan();
-  const stopHandles = watchHandles(parts);
-  const stopSchedules = watchSchedules({ ...parts, nowMs });
-  const stopAuditChores = startAuditChores(sources);
-  const stopChores = keepMachineChores(sources, upgrading);
-  const stopDigest = watchDigest({ ...parts, queue, nowMs });
-  const stopReading = keepSynchronised({ ...reading, leads: () => cluster.leads('directories') });
-  return {
-    async stop() {
-      stopWatch();
-      stopHandles();
-      await backups.stop();
-      stopSchedules();
-      stopChores();
-      stopDigest();
-      await stopAuditChores();
-      await stopReading();
-      await Promise.all([server.stop(), lists?.stop(), published?.close()]);
-      outbox.stop();
-      gateways.close();
-      await traces.close();
-      await held.close();
-      looks.close();
-      journal.close();
-      await stopPorts();
-      await reader.stop();
-      await feed.stop();
-      ledger.close();
-      cluster.close();
-      others.close();
-      keys.close();
-      fetch.close();
-      validate.close();
-    },
-  };
+  clearJobFolder(layout.root);
+  const alerts = alertsJob(context, watch, ports.status, held.flow);
+  const jobs = startJobs(log, [alerts, ...adminJobs(sources, upgrading)]);
+  shutdown.add(() => Promise.all([jobs.stop(), backups.stop()]));
+  return shutdown;
 };

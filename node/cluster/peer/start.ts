@@ -19,6 +19,8 @@ import { pushTraces } from '#node/cluster/trace-replication/push-traces.ts';
 import { traceCopies } from '#node/cluster/trace-replication/trace-copies.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
+import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { generationRoutes } from './generation-routes.ts';
@@ -32,23 +34,26 @@ const RENEWED_POLL_MS = 2000; // As often as `ledger` looks whether its certific
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   if (!readClusterFile(layout)) throw new Error('this gateway is not a member of a cluster');
-  const ledger = ledgerClient(layout.ledgerSocket);
-  const cluster = clusterClient(layout.ledgerSocket);
+  const shutdown = new ShutdownStack();
+  const ledger = shutdown.add(ledgerClient(layout.ledgerSocket));
+  const cluster = shutdown.add(clusterClient(layout.ledgerSocket));
   let view: ClusterView | null = null;
   const following = cluster.follow((now) => {
     view = now;
   });
   const current = (): ClusterView | null => view;
-  const client = peerClient({
-    tls: () => gatewayTls(layout),
-    addressOf: (node) => current()?.members.find((member) => member.node === node)?.peerAddress || null,
-  });
-  const shadow = await startShadow({ settings, layout, log, cluster, ledger, client });
-  const copies = traceCopies(layout.traceCopies);
+  const client = shutdown.add(
+    peerClient({
+      tls: () => gatewayTls(layout),
+      addressOf: (node) => current()?.members.find((member) => member.node === node)?.peerAddress || null,
+    }),
+  );
+  const shadow = shutdown.add(await startShadow({ settings, layout, log, cluster, ledger, client }));
+  const copies = shutdown.add(traceCopies(layout.traceCopies));
   const pushing = pushTraces({ folder: layout.trace, client, view: current, log });
-  const questions = traceQuestions(layout);
-  const waiting = waitingQuestions(layout);
-  const residentKeys = residentKeyRoute(layout);
+  const questions = shutdown.add(traceQuestions(layout));
+  const waiting = shutdown.add(waitingQuestions(layout));
+  const residentKeys = shutdown.add(residentKeyRoute(layout));
   const others = await ipcServer(layout.othersSocket, {
     calls: {
       trace: (asked: OthersCalls['trace']) => askTrace(client, asked),
@@ -81,28 +86,17 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   });
   log.info({ address, port: server.port }, 'listening for other gateways');
   let used = gatewayTls(layout);
-  const renewing = setInterval(() => {
+  function reloadCertificates(): void {
     const tls = gatewayTls(layout);
     if (tls.cert === used.cert && tls.ca === used.ca) return;
     used = tls;
     client.redial();
     server.endDistrusted();
-  }, RENEWED_POLL_MS);
-  return {
-    async stop() {
-      clearInterval(renewing);
-      following.stop();
-      await others.close();
-      await pushing.stop();
-      await server.close();
-      questions.close();
-      waiting.close();
-      residentKeys.close();
-      copies.close();
-      await shadow.stop();
-      client.close();
-      cluster.close();
-      ledger.close();
-    },
-  };
+  }
+  // Callers stop first, then the listener that other gateways use.
+  for (const resource of [server, pushing, others, following]) shutdown.add(resource);
+  shutdown.add(
+    startJobs(log, [{ name: 'reload certificates', intervalMs: RENEWED_POLL_MS, run: reloadCertificates }]),
+  );
+  return shutdown;
 };

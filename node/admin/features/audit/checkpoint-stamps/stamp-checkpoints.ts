@@ -13,19 +13,11 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type PortParts, seen } from '#node/admin/server/api/port-parts.ts';
 import { askTimeStamp, type TimeStampPorts } from '#node/mail/protect/answers/ask-time-stamp.ts';
-import { poll } from '#node/platform/runtime/poll.ts';
 import { appendSurely, draftOf, errorCode } from '#node/storage/ledger/execute.ts';
 
-const POLL_MS = 2000;
 const AGAIN_MS = MINUTE_MS; // After a failure.
 
 type StampingParts = PortParts & Omit<TimeStampPorts, 'keys'>;
-
-/** Gives the function that stops it. */
-export const keepStamping = (parts: StampingParts, leads: () => Promise<boolean>): (() => Promise<void>) =>
-  poll(POLL_MS, stampLook(parts, leads), (error) =>
-    parts.log.warn({ error: error.message }, 'the log was not stamped'),
-  );
 
 export function stampLook(parts: StampingParts, leads: () => Promise<boolean>): () => Promise<void> {
   const { ledger, models, nowMs } = parts;

@@ -20,7 +20,6 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import type { HeldEverywhere, QueuePort } from './queue-port.ts';
 import { heldQuestionSchema } from './waiting-question.ts';
 
-const POLL_MS = 60_000;
 const LISTED_MAX = 500;
 const SHOWN_MAX = 20; // For each reason; the page has all.
 
@@ -61,17 +60,6 @@ function wallTime(atMs: number, zone: string): WallTime {
 export interface DigestParts extends PortParts {
   readonly queue: Pick<QueuePort, 'heldEverywhere'>;
   readonly nowMs: () => number;
-}
-
-/** Gives the function that stops it. */
-export function watchDigest(parts: DigestParts): () => void {
-  const look = digestLook(parts);
-  const lookAgain = (): void => {
-    look().catch((error: Error) => parts.log.warn({ error: error.message }, 'held mails were not told'));
-  };
-  const timer = setInterval(lookAgain, POLL_MS);
-  lookAgain();
-  return () => clearInterval(timer);
 }
 
 /** Sends the mail of the day when it is time. */

@@ -4,38 +4,30 @@ import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts
 import type { StatusPort } from '#node/admin/features/monitoring/status/status-port.ts';
 import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
 import { askSources } from '#node/admin/server/api/alarm-source.ts';
-import { poll } from '#node/platform/runtime/poll.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { AlarmWatch } from './alarm-watch.ts';
 
 const POLL_MS_MAX = 20_000; // So late an urgent alarm is sent; a look lists the queue and the held mails.
 const POLL_MS_MIN = 250;
 
-/** Gives the function that stops it. */
-export function keepWatch(
-  { settings, log }: ProcessContext,
+export function alertsJob(
+  { settings }: ProcessContext,
   watch: AlarmWatch,
   port: StatusPort,
   flow: Pick<FlowTally, 'noteQueueAge'>,
-): () => void {
-  const pauseMs = Math.max(POLL_MS_MIN, Math.min(POLL_MS_MAX, settings.alarms.raiseAfterMs / 2));
-  let isFirst = true;
+): Job {
+  const intervalMs = Math.max(POLL_MS_MIN, Math.min(POLL_MS_MAX, settings.alarms.raiseAfterMs / 2));
   async function status(nowMs: number) {
     const now = await port.status({ quietly: true });
     flow.noteQueueAge(nowMs, Math.max(0, nowMs - (now.queue.oldestMs ?? nowMs)));
     return toldAlarms(now, nowMs);
   }
-  const stop = poll(
-    pauseMs,
-    async (stopped) => {
-      const waits = isFirst; // The other processes are still starting.
-      isFirst = false;
-      // As a source, so that a status that cannot be had is an alarm, too.
-      const alarms = waits ? null : await askSources({ status }, Date.now());
-      if (alarms !== null && !stopped.aborted) await watch.look(alarms);
-    },
-    (error) => log.error({ error: error.message }, 'alarms not looked at'),
-  );
-  // Not waited for: a look may wait for a process that has stopped, and what it has not noted as told is told again.
-  return () => void stop();
+  async function run(signal: AbortSignal): Promise<void> {
+    // The status is queried as an alert source, so that a failure to get it raises an alert too.
+    const alarms = await askSources({ status }, Date.now());
+    if (!signal.aborted) await watch.look(alarms);
+  }
+  // Not at start, while the other processes are still starting. Detached, because a run may wait for a process that has stopped.
+  return { name: 'check alerts', intervalMs, run, detached: true };
 }

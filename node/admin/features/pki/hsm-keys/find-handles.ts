@@ -10,6 +10,7 @@
 import { randomUUID } from 'node:crypto';
 import { type KeyCommand, keyRecordDecider, keyStream, type Residence } from '#domain/pki/keys/key-record.ts';
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { FoundHandles } from './resident-keys-port.ts';
 
@@ -119,32 +120,18 @@ export function handleSearch({ ledger, keys, models }: HandleParts, nowMs: () =>
   };
 }
 
-/** Gives the function that ends it. A gateway without a security module looks until it has no handle left. */
-export function watchHandles(parts: HandleParts & Pick<PortParts, 'settings' | 'log'>): () => void {
+/** Keeps the recorded key handles in line with the HSM. Without an HSM, one successful run withdraws all of this gateway's handles. */
+export function hsmHandlesJob(parts: HandleParts & Pick<PortParts, 'settings' | 'log'>): Job {
   const { log, settings } = parts;
   const search = handleSearch(parts, Date.now);
-  let timer: NodeJS.Timeout | null = null;
-  let isStopped = false;
-  let said = '';
-  const turn = async (): Promise<void> => {
-    try {
-      const { added, withdrawn } = await search.look(settings.hsm ? 'due' : 'own');
-      if (added > 0) log.info({ keys: added }, 'the security module has keys of other gateways');
-      if (withdrawn > 0)
-        log.warn({ keys: withdrawn }, 'this gateway no longer has a token with keys that it had');
-      if (!settings.hsm) return;
-      said = '';
-    } catch (error) {
-      const { message: problem } = error as Error;
-      if (problem !== said && !isStopped)
-        log.warn({ problem }, 'keys were not looked for in the security module');
-      said = problem;
-    }
-    if (!isStopped) timer = setTimeout(turn, POLL_MS);
-  };
-  void turn();
-  return () => {
-    isStopped = true;
-    if (timer) clearTimeout(timer);
-  };
+  let isDone = false;
+  async function run(): Promise<void> {
+    if (isDone) return;
+    const { added, withdrawn } = await search.look(settings.hsm ? 'due' : 'own');
+    if (added > 0) log.info({ keys: added }, 'the security module has keys of other gateways');
+    if (withdrawn > 0)
+      log.warn({ keys: withdrawn }, 'this gateway no longer has a token with keys that it had');
+    isDone = !settings.hsm;
+  }
+  return { name: 'find HSM keys', intervalMs: POLL_MS, run, runAtStart: true, detached: true };
 }

@@ -6,9 +6,7 @@ import { ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 
-const POLL_MS = 5_000; // Times are chosen by the minute. Only memory is looked at.
-
-type Parts = Pick<PortParts, 'ledger' | 'models' | 'log'> & { readonly nowMs: () => number };
+type Parts = Pick<PortParts, 'ledger' | 'models'> & { readonly nowMs: () => number };
 
 export async function publishDue({ ledger, models, nowMs }: Parts): Promise<void> {
   for (const { owner, schedule, version } of [...models.policy.scheduled()]) {
@@ -18,21 +16,4 @@ export async function publishDue({ ledger, models, nowMs }: Parts): Promise<void
     const meta = { requestId: `due|${stream}|${version}`, actor: schedule.by, reason: schedule.reason, atMs };
     await execute(ledger, ruleBookDecider, stream, { type: 'PublishRuleBookWhenDue', at: atMs }, meta);
   }
-}
-
-/** Gives what stops it. */
-export function watchSchedules(parts: Parts): () => void {
-  let isLooking = false;
-  const timer = setInterval(() => {
-    if (isLooking) return;
-    isLooking = true;
-    publishDue(parts)
-      .catch((error: Error) =>
-        parts.log.warn({ error: error.message }, 'scheduled rules are not published yet'),
-      )
-      .finally(() => {
-        isLooking = false;
-      });
-  }, POLL_MS).unref();
-  return () => clearInterval(timer);
 }

@@ -4,7 +4,6 @@ import { rmSync } from 'node:fs';
 import { placeOf } from '#domain/admin/backup/backup-plan.ts';
 import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
-import { clearJobFolder } from '#node/admin/backup/job-process.ts';
 import type { RestoreNote } from '#node/admin/backup/restore-backup.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/port-parts.ts';
@@ -13,12 +12,11 @@ import type { BackupProgress } from './backup-port.ts';
 import { backupStanding } from './backup-standing.ts';
 import { makeBackup } from './make-backup.ts';
 
-const POLL_MS = 60_000; // Backups begin at full hours.
 const SECOND_MS = 1000; // Names have no finer time.
 
 type Parts = PortParts & { readonly nowMs: () => number };
 
-export type BackupRunner = Pick<Runner, 'progress' | 'start' | 'look' | 'keepPlan' | 'stop'>;
+export type BackupRunner = Pick<Runner, 'progress' | 'start' | 'look' | 'stop'>;
 
 export const backupRunner = (parts: Parts): BackupRunner => new Runner(parts);
 
@@ -28,18 +26,11 @@ class Runner {
   readonly #stopping = new AbortController();
   /** Ends that the log has not taken yet, by name. */
   readonly #ends = new Map<string, BackupEnd>();
-  #timer: NodeJS.Timeout | null = null;
   #running: Promise<void> | null = null;
   #looking: Promise<void> = Promise.resolve();
 
   constructor(parts: Parts) {
     this.#parts = parts;
-  }
-
-  keepPlan(): void {
-    clearJobFolder(this.#parts.layout.root);
-    this.#timer = setInterval(() => this.look(), POLL_MS).unref();
-    this.look();
   }
 
   /** Whether something is due, now. */
@@ -69,7 +60,6 @@ class Runner {
   }
 
   async stop(): Promise<void> {
-    if (this.#timer) clearInterval(this.#timer);
     this.#stopping.abort();
     await this.#looking;
     await this.#running;

@@ -3,7 +3,6 @@
  * the usual one; what is known stays.
  */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { Directory, DirectoryCondition, DirectorySettings } from '#domain/users/directories.ts';
 import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
@@ -12,7 +11,6 @@ import { conditionAfter } from './publishing.ts';
 import type { Readings } from './readings.ts';
 import { type SyncEnd, type SyncParts, synchronise, tellCondition } from './synchronise.ts';
 
-const POLL_MS = 20_000;
 const FAILURES_TOLD_FROM = 2; // A domain controller that starts again is no news.
 
 export interface KeepingParts extends SyncParts {
@@ -27,26 +25,6 @@ interface Turn {
   readonly dueMs: number;
   readonly failures: number;
   readonly answeredMs: number;
-}
-
-/** Gives the function that stops it; it resolves when nothing is under way. */
-export function keepSynchronised(parts: KeepingParts): () => Promise<void> {
-  const stopped = new AbortController();
-  const { signal } = stopped;
-  const look = directoriesLook(parts);
-  const running = (async () => {
-    while (!signal.aborted) {
-      await sleep(POLL_MS, undefined, { signal }).catch(() => {});
-      if (!signal.aborted)
-        await look().catch((error: Error) =>
-          parts.log.warn({ error: error.message }, 'directories not read'),
-        );
-    }
-  })();
-  return async () => {
-    stopped.abort();
-    await running;
-  };
 }
 
 /** Reads those that are due. */

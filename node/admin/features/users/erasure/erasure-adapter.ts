@@ -14,13 +14,11 @@ import {
 import { addressOf } from '#node/admin/features/users/users/typed-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { seen, unavailable } from '#node/admin/server/api/port-parts.ts';
-import { poll } from '#node/platform/runtime/poll.ts';
 import type { ErasureRecord } from '#projections/erasures.ts';
 import { carryOut, type ErasingParts } from './carry-out.ts';
 import type { ErasurePort, ErasurePreview, ErasureRow } from './erasure-port.ts';
 import { findHeld } from './find-held.ts';
 
-const POLL_MS = 10_000;
 const BROKEN_OFF_MS = 60_000; // Until then the gateway that began it is thought to be at work.
 
 interface ErasureParts extends ErasingParts {
@@ -139,14 +137,3 @@ export async function finishErasures(parts: ErasingParts, leads: () => Promise<b
     await carryOut(parts, address, null, { actor, reason, requestId: randomUUID(), atMs: parts.nowMs() });
   }
 }
-
-/** Gives the function that stops it. */
-export const keepFinishingErasures = (
-  parts: ErasingParts,
-  leads: () => Promise<boolean>,
-): (() => Promise<void>) =>
-  poll(
-    POLL_MS,
-    () => finishErasures(parts, leads),
-    (error) => parts.log.warn({ error: error.message }, 'an erasure is not finished yet'),
-  );
