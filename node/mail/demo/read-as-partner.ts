@@ -20,16 +20,12 @@ import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
-import type {
-  Ask,
-  OpenPgpSignersAnswer,
-  RecipientKeys,
-  SignerAnswer,
-  SignerQuestion,
-} from '#node/mail/protect/pipeline/facts.ts';
-import { entityOf, type OpeningMail } from '#node/mail/protect/pipeline/layer.ts';
+import type { OpenPgpSignersAnswer } from '#node/mail/protect/answers/openpgp-signers.ts';
+import type { SignerAnswer, SignerQuestion } from '#node/mail/protect/answers/validator-port.ts';
+import type { Ask, RecipientKeys } from '#node/mail/protect/pipeline/facts.ts';
 import { newBudget, openLayers } from '#node/mail/protect/pipeline/open-layers.ts';
 import { senderOf } from '#node/mail/protect/pipeline/signer-address.ts';
+import { entityOf, type OpeningMail } from '#node/mail/protect/pipeline/well-formed.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from './demo-material.ts';
 import type { DemoPartner } from './demo-partner.ts';

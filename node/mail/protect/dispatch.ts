@@ -8,8 +8,8 @@
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { SpooledJob } from '#node/mail/protect/pipeline/line.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import type { SpooledJob } from './pipeline/line-ports.ts';
 import type { JobEnd, WorkerPool } from './worker-pool.ts';
 
 const ATTEMPTS_MAX = 2; // Twice is a pattern; once may be a neighbour's fault.

@@ -11,13 +11,13 @@ import { join } from 'node:path';
 import { forgetDone } from '#node/cluster/shadow/done-recipients.ts';
 import { newsClient } from '#node/cluster/shadow/news-client.ts';
 import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
-import type { SpooledJob } from '#node/mail/protect/pipeline/line.ts';
 import type { MailReport } from '#node/mail/protect/pipeline/report.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { SpareKeeper } from '#node/storage/spool/spare-files.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
+import type { SpooledJob } from './pipeline/line-ports.ts';
 
 export interface EndMail {
   /** Rejects when the mail is still spooled. */

@@ -6,10 +6,10 @@ import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/wait-for-lookups.ts'
 import { IN_NO_TOKEN } from '#node/pki/keys/keys-error.ts';
 import { NO_CHANGES } from '#node/storage/ledger/log-away.ts';
 
-/** The rule demands a time stamp, and no authority gives one (node/mail/protect/pipeline/time-stamp.ts). */
+/** The rule demands a time stamp, and no authority gives one (node/mail/protect/pipeline/protect-smime.ts). */
 const NO_TIME_STAMP = 'no-time-stamp-yet';
 
-/** A directory does not say what a rule asks about somebody (node/mail/protect/pipeline/wait-for-people.ts). */
+/** A directory does not say what a rule asks about somebody (node/mail/protect/pipeline/wait-for-lookups.ts). */
 const PERSON_UNKNOWN = 'person-unknown-yet';
 
 /** While a new version is put in the place of this one, parts of the program that are read late are not there. */

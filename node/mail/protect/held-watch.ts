@@ -5,6 +5,8 @@
  * besides: a certificate becomes valid and a CRL reachable without an event. A mail without a sidecar lost it in a crash
  * in the middle of its release.
  */
+
+import { plainClaim } from '#domain/mail/author.ts';
 import { CLIENT_KEY_MISSING } from '#domain/policy/encryption.ts';
 import { isSignMethod, type Method, type SignMethod } from '#domain/policy/facts.ts';
 import { PERSON_UNKNOWN } from '#domain/policy/plan-in-doubt.ts';
@@ -22,6 +24,8 @@ import {
   releaseHeld,
   releaseWish,
 } from '#node/storage/spool/hold-folder.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { FactsAnswer, FactsQuestion } from './pipeline/facts.ts';
 
 const POLL_MS = 500; // An operator who asks for a mail sees it move.
 const RECHECK_MS = 5 * 60_000;
@@ -123,4 +127,30 @@ function release({ layout, log }: HeldWatchPorts, holdId: string, why: string): 
   const end = releaseHeld(layout, holdId);
   if (end === 'released') log.info({ holdId, why }, 'held mail released');
   return end !== 'busy';
+}
+
+/** By which methods a recipient of a held mail can be written to now, asked as the mail line asks it. */
+export const nowPossible =
+  (
+    { webmail }: Pick<ReadModels, 'webmail'>,
+    answer: (question: string, params: unknown) => Promise<unknown>,
+  ): HeldWatchPorts['possible'] =>
+  async (address, toClient, { sender: writer, heldAtMs: receivedAtMs }): Promise<readonly Method[]> => {
+    const sender = webmail.hasServers() ? writer : null;
+    const base = { sender, claim: plainClaim(null), zone: 'inside', receivedAtMs } as const;
+    const question: FactsQuestion = { ...base, recipients: [address], ruleBooks: [] };
+    // Where nobody says whether a certificate is revoked, the mail goes on waiting.
+    const facts = (await answer('facts', question).catch(nothingWhenUnavailable)) as FactsAnswer | null;
+    const [known] = facts?.recipients ?? [];
+    const keys = toClient ? known?.client : known;
+    return [
+      ...(keys?.certificate ? ['smime' as const] : []),
+      ...(keys?.openPgpKey ? ['openpgp' as const] : []),
+      ...(!toClient && known?.webmail?.whyNot === '' ? ['webmail' as const] : []),
+    ];
+  };
+
+function nothingWhenUnavailable(error: Error & { readonly code?: unknown }): null {
+  if (error.code === 'unavailable') return null;
+  throw error;
 }

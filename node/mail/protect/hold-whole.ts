@@ -9,7 +9,6 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { readDone } from '#node/cluster/shadow/done-recipients.ts';
 import { holdMail } from '#node/mail/protect/pipeline/hold-mail.ts';
-import type { SpooledJob } from '#node/mail/protect/pipeline/line.ts';
 import { openRecipients } from '#node/mail/protect/pipeline/open-recipients.ts';
 import type { MailReport } from '#node/mail/protect/pipeline/report.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -19,6 +18,7 @@ import { damagedHoldId, sealedOf, writeSidecar } from '#node/storage/spool/hold-
 import { type OpenedFile, openSealedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { EndMail } from './end-mail.ts';
+import type { SpooledJob } from './pipeline/line-ports.ts';
 
 interface HoldPorts {
   readonly layout: Layout;

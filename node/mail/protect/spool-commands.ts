@@ -5,7 +5,6 @@
 import { existsSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readDone } from '#node/cluster/shadow/done-recipients.ts';
-import type { SpooledJob } from '#node/mail/protect/pipeline/line.ts';
 import { openRecipients } from '#node/mail/protect/pipeline/open-recipients.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -16,6 +15,7 @@ import { isSpoolId, spooledFileOf } from '#node/storage/spool/spool-id.ts';
 import type { Dispatcher } from './dispatch.ts';
 import type { EndMail } from './end-mail.ts';
 import { pendingHeader } from './hold-whole.ts';
+import type { SpooledJob } from './pipeline/line-ports.ts';
 
 export interface SpooledEnvelope {
   readonly sender: string | null;

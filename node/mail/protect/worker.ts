@@ -11,13 +11,12 @@ import { mailPrinter } from '#node/formats/pdf/print-mail.ts';
 import { renderClient } from '#node/formats/render/client.ts';
 import type { NewsJob } from '#node/mail/protect/pipeline/brought-keys.ts';
 import { readNews } from '#node/mail/protect/pipeline/find-keys.ts';
-import type { SpooledJob } from '#node/mail/protect/pipeline/line.ts';
 import { openLine } from '#node/mail/protect/pipeline/line.ts';
-import type { LineSettings, MakePdf } from '#node/mail/protect/pipeline/line-ports.ts';
-import { lookAt } from '#node/mail/protect/pipeline/look-at.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import { giveBackAtRest } from '#node/platform/runtime/give-back-at-rest.ts';
 import type { LookJob } from './held-looks.ts';
+import type { LineSettings, MakePdf, SpooledJob } from './pipeline/line-ports.ts';
+import { lookAt } from './pipeline/parse.ts';
 import { useSmallPools } from './small-pools.ts';
 import { serveJobs } from './worker-jobs.ts';
 

@@ -1,71 +1,40 @@
 /** The main thread's answers to what mails ask: facts from the read models, all of one log position. */
+
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Author, authorOf, type OurPeople, strangerOf } from '#domain/mail/author.ts';
-import type { SignatureProblem } from '#domain/mail/verdict.ts';
+import { fieldsAskedBy } from '#domain/policy/decision-record.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
-import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import type { RuleBook } from '#domain/policy/rule-book.ts';
 import { cloudWaysOf, organisationOfCloud, peopleOfCloud } from '#node/mail/protect/cloud/cloud-ways.ts';
 import type { FoundKeys } from '#node/mail/protect/pipeline/brought-keys.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import type {
+  AlertTurn,
   FactsAnswer,
   FactsQuestion,
   Questions,
   RecipientKeys,
-  SignerAnswer,
-  SignerQuestion,
-  TimeStampAnswer,
-  TimeStampQuestion,
-} from '#node/mail/protect/pipeline/facts.ts';
-import type { MailboxAnswer, MailboxQuestion } from '#node/mail/protect/pipeline/mailbox-question.ts';
-import type { PdfPasswordAnswer, PdfPasswordQuestion } from '#node/mail/protect/pipeline/pdf-question.ts';
-import type { TakeBackQuestion } from '#node/mail/protect/pipeline/take-back-question.ts';
-import type { KnownCertificate } from '#projections/certificates.ts';
-import type { ReadModels } from '#projections/read-models.ts';
-import { absenceOf } from './absence.ts';
-import { alertTurns } from './alert-turns.ts';
+  TakeBackQuestion,
+} from '../pipeline/facts.ts';
+import type { AnswerMailbox } from '../webmail/mailbox-answers.ts';
 import type { ChallengeAnswers } from './challenges.ts';
-import { fieldsOf } from './draft-fields.ts';
 import type { KeepOpenPgpKey } from './keep-openpgp-key.ts';
 import type { PartnerKeySearch } from './key-search.ts';
 import { keysToSend } from './keys-to-send.ts';
 import type { Learn } from './learn.ts';
-import { mailSigning } from './mail-signing.ts';
 import { openPgpSigners } from './openpgp-signers.ts';
+import { mailSigning } from './own-mails.ts';
+import type { AnswerPdfPassword } from './pdf-passwords.ts';
 import { type PeopleDirectory, senderPerson } from './people-directory.ts';
-import { languageOf, partnerKeysOf, recipientKeys } from './recipient-keys.ts';
+import { absenceOf, languageOf, partnerKeysOf, recipientKeys } from './recipient-keys.ts';
 import { type Ruling, rulingOf } from './ruling.ts';
 import { type Equip, presentOpenPgpKey, signingKeysOf } from './signing-keys.ts';
+import type { AnswerTimeStamp } from './time-stamps.ts';
+import type { CertificateJudge } from './validator-port.ts';
 
-/** Judges certificates by path, time, usage and revocation; remembers its verdicts for a while. */
-export interface CertificateJudge {
-  /** Another one whenever earlier verdicts may not count any more. */
-  readonly revision: string;
-  /** Rejects with `LookupFailed` when its CA cannot be reached, and with `unavailable` when `validate` is down. */
-  mayEncrypt(certificate: KnownCertificate): Promise<boolean>;
-  /** Whatever its path, where somebody vouches for it. Nobody's silence counts against it. */
-  isRevoked(certificate: KnownCertificate): Promise<boolean>;
-  /** The path of a certificate that is not known yet, leaf first. `others`: what came along, in DER. */
-  pathToEncrypt(certificate: Uint8Array, others: readonly Uint8Array[]): Promise<PathToEncrypt>;
-  judgeSigner(question: SignerQuestion): Promise<SignerAnswer>;
-}
-
-export interface PathToEncrypt {
-  /** To a trusted authority, leaf first; null: there is none. */
-  readonly path: readonly X509Certificate[] | null;
-  /** Why nothing may be encrypted to it now; null: it may. */
-  readonly problem: SignatureProblem | null;
-  /** A missing CA certificate could not be fetched, so there may be a path later. */
-  readonly isIssuerUnavailable?: true;
-}
-
-/** Finds or makes the password of a PDF. */
-export type AnswerPdfPassword = (question: PdfPasswordQuestion) => Promise<PdfPasswordAnswer>;
-
-/** Finds the mailbox of a partner, or opens one. */
-export type AnswerMailbox = (question: MailboxQuestion) => Promise<MailboxAnswer>;
-
-/** Gets a time stamp for a signature from one of the servers that are set. */
-export type AnswerTimeStamp = (question: TimeStampQuestion) => Promise<TimeStampAnswer>;
+const ALERTS_MAX = 20;
+const COUNTED_MAX = 10_000; // Addresses and rules within the hour; beyond it the oldest begin anew.
 
 export interface AnswerPorts {
   readonly models: ReadModels;
@@ -223,4 +192,42 @@ async function possibleNow(ports: AnswerPorts, address: string): Promise<SignMet
     ...(certificate.found ? (['smime'] as const) : []),
     ...(openPgp.found ? (['openpgp'] as const) : []),
   ];
+}
+
+const fieldsOfBooks = new WeakMap<RuleBook, readonly string[]>();
+
+/**
+ * Header fields that a rule book asks about.
+ * A large book takes long enough to be read once only.
+ */
+function fieldsOf(book: RuleBook | undefined): readonly string[] {
+  if (!book) return [];
+  const known = fieldsOfBooks.get(book) ?? [...fieldsAskedBy(book)];
+  fieldsOfBooks.set(book, known);
+  return known;
+}
+
+/**
+ * How many alerts somebody gets of the same rules within an hour: ten thousand mails of a careless program must not become ten
+ * thousand notices. The last one before the pause says so, and until when.
+ *
+ * In memory: a restart begins a new hour.
+ */
+function alertTurns(nowMs: () => number): (to: string, rules: string) => AlertTurn {
+  const counted = new Map<string, { readonly sinceMs: number; count: number }>();
+  return (to, rules) => {
+    const key = `${to}\n${rules}`;
+    const atMs = nowMs();
+    let hour = counted.get(key);
+    if (!hour || atMs - hour.sinceMs >= HOUR_MS) {
+      hour = { sinceMs: atMs, count: 0 };
+      counted.delete(key);
+      counted.set(key, hour);
+      if (counted.size > COUNTED_MAX) counted.delete(counted.keys().next().value as string);
+    }
+    hour.count += 1;
+    if (hour.count < ALERTS_MAX) return { kind: 'tell' };
+    if (hour.count > ALERTS_MAX) return { kind: 'silent' };
+    return { kind: 'pause', count: ALERTS_MAX, untilMs: hour.sinceMs + HOUR_MS };
+  };
 }

@@ -11,7 +11,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import { serverSignIn } from '#node/pki/keys/server-sign-in.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
-import type { CertificateJudge } from './answer.ts';
+import type { CertificateJudge } from './validator-port.ts';
 
 const TIMEOUT_MS = 10_000; // Usual ones answer within a tenth of a second; the mail waits for it.
 const ANSWER_BYTES_MAX = 200 * 1024; // What a signature can carry (node/formats/crypto/cms/read-signed.ts).

@@ -6,27 +6,27 @@
  * VERDICT_MS, less when authorities change or that process goes away. An operator's trust stands for the path, not for its
  * CA's word that the certificate is revoked.
  */
+
 import { createHash } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { SignatureProblem } from '#domain/mail/verdict.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { domainsNamed } from '#node/formats/crypto/x509/domains-named.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { pathsOf } from '#node/formats/crypto/x509/path-builder.ts';
 import { allowsUsage, type PathUsage } from '#node/formats/crypto/x509/path-validation.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
-import { rememberedCertificate } from '#node/mail/protect/pipeline/remembered-certificate.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { CertificateJudge } from './answer.ts';
-import { gatewayDomains } from './gateway-domains.ts';
+import { rememberedCertificate } from '../pipeline/remembered-certificate.ts';
 import { missingIssuers, topOf } from './missing-issuers.ts';
-import { LookupFailed } from './partner-choice.ts';
 import { isRevokedFor, noPath, type PathVerdict, pathVerdict } from './path-verdict.ts';
 import { silentIssuers } from './silent-issuers.ts';
+import { type CertificateJudge, LookupFailed } from './validator-port.ts';
 
 const VERDICT_MS = 5 * 60_000; // A revocation elsewhere is seen within five minutes after `validate` knows of it.
 const UNKNOWN_MS = 10_000; // Short: `validate` spaces out its own requests, and a download may finish at any time.
@@ -314,4 +314,43 @@ function keyOf({ leaf, others, usage, atMs, provenAtMs, below }: Question): stri
   const hash = along === '' ? '' : createHash('sha256').update(along).digest('base64');
   const time = provenAtMs === null ? Math.floor(atMs / VERDICT_MS) : `at ${provenAtMs}`;
   return `${leaf.sha256}|${usage}|${hash}|${time}`;
+}
+
+/** On whose word a certificate is judged: an operator's for it, or authorities that alone count; null: as any other. */
+type Voucher = 'operator' | readonly X509Certificate[] | null;
+
+/**
+ * For which mail domains a certificate or key signs as that of their gateway.
+ *
+ * It has to name the domain, and somebody here has to say that it may: whoever has the right mailbox at a provider gets a
+ * certificate with that name, too. An operator says so by assigning the certificate, or an authority above it, to the domain.
+ * `isGood`: whether nothing is wrong with it, on that word.
+ */
+async function gatewayDomains(
+  models: ReadModels,
+  leaf: X509Certificate,
+  isGood: (voucher: Voucher) => Promise<boolean>,
+): Promise<string[]> {
+  const domains: string[] = [];
+  for (const domain of domainsNamed(leaf)) {
+    const voucher = voucherFor(models, leaf, domain);
+    if (voucher !== undefined && (await isGood(voucher))) domains.push(domain);
+  }
+  return domains;
+}
+
+/** Undefined: nobody vouches for it. */
+function voucherFor(models: ReadModels, leaf: X509Certificate, domain: string): Voucher | undefined {
+  const { certificates, people, reach } = models;
+  const assigned = reach.of(domain).keys.map(({ key }) => key.replace(/^smime\//, ''));
+  if (assigned.includes(leaf.sha256)) return 'operator';
+  const isOurs = certificates.get(leaf.sha256)?.facts.keyId != null;
+  if (isOurs && people.domainOf(`@${domain}`) !== null) return null;
+  const authorities = assigned.flatMap((sha256) => {
+    const known = certificates.get(sha256);
+    if (!known?.facts.usages.includes('ca') || known.status !== 'known' || known.trust === 'distrusted')
+      return [];
+    return [rememberedCertificate(fromBase64Url(known.facts.der))];
+  });
+  return authorities.length > 0 ? authorities : undefined;
 }

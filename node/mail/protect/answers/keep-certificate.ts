@@ -14,11 +14,10 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { CertificateJudge } from './answer.ts';
-import { cameWith } from './came-with.ts';
-import type { Keeping } from './kept-keys.ts';
+import { cameWith, type Keeping } from './kept-keys.ts';
 import type { Learn } from './learn.ts';
 import type { Outbox } from './outbox.ts';
+import type { CertificateJudge } from './validator-port.ts';
 
 interface KeepPorts {
   readonly models: ReadModels;

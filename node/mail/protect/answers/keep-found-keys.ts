@@ -19,7 +19,7 @@ import { isLogAway } from '#node/storage/ledger/log-away.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { CertificateJudge } from './answer.ts';
+import type { CertificateJudge } from './validator-port.ts';
 
 export interface KeepFoundPorts {
   readonly models: ReadModels;

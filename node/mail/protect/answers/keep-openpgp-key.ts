@@ -8,8 +8,7 @@ import type { SentKey } from '#node/mail/protect/pipeline/brought-keys.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { cameWith } from './came-with.ts';
-import type { Keeping } from './kept-keys.ts';
+import { cameWith, type Keeping } from './kept-keys.ts';
 import type { Outbox } from './outbox.ts';
 
 /** Anybody can make keys and sign with them: beyond this many that nobody decided about, the log takes no more. */

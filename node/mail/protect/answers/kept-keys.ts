@@ -1,9 +1,13 @@
 /** Whether keys and certificates that came with a mail are in the store; what is being recorded now is waited for. */
+
 import { setTimeout as wait } from 'node:timers/promises';
 import { isNews } from '#domain/pki/certificates/certificate.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import type { MailName } from '../pipeline/brought-keys.ts';
+
+const MESSAGE_ID_CHARACTERS_MAX = 200; // Real ones have below a hundred.
 
 const PATIENCE_MS = 5_000; // Judging a new certificate asks its authority's servers; the mail does not wait long for them.
 
@@ -30,4 +34,13 @@ export function keptKeys({ models, feed, ledger, keeping }: KeptPorts) {
     }
     return ids.every(isKept);
   };
+}
+
+/** Why a certificate or key is in the log: the mail that it came with, as the trace names it and as its sender does. */
+export function cameWith(
+  { spoolId, messageId }: MailName,
+  how: 'with the signed mail' | 'with the mail' | 'attached to the mail',
+): string {
+  const id = (messageId ?? '').replace(/[^\x21-\x7e]/g, '').slice(0, MESSAGE_ID_CHARACTERS_MAX);
+  return `came ${how} ${spoolId}${id === '' ? '' : `, Message-ID ${id}`}`;
 }

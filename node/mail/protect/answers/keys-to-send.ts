@@ -1,13 +1,25 @@
 /** The keys and certificates that partners need of one of our people, with the authorities above them. */
+
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import type { KeysToSend } from '#node/mail/protect/pipeline/facts.ts';
 import { rememberedCertificate } from '#node/mail/protect/pipeline/remembered-certificate.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { issuersAbove } from './issuers-above.ts';
 import { type SigningPorts, signingKeys } from './signing-keys.ts';
+
+/** What goes along with a mail that sends keys; empty where the person has none. */
+export interface KeysToSend {
+  /** DER: the person's own, then the issuers up to the root. */
+  readonly certificates: readonly Uint8Array[];
+  readonly openPgp: readonly {
+    /** Whose it is, for the name of its file. */
+    readonly owner: string;
+    /** Binary transferable public key. */
+    readonly publicKey: Uint8Array;
+  }[];
+}
 
 export async function keysToSend(
   ports: SigningPorts,

@@ -1,13 +1,28 @@
 /** The keys of our people, as the worker of a mail needs them: to open with, to sign with, to verify by. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import type { OwnCertificate, OwnOpenPgpKey } from '#node/mail/protect/pipeline/facts.ts';
 import { rememberedCertificate } from '#node/mail/protect/pipeline/remembered-certificate.ts';
 import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { issuersAbove } from './issuers-above.ts';
+
+/** A certificate of ours and the key behind it. */
+export interface OwnCertificate {
+  readonly keyId: string;
+  readonly certificate: Uint8Array;
+  /** Issuers above it, without the root. */
+  readonly chain: readonly Uint8Array[];
+  /** Where answers are to be encrypted to, when that is another certificate (key separation). */
+  readonly encryptionCertificate: Uint8Array | null;
+}
+
+export interface OwnOpenPgpKey {
+  readonly keyId: string;
+  readonly publicKey: Uint8Array;
+  readonly fingerprint: string;
+}
 
 /**
  * Every certificate whose private key is here and belongs to this address; old ones still read old mail. Those that an

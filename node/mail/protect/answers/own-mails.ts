@@ -1,9 +1,13 @@
 /** Mails that the gateway writes by itself, beside the line: into the queue, durable when it resolves. */
+
 import { createHash } from 'node:crypto';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
+import { finishCopy, type SigningPorts } from '#node/mail/dkim/leaving-copy.ts';
+import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type QueuedKind, type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { type QueueCopy, type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 
 export interface OwnMail {
   /** The same mail has the same one, also on a second try. */
@@ -65,3 +69,21 @@ export async function ownMailCopy(mail: OwnMail, ports: OwnMailPorts): Promise<Q
   const copy = { header, pieces };
   return (await ports.finish?.(copy)) ?? copy;
 }
+
+/** The keys by which our mail domains sign now, and what is checked of mail from outside. */
+export function mailSigning({ dkim, people }: Pick<ReadModels, 'dkim' | 'people'>): MailSigning {
+  const signers = [...people.domains()].flatMap(({ domain }) => {
+    const keys = dkim.signingOf(domain)?.keys;
+    return keys
+      ? [[domain, keys.map(({ algorithm, selector, keyId }) => ({ algorithm, selector, keyId }))]]
+      : [];
+  });
+  const version = [dkim.version, ...signers.map(([domain]) => domain)].join(' ');
+  return { version, checks: dkim.checks, signers: Object.fromEntries(signers) };
+}
+
+/** The last step of mails that the gateway writes by itself. */
+export const finishOwnMail =
+  (models: Pick<ReadModels, 'dkim' | 'people'>, ports: SigningPorts) =>
+  (copy: QueueCopy): Promise<QueueCopy> =>
+    finishCopy({ ...copy, writtenBy: 'gateway' }, mailSigning(models), ports);

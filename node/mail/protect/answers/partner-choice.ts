@@ -1,4 +1,5 @@
 /** Which of the certificates and keys known of a partner is used to encrypt to it, and why not when none is. */
+
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type Candidate, chooseCandidate } from '#domain/pki/certificates/choice.ts';
 import { prefersPostQuantum } from '#domain/pki/partners/partner.ts';
@@ -9,21 +10,13 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { AssignedKey } from '#projections/reach.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { type CertificateJudge, LookupFailed } from './validator-port.ts';
 
 export interface Found {
   readonly found: Uint8Array | null;
   readonly why: string;
   /** Set if a certificate may be usable but could not be validated. */
   readonly unchecked?: FailedLookup | undefined;
-}
-
-/** A certificate cannot be validated while its CA's servers are unavailable. */
-export class LookupFailed extends Error {
-  readonly lookup: FailedLookup;
-  constructor(failure: FailedLookup['failure'], why: string) {
-    super(why);
-    this.lookup = { failure, methods: ['smime'], why };
-  }
 }
 
 /**
@@ -61,11 +54,7 @@ function hasKeyOfItsOwn({ certificates, partnerKeys }: ReadModels, address: stri
   );
 }
 
-/** Who judges a certificate: by its path, or only whether it is revoked, where somebody vouches for it. */
-export interface Judge {
-  mayEncrypt(certificate: KnownCertificate): Promise<boolean>;
-  isRevoked(certificate: KnownCertificate): Promise<boolean>;
-}
+export type Judge = Pick<CertificateJudge, 'mayEncrypt' | 'isRevoked'>;
 
 /** The certificate to encrypt to. */
 export function certificateFor(

@@ -20,7 +20,6 @@ import {
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { registersForPdf } from '#domain/partners/pdf/pdf-policy.ts';
-import type { PdfOnline, PdfPasswordQuestion } from '#node/mail/protect/pipeline/pdf-question.ts';
 import { sealLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
 import { ensurePassword, type PairName, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
@@ -34,8 +33,11 @@ import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { AnswerPdfPassword } from './answer.ts';
+import type { PdfOnline, PdfPasswordAnswer, PdfPasswordQuestion } from '../pipeline/facts.ts';
 import type { Outbox } from './outbox.ts';
+
+/** Finds or makes the password of a PDF. */
+export type AnswerPdfPassword = (question: PdfPasswordQuestion) => Promise<PdfPasswordAnswer>;
 
 export interface PdfPasswordPorts {
   readonly models: ReadModels;

@@ -2,6 +2,7 @@
  * What a directory has about some people now: their attributes, and all groups that they are in, by way of other groups, too.
  * An answer is whole, or there is none: with half of the groups a rule would not find somebody.
  */
+
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
 import { attributeName, DIRECTORY_ATTRIBUTES, usualAttribute } from '#domain/users/attribute-names.ts';
@@ -18,8 +19,10 @@ import type {
   FetchPort,
 } from '#node/platform/fetch/port.ts';
 import { PRIMARY_GROUP_ATTRIBUTES, withPrimaryGroups } from '#node/platform/fetch/primary-groups.ts';
-import { isClosed } from './closed-place.ts';
 import { together } from './people-directory.ts';
+
+/** RFC 4511, appendix A: it is on another server, it is not there for this user, he may not search it. */
+const CLOSED = ['10', '32', '50'];
 
 const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
 const ENTRIES_MAX = 5000; // Groups of one person; Windows itself lets nobody sign in who is in more than about a thousand.
@@ -167,3 +170,10 @@ async function groupsOf(
   }
   return [...new Set([...(isGroup ? [entry.dn] : []), ...seen.values()].map(commonName))].sort();
 }
+
+/**
+ * Groups are searched in the whole domain above the people, by a reading and by a question alike, unless the user cannot get there.
+ * Not after a limit, or a fault of a server that it refers to: there are groups then, and people would fall out of them.
+ */
+export const isClosed = (end: DirectoryEnd): boolean =>
+  end.kind === 'failed' && CLOSED.includes(end.code ?? '') && !end.detail.includes('which it refers to');

@@ -1,16 +1,20 @@
 /** All that is known of one recipient: how mail to it can be protected, and how it is spoken to. */
+
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { isRewrittenSender } from '#domain/mail/author.ts';
 import { type PdfFacts, pdfFactsOf } from '#domain/partners/pdf/pdf-facts.ts';
 import { webmailFactsOf } from '#domain/partners/webmail/webmail-facts.ts';
-import { capabilitiesInUse, exactProfile } from '#domain/pki/partners/partner.ts';
+import { capabilitiesInUse, exactProfile, type ProfileName } from '#domain/pki/partners/partner.ts';
 import { UNLISTED } from '#domain/policy/facts.ts';
+import { type DeputyState, readersFor } from '#domain/users/deputy.ts';
+import { entryKey } from '#domain/users/list-entry.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
-import type { FactsQuestion, RecipientKeys } from '#node/mail/protect/pipeline/facts.ts';
+import { keyStrength } from '#node/formats/crypto/cms/key-strength.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import type { FactsQuestion, RecipientKeys } from '../pipeline/facts.ts';
 import { clientKeysOf } from './client-keys.ts';
-import { asDemanded } from './exact-profile.ts';
 import type { PartnerKeySearch } from './key-search.ts';
 import { decryptCertificates, decryptOpenPgpKeys } from './own-keys.ts';
 import { certificateFor, type Found, type Judge, openPgpKeyFor } from './partner-choice.ts';
@@ -131,4 +135,73 @@ function pdfFacts(
     receivedAt: receivedAtMs,
     at: nowMs,
   });
+}
+
+interface Ways {
+  readonly certificate: Found;
+  readonly openPgp: Found;
+}
+
+/**
+ * What is left of the ways to write to a partner whose profile names the only algorithms that may be used.
+ * S/MIME alone, with an RSA key that is long enough.
+ */
+function asDemanded({ certificate }: Ways, profile: ProfileName): Ways {
+  const none = (why: string): Found => ({ found: null, why: `the profile ${profile} ${why}` });
+  const openPgp = none('allows S/MIME only');
+  if (!certificate.found) return { certificate, openPgp };
+  const key = readCertificate(certificate.found).publicKey;
+  const isRight = key?.asymmetricKeyType === 'rsa' && keyStrength(key).strength === 'fine';
+  return { certificate: isRight ? certificate : none('needs a certificate with an RSA key'), openPgp };
+}
+
+/**
+ * Who reads the mail of an absent colleague, with the keys that it can be protected for.
+ * Undefined for whoever is there.
+ */
+export async function absenceOf(
+  models: ReadModels,
+  address: string,
+  { receivedAtMs }: FactsQuestion,
+  { isOurs }: Ruling,
+  keys: (of: string) => Promise<RecipientKeys>,
+): Promise<RecipientKeys['absent']> {
+  if (!isOurs(address)) return undefined;
+  const { people } = models;
+  const { readers, alone } = readersFor(address, receivedAtMs, (absent) =>
+    deputyOf(models, absent, receivedAtMs),
+  );
+  // A mail domain may have been removed since, or have gone to another organisation.
+  const organisation = people.organisationOf(address);
+  const here = readers.filter((reader) => people.organisationOf(reader.address) === organisation);
+  if (here.length === 0) return undefined;
+  return {
+    alone,
+    readers: await Promise.all(here.map(async (reader) => ({ ...(await keys(reader.address)), ...reader }))),
+  };
+}
+
+/** Whichever address of the absent one the deputy was appointed for: a mail may come to an older one, or one with a tag. */
+function deputyOf(models: ReadModels, absent: string, atMs: number): DeputyState {
+  const { deputies, directory, reach } = models;
+  const found = reach
+    .namesOf(absent)
+    .flatMap((name) => addressesOfOwner(models, name))
+    // Named before the address went to somebody else: for who had it then.
+    .filter((address) => deputies.namedAtMs(address) >= directory.takenAtMs(address))
+    .map((address) => deputies.of(address));
+  return found.find((one) => one !== null && one.from <= atMs && atMs < one.until) ?? null;
+}
+
+/** Also those from before a rename, and those of somebody who has left. */
+function addressesOfOwner(
+  { directory, people }: Pick<ReadModels, 'directory' | 'people'>,
+  address: string,
+): string[] {
+  const listed = directory.addressesOf(address);
+  const { present, former } = directory.addressesOfAccount(address);
+  // An operator may have given it to somebody whom no list has.
+  const isGiven = (one: string): boolean => people.person(one)?.byOperator === true;
+  if (former.includes(entryKey(address)) && isGiven(address)) return listed;
+  return [...new Set([...listed, ...present, ...former.filter((one) => !isGiven(one))])];
 }

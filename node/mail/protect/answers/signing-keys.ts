@@ -1,11 +1,20 @@
 /** What a person or a mail domain signs with: what is there and good for long enough, else made at need. */
+
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { DomainSigns } from '#domain/policy/plan.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { CertifiedKey } from '#domain/users/person.ts';
-import type { OwnCertificate, Questions, SigningKeys } from '#node/mail/protect/pipeline/facts.ts';
 import { smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { ownCertificate } from './own-keys.ts';
+import { type OwnCertificate, type OwnOpenPgpKey, ownCertificate } from './own-keys.ts';
+
+/** Keys to sign with, made at first need. */
+export interface SigningKeys {
+  readonly smime: OwnCertificate | null;
+  /** For partners who read ML-DSA and ML-KEM; absent: the same as for all others. */
+  readonly postQuantum?: OwnCertificate | undefined;
+  readonly openpgp: OwnOpenPgpKey | null;
+}
 
 const RENEW_BEFORE_MS = 30 * 86_400_000; // A month: a partner's cached certificate is replaced before it ends.
 
@@ -13,6 +22,14 @@ const RENEW_BEFORE_MS = 30 * 86_400_000; // A month: a partner's cached certific
 export type Equip = (address: string, method: 'smime' | 'openpgp') => Promise<void>;
 
 const NONE: SigningKeys = { smime: null, openpgp: null };
+
+export interface SigningKeysRequest {
+  readonly address: string;
+  readonly method: 'smime' | 'openpgp';
+  readonly signAs?: DomainSigns | undefined;
+  /** An external sender supplied the address: keys are created only in domains that check their recipients. */
+  readonly byStranger?: boolean;
+}
 
 export interface SigningPorts {
   readonly models: ReadModels;
@@ -23,7 +40,7 @@ export interface SigningPorts {
 /** Of whom the rule says: the author, or the domain of the author. */
 export async function signingKeysOf(
   ports: SigningPorts,
-  { address, method, signAs, byStranger = false }: Questions['signingKeys'][0],
+  { address, method, signAs, byStranger = false }: SigningKeysRequest,
 ): Promise<SigningKeys> {
   const person = ports.models.people.person(address);
   const domain = ports.models.people.domainOf(address);

@@ -4,8 +4,22 @@
  */
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { AnswerTimeStamp } from './answer.ts';
 import { askTimeStamp, type TimeStampPorts } from './ask-time-stamp.ts';
+
+/** Gets a time stamp for a signature from one of the servers that are set. */
+export type AnswerTimeStamp = (question: TimeStampQuestion) => Promise<TimeStampAnswer>;
+
+/** A time stamp for a signature that is being made. */
+export interface TimeStampQuestion {
+  readonly signature: Uint8Array;
+  /** Of the mail. */
+  readonly receivedAtMs: number;
+}
+
+export type TimeStampAnswer =
+  | { readonly token: Uint8Array }
+  /** `isLate`: the mail has waited long enough. */
+  | { readonly token: null; readonly why: string; readonly isLate: boolean };
 
 /** A restart or a short outage passes; then the sender learns that the mail has not left. */
 const WAIT_MS_MAX = 3_600_000;

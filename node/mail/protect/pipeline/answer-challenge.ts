@@ -4,17 +4,27 @@
  *
  * Only when an order waits for it, and when its sender has proven to be the authority. Else it is a mail as any other.
  */
+
 import { createHash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { firstValue, type Header, parseHeader } from '#domain/formats/mime/header.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { challengeResponse, challengeToken } from '#domain/mail/acme-challenge.ts';
 import { restoreHeader } from '#domain/mail/header-restoration.ts';
 import type { OpenedMail, OutgoingNotice, Version } from '#domain/mail/line.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
-import { dkimProblem } from './dkim.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { LinePorts } from './line-ports.ts';
+
+const TXT = 16;
+const DNS_MS = 10_000;
+
+const COVERED = new Set(
+  `from sender reply-to to cc subject date in-reply-to references message-id auto-submitted content-type
+  content-transfer-encoding`.split(/\s+/),
+);
 
 const SIZE_MAX = 256 * 1024; // A few words for people.
 
@@ -107,4 +117,40 @@ function responseTo(mail: OpenedMail, person: string, response: string, ports: L
     messageId: `<${id}@${ports.settings.hostname}>`,
   });
   return { key: 'challenge', kind: 'notice', sender: person, to, zone: 'outside', pieces };
+}
+
+/**
+ * Whether a mail is what the domain of its sender signed (RFC 6376), as RFC 8823 §3.1 (6.) wants it of a challenge: by the very
+ * domain of From, and with every field that somebody might act on.
+ * Null: it is. Else why not, for operators.
+ */
+async function dkimProblem(
+  mail: Uint8Array,
+  { header }: MimeEntity,
+  from: string,
+  fetch: Pick<FetchPort, 'askDns'>,
+): Promise<string | null> {
+  // A field that the mail has not is as good as signed: whoever adds one adds an unsigned one.
+  const wanted = header.fields.map(({ key }) => key).filter((key) => COVERED.has(key));
+  if (new Set(wanted).size !== wanted.length) return 'it has a field twice';
+  const { dkimVerify } = await import('mailauth/lib/dkim/verify.js'); // Large, and few gateways need it.
+  const { results } = await dkimVerify(Buffer.from(mail), {
+    strict: true,
+    resolver: async (name) => {
+      const end = await fetch.askDns({ name, type: TXT, timeoutMs: DNS_MS });
+      if (end.kind === 'ok') return end.records.map((text) => [Buffer.from(text).toString('latin1')]);
+      throw new Error(end.detail);
+    },
+  });
+  const domain = from.slice(from.lastIndexOf('@') + 1).toLowerCase();
+  const own = results.filter(({ signingDomain }) => signingDomain?.toLowerCase() === domain);
+  if (own.length === 0) return `it has no DKIM signature of ${domain}`;
+  const good = own.filter(({ status }) => status.result === 'pass');
+  if (good.length === 0)
+    return `its DKIM signature is not good: ${own[0]?.status.comment ?? 'it does not fit'}`;
+  const isWhole = good.some(({ signingHeaders }) => {
+    const signed = new Set((signingHeaders?.keys ?? '').toLowerCase().split(/:\s*/));
+    return wanted.every((key) => signed.has(key));
+  });
+  return isWhole ? null : 'its DKIM signature leaves out fields';
 }

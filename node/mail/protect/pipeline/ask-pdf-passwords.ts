@@ -5,19 +5,10 @@ import { withoutCommands } from '#domain/formats/mime/subject.ts';
 import { answerableFor } from '#domain/mail/answerable.ts';
 import type { PlannedMail } from '#domain/mail/line.ts';
 import { NO_PDF_COMMANDS, pdfCommandsOf } from '#domain/partners/pdf/subject-commands.ts';
-import type { PdfMailbox } from '#node/pki/keys/pdf-port.ts';
 import type { FactsAnswer } from './facts.ts';
 import type { LinePorts } from './line-ports.ts';
-import { isOnlyAddressee } from './password-reset.ts';
-import type { PdfPasswordAnswer } from './pdf-question.ts';
-
-/** The answer about one recipient, and the password where there is one. */
-export interface PdfPassed {
-  readonly answer: PdfPasswordAnswer;
-  readonly password: string | null;
-  /** Where the letter is read online; absent: nowhere. */
-  readonly mailbox?: PdfMailbox;
-}
+import { asksWebmailReset, isOnlyAddressee } from './password-reset.ts';
+import type { MailboxPassed, PdfPassed } from './stamped-mail.ts';
 
 /** Of all pairs, before anything is made: whoever has to wait waits with all copies, and gets none twice. */
 export async function askPdfPasswords(
@@ -53,6 +44,30 @@ export async function askPdfPasswords(
     const password = await ports.pdfKeys.pdfPassword({ stream, version });
     const mailbox = answer.online && (await ports.pdfKeys.pdfMailbox({ stream, version }));
     passed.set(recipient, { answer, password, ...(mailbox && { mailbox }) });
+  }
+  return passed;
+}
+
+/** Asks for the mailboxes of those whose mail goes to webmail, before anything is made: whoever has to wait gets nothing yet. */
+export async function askMailboxes(
+  mail: PlannedMail,
+  { webmailReset }: Pick<FactsAnswer, 'webmailReset'>,
+  ports: Pick<LinePorts, 'ask' | 'pdfKeys'>,
+): Promise<ReadonlyMap<string, MailboxPassed>> {
+  const passed = new Map<string, MailboxPassed>();
+  const sender = answerableFor(mail);
+  if (sender === null) return passed;
+  const asksReset = asksWebmailReset(mail, webmailReset);
+  for (const { recipient, copies } of mail.plans) {
+    if (!copies.some((copy) => copy.protection.encrypt === 'webmail' || copy.linksFiles)) continue;
+    const reset = asksReset && isOnlyAddressee(mail, recipient);
+    const answer = await ports.ask('mailbox', { spoolId: mail.header.spoolId, sender, recipient, reset });
+    const isTold =
+      answer.kind === 'ready' && answer.isNew && !answer.isChosen && answer.delivery === 'sender';
+    const password = isTold
+      ? await ports.pdfKeys.webmailPassword({ stream: answer.stream, version: answer.password })
+      : null;
+    passed.set(recipient, { answer, password });
   }
   return passed;
 }

@@ -15,7 +15,8 @@ import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bun
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { announce } from './announce.ts';
-import type { OpenContext, OpeningMail } from './layer.ts';
+import type { OpenContext } from './layer.ts';
+import type { OpeningMail } from './well-formed.ts';
 
 const FILES_MAX = 8; // His certificate and those above it, each as a file of its own.
 const FILE_BYTES_MAX = 64 * 1024; // A chain of four with long keys has 10 KB.

@@ -1,13 +1,18 @@
 /** The report about a mail's protection in its text: what strangers wrote in its likeness goes, ours comes. */
 
+import { withFiles } from '#domain/formats/mime/attach-files.ts';
+import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { bodyNotice, withBodyNotice } from '#domain/mail/body-notice.ts';
+import { bodyNotice, textsWithNotice, withBodyNotice } from '#domain/mail/body-notice.ts';
+import { conversionNotices } from '#domain/mail/conversions.ts';
 import { noticePhrases, withoutForgedNotice } from '#domain/mail/forged-notice.ts';
 import type { Version } from '#domain/mail/line.ts';
 import { statusReport } from '#domain/mail/status.ts';
+import { octetsWithReplaced } from '#domain/mail/text-parts.ts';
 import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { entityOf } from './layer.ts';
+import { entityOf } from './well-formed.ts';
 
 interface BodyStatus {
   readonly place: 'top' | 'bottom';
@@ -45,4 +50,19 @@ export function withStatusInBody(
   const notice = { text: bodyNotice(status, language, own) };
   const pieces = withBodyNotice(clean.octets, clean.entity, notice, place);
   return pieces === null ? clean : written(pieces);
+}
+
+/** Tells the reader, in the text of the message, what a conversion could not carry over. */
+export function withConversionNotice(version: Version, language: Language): Version {
+  const text = conversionNotices(version, language).join('\n');
+  if (text === '') return version;
+  const { octets, entity } = version;
+  const texts = textsWithNotice(octets, entity, { text }, 'top');
+  // A message without a text that can be changed gets the notice as a file.
+  const file = { name: 'notice.txt', mediaType: 'text/plain', charset: 'utf-8', octets: utf8Bytes(text) };
+  const made =
+    texts.length === 0
+      ? withFiles(octets, entity, [file], newBoundary)
+      : octetsWithReplaced(octets, entity, texts);
+  return { ...version, ...entityOf(made) };
 }

@@ -3,43 +3,20 @@
  * and so does the dry run, so that it cannot say anything else. They change nothing anywhere.
  */
 
-import { entitiesOf, type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
-import { type Outcome, proceed } from '#domain/kernel/outcome.ts';
+import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { claimOf } from '#domain/mail/author-claim.ts';
 import { classifyMail } from '#domain/mail/classify.ts';
-import type { ClassifiedMail, OpenedMail, ParsedMail, ReceivedMail, Version } from '#domain/mail/line.ts';
-import { sensitivityOf } from '#domain/mail/properties.ts';
-import { protectionOf } from '#domain/mail/protection-kind.ts';
-import { wholeEncryptionOf } from '#domain/mail/whole-encryption.ts';
+import type { ClassifiedMail, ParsedMail } from '#domain/mail/line.ts';
 import type { CompiledRuleBook } from '#domain/policy/compile.ts';
-import { type BookOf, type DecisionView, decide } from '#domain/policy/decide.ts';
-import type { AttachmentFacts, RecipientFacts, SignMethod } from '#domain/policy/facts.ts';
+import type { BookOf } from '#domain/policy/decide.ts';
+import type { AttachmentFacts, SignMethod } from '#domain/policy/facts.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
 import { keysAskedFor } from '#domain/policy/keys-asked-for.ts';
 import { othersNamed } from '#domain/policy/others-named.ts';
 import { peopleAskedFor } from '#domain/policy/people-asked-for.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { isPersonal } from '#domain/policy/plan-deputies.ts';
-import type { FactsAnswer, FactsQuestion } from './facts.ts';
-import type { OpeningMail } from './layer.ts';
+import type { AskFacts, Known } from './facts.ts';
 import { wellFormed } from './well-formed.ts';
 import { filesAndPackages, hasWinmail, unpacked } from './winmail.ts';
-
-export function parseMail(mail: ReceivedMail): Outcome<ParsedMail> {
-  const parsing = parseMime(mail.octets);
-  return parsing.kind === 'failed' ? parsing : proceed({ ...mail, entity: parsing.mail });
-}
-
-export interface Known<Book> {
-  readonly facts: FactsAnswer;
-  /** Of the organisation whose mail it is: what it says about whole mails counts. */
-  readonly policy: Book;
-  /** The one that decides about a recipient. */
-  policyOf(recipient: string): Book;
-}
-
-/** Policy and keys of everyone in the envelope, all of one log position. */
-export type AskFacts<Book> = (question: Omit<FactsQuestion, 'ruleBooks'>) => Promise<Known<Book>>;
 
 /** Has directories asked about these people; what they say is in the next facts. */
 export type AskPeople = (addresses: readonly string[]) => Promise<unknown>;
@@ -139,52 +116,4 @@ export function keysToFind(mail: ClassifiedMail, bookOf: BookOf): Map<string, re
     if (methods.length > 0) wanted.set(address, methods);
   }
   return wanted;
-}
-
-/** A mail of which nothing was opened, as in a dry run, has no `versions`. */
-export type MaybeOpened = ClassifiedMail & Partial<Pick<OpenedMail, 'versions'>>;
-
-/** One plan for each recipient of the envelope. */
-export const planMail = (mail: MaybeOpened, bookOf: BookOf): RecipientPlan[] => decide(bookOf, viewOf(mail));
-
-export function viewOf(mail: MaybeOpened): DecisionView {
-  const { header, facts, wordsGiven, recipientFacts, versions } = mail;
-  const closedOf = closedness(mail);
-  const recipients = header.envelope.recipients.map(({ address }) => {
-    const recipient = recipientFacts.get(address);
-    if (!recipient) throw new Error('no facts for a recipient');
-    const version = versions?.get(address);
-    if (!version) return recipient;
-    const isPrivate = isPersonal(sensitivityOf(version.entity.header));
-    const closed = closedOf(version);
-    const isPartlyEncrypted = facts.zone === 'outside' && facts.isEncrypted && !closed.asItCame;
-    return {
-      ...recipient,
-      closed,
-      ...(isPartlyEncrypted && { isPartlyEncrypted }),
-      ...(isPrivate && { isPrivate }),
-    };
-  });
-  const { pastRules: past = [], portalCopy } = header;
-  const own = new Set(recipients.map(({ address }) => address));
-  const others = [...recipientFacts.values()].filter(({ address }) => !own.has(address));
-  return { mail: facts, recipients, others, past, isPortalCopy: portalCopy !== undefined, wordsGiven };
-}
-
-/** Whether a whole mail is encrypted, before and after it was opened. Recipients share versions: each is looked at once. */
-function closedness(mail: ClassifiedMail): (version: Version) => NonNullable<RecipientFacts['closed']> {
-  const known = new Map<OpeningMail, boolean>();
-  const isClosed = (one: OpeningMail): boolean => {
-    if (!mail.facts.isEncrypted) return false;
-    const found = known.get(one) ?? wholeEncryptionOf(one.octets, one.entity) !== null;
-    known.set(one, found);
-    return found;
-  };
-  // Decrypting an incoming message is proof enough, and saves reading it once more.
-  const isProven = ({ verdict: { layers } }: Version): boolean =>
-    mail.facts.zone === 'outside' &&
-    layers[0]?.kind === 'encrypted' &&
-    layers[0].outcome === 'opened' &&
-    protectionOf(mail.octets, mail.entity)?.kind === 'encrypted';
-  return (version) => ({ asItCame: isProven(version) || isClosed(mail), opened: isClosed(version) });
 }

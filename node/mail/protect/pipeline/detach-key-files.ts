@@ -14,8 +14,8 @@ import { importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import { bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { certificateFile, isCertificateFile } from './attached-certificates.ts';
 import type { Ask } from './facts.ts';
-import { entityOf } from './layer.ts';
 import { isOpenPgpKeyFile, newsIn } from './sent-keys.ts';
+import { entityOf } from './well-formed.ts';
 
 const FILES_MAX = 8; // As many as are taken to be kept.
 const PART_BYTES_MAX = 512 * 1024; // Encoded; no larger one is kept.

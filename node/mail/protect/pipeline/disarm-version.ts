@@ -12,7 +12,7 @@ import { disarmMail } from '#domain/mail/disarm-mail.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { entityOf, type OpeningMail } from './layer.ts';
+import { entityOf, type OpeningMail } from './well-formed.ts';
 
 /** The same mail when there is nothing to disarm; null when it cannot be read again. */
 export function disarmUnproven(

@@ -2,50 +2,42 @@
  * What a mail asks of the main thread of `protect`: facts of one snapshot at one log position, and the few things
  * that need the log. Types of both sides; the worker's side is `worker.ts`, the main thread's is `answer.ts`.
  */
+
 import { withAddress } from '#domain/formats/address/with-address.ts';
 import type { CloudOrigin, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { Author, AuthorClaim, Stranger } from '#domain/mail/author.ts';
 import type { ClientKeys } from '#domain/mail/classify.ts';
 import type { CloudWays } from '#domain/mail/cloud/cloud-ways.ts';
-import type { SignatureProblem, SignerIdentity } from '#domain/mail/verdict.ts';
 import type { NoticeTemplate, NoticeTexts } from '#domain/partners/notices/notice-template.ts';
+import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
 import type { PdfFacts } from '#domain/partners/pdf/pdf-facts.ts';
+import type { PdfPasswordOrigin } from '#domain/partners/pdf/pdf-pair.ts';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
+import type { PdfSubjectCommands } from '#domain/partners/pdf/subject-commands.ts';
+import type { TemplateRecord } from '#domain/partners/pdf/template-record.ts';
 import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
+import type { CompiledRuleBook } from '#domain/policy/compile.ts';
 import type { FailedLookup, PersonFacts, SignMethod } from '#domain/policy/facts.ts';
-import type { DomainSigns } from '#domain/policy/plan.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { Reader } from '#domain/users/deputy.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
+import type { MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
 import type { SourceAnswer } from '#node/pki/key-search/answer.ts';
+import type { KeysToSend } from '../answers/keys-to-send.ts';
+import type { OpenPgpSignersAnswer } from '../answers/openpgp-signers.ts';
+import type { OwnCertificate, OwnOpenPgpKey } from '../answers/own-keys.ts';
+import type { SigningKeys, SigningKeysRequest } from '../answers/signing-keys.ts';
+import type { TimeStampAnswer, TimeStampQuestion } from '../answers/time-stamps.ts';
+import type { SignerAnswer, SignerQuestion } from '../answers/validator-port.ts';
 import type { Announced, FoundKeys, SentKey } from './brought-keys.ts';
-import type { MailboxAnswer, MailboxQuestion } from './mailbox-question.ts';
-import type { PdfPasswordAnswer, PdfPasswordQuestion } from './pdf-question.ts';
-import type { TakeBackQuestion } from './take-back-question.ts';
 
 /** Of an alert: told, told as the last one for now, or not told. */
 export type AlertTurn =
   | { readonly kind: 'tell' | 'silent' }
   | { readonly kind: 'pause'; readonly count: number; readonly untilMs: number };
-
-/** A certificate of ours and the key behind it. */
-export interface OwnCertificate {
-  readonly keyId: string;
-  readonly certificate: Uint8Array;
-  /** Issuers above it, without the root. */
-  readonly chain: readonly Uint8Array[];
-  /** Where answers are to be encrypted to, when that is another certificate (key separation). */
-  readonly encryptionCertificate: Uint8Array | null;
-}
-
-export interface OwnOpenPgpKey {
-  readonly keyId: string;
-  readonly publicKey: Uint8Array;
-  readonly fingerprint: string;
-}
 
 /** What one of our people may sign and open with. */
 export interface SenderFacts {
@@ -165,70 +157,6 @@ export interface FactsAnswer {
   readonly recipients: readonly RecipientKeys[];
 }
 
-/** Keys to sign with, made at first need. */
-export interface SigningKeys {
-  readonly smime: OwnCertificate | null;
-  /** For partners who read ML-DSA and ML-KEM; absent: the same as for all others. */
-  readonly postQuantum?: OwnCertificate | undefined;
-  readonly openpgp: OwnOpenPgpKey | null;
-}
-
-/** What goes along with a mail that sends keys; empty where the person has none. */
-export interface KeysToSend {
-  /** DER: the person's own, then the issuers up to the root. */
-  readonly certificates: readonly Uint8Array[];
-  readonly openPgp: readonly {
-    /** Whose it is, for the name of its file. */
-    readonly owner: string;
-    /** Binary transferable public key. */
-    readonly publicKey: Uint8Array;
-  }[];
-}
-
-/** Is this certificate good for a signature, at that time? */
-export interface SignerQuestion {
-  readonly certificate: Uint8Array;
-  /** Other certificates and CRLs that came with the message: material for the path, never anchors. */
-  readonly others: readonly Uint8Array[];
-  readonly atMs: number;
-  /** A time stamp proves that the signature is not later than `atMs`: what was revoked afterwards was good then. */
-  readonly isProven?: true;
-  /** Absent: a signature on mail. */
-  readonly purpose?: 'time-stamp';
-}
-
-export interface SignerAnswer {
-  readonly problem: SignatureProblem | null;
-  readonly identity: SignerIdentity;
-  /** Mail domains for whose people it signs, as the certificate of their gateway, whatever `problem` says; absent: none. */
-  readonly gatewayOf?: readonly string[];
-  /** The same, except that its revocation status could not be checked. */
-  readonly uncheckedGatewayOf?: readonly string[];
-}
-
-/** A time stamp for a signature that is being made. */
-export interface TimeStampQuestion {
-  readonly signature: Uint8Array;
-  /** Of the mail. */
-  readonly receivedAtMs: number;
-}
-
-export type TimeStampAnswer =
-  | { readonly token: Uint8Array }
-  /** `isLate`: the mail has waited long enough. */
-  | { readonly token: null; readonly why: string; readonly isLate: boolean };
-
-/** OpenPGP keys that may have made a signature: by key id or fingerprint, and whether an operator trusts them. */
-export interface OpenPgpSignersAnswer {
-  readonly keys: readonly {
-    readonly publicKey: Uint8Array;
-    readonly fingerprint: string;
-    readonly trusted: boolean;
-    /** The mail domain for whose people it signs, as the key of their gateway; absent: it is a person's. */
-    readonly gatewayOf?: string;
-  }[];
-}
-
 /** The mail by which an authority finds out whether an address is somebody's (RFC 8823 §3.1). */
 export interface ChallengeMail {
   /** To whom, canonical. */
@@ -250,16 +178,7 @@ export interface Questions {
   facts: [FactsQuestion, FactsAnswer];
   /** Answered when the directories have said what they know of these people, or too late: facts say it then. */
   people: [{ addresses: readonly string[] }, null];
-  signingKeys: [
-    {
-      address: string;
-      method: 'smime' | 'openpgp';
-      signAs?: DomainSigns | undefined;
-      /** Somebody outside has written the address: keys are made only where nobody can invent one. */
-      byStranger?: boolean;
-    },
-    SigningKeys,
-  ];
+  signingKeys: [SigningKeysRequest, SigningKeys];
   /** Made at first need, like those to sign with. */
   keysToSend: [{ address: string; kinds: readonly SignMethod[] }, KeysToSend];
   signer: [SignerQuestion, SignerAnswer];
@@ -299,3 +218,143 @@ export type Ask = <Q extends keyof Questions>(
 
 export const ruleBookOf = ({ recipients, ruleBook }: FactsAnswer, recipient: string): DecidingBook =>
   withAddress(recipients, recipient)?.ruleBook ?? ruleBook;
+
+/** Everybody who gets a copy of a mail: its recipients, and the deputies of those who are away. */
+export function keysByAddress({ recipients }: Pick<FactsAnswer, 'recipients'>): Map<string, RecipientKeys> {
+  const deputies = recipients.flatMap(({ absent }) => absent?.readers ?? []);
+  return new Map([...deputies, ...recipients].map((one) => [one.address, one]));
+}
+
+/** What the main thread is asked: mails and mailboxes, as the notice names them. */
+export interface TakeBackQuestion {
+  /** The answer. */
+  readonly spoolId: string;
+  readonly sender: string;
+  readonly letters: readonly { readonly item: string; readonly mailbox: string }[];
+}
+
+/** What the line asks of the main thread about one recipient's mailbox in the webmail: that it is there, and what it is. */
+export interface MailboxQuestion {
+  readonly spoolId: string;
+  readonly sender: string;
+  readonly recipient: string;
+  /** The sender has another password made. */
+  readonly reset: boolean;
+}
+
+export type MailboxAnswer = { readonly senderLanguage: Language } & (
+  | {
+      readonly kind: 'ready';
+      readonly record: MailboxRecord;
+      /** Names of the webmail servers; each gets the mail. */
+      readonly servers: readonly string[];
+      /** Where the password from inside stands, for `keys`. */
+      readonly stream: string;
+      readonly password: number;
+      /** Made for this mail: its sender is told the password. */
+      readonly isNew: boolean;
+      /** The partner had another one before. */
+      readonly isRenewed: boolean;
+      /** The partner has chosen a password since. */
+      readonly isChosen: boolean;
+      /** Who tells the partner a password that is not chosen yet; null: a messenger, or an operator has done it. */
+      readonly toldBy: string | null;
+      readonly delivery: 'sender' | 'messenger';
+      readonly partnerLanguage: Language;
+      /** Where the partner signs in. */
+      readonly url: string;
+      readonly keepDays: number;
+      /** Others were announced a short while ago: this one is then, if it is still unread; null: at once. */
+      readonly announceAtMs: number | null;
+    }
+  | {
+      /** For the partner to choose a password; for the log, or the messenger, to be back. */
+      readonly kind: 'waits';
+      readonly why: 'registration' | 'quorum' | 'messenger';
+      /** Registration: when it ends. */
+      readonly untilMs: number;
+    }
+);
+
+/**
+ * What the line asks of the main thread about one recipient's PDF: the password, and what goes with it. The answer
+ * names where the password stands; the worker gets it from `keys` by itself.
+ */
+export interface PdfPasswordQuestion {
+  readonly spoolId: string;
+  readonly sender: string;
+  readonly recipient: string;
+  /** Of a pair that is known already: an address, or `*`; null = as the policy says for this sender. */
+  readonly pairSender: string | null;
+  readonly receivedAtMs: number;
+  readonly messageId: string;
+  readonly subject: string;
+  readonly commands: PdfSubjectCommands;
+}
+
+export interface PdfOnline {
+  /** Names of the webmail servers. */
+  readonly servers: readonly string[];
+  /** Where partners find them. */
+  readonly url: string;
+  /** How long the letter is there: as long as it can be answered. */
+  readonly untilMs: number;
+}
+
+interface PdfLanguages {
+  /** Of the sender, for notices. */
+  readonly senderLanguage: Language;
+  /** Of the partner, for the PDF and the mails around it. */
+  readonly partnerLanguage: Language;
+  /** What was wrong with the password that the subject stated; it was not used. */
+  readonly stated: PasswordProblem | null;
+}
+
+export type PdfPasswordAnswer = PdfLanguages &
+  (
+    | {
+        readonly kind: 'ready';
+        readonly stream: string;
+        /** Version of the event that carries the password. */
+        readonly version: number;
+        readonly origin: PdfPasswordOrigin;
+        /** Made for this mail: its sender is told. */
+        readonly isNew: boolean;
+        /** How a made password gets to the partner. */
+        readonly delivery: 'sender' | 'messenger';
+        readonly template: TemplateRecord;
+        /** Behind the reply button; null = there is none. */
+        readonly reply: { readonly address: string; readonly untilMs: number } | null;
+        /** The letter is read on the webmail servers, too; null = it is not. */
+        readonly online: PdfOnline | null;
+      }
+    | {
+        /** For the partner to choose one; for the log, or the messenger, to be back. */
+        readonly kind: 'waits';
+        readonly why: 'registration' | 'quorum' | 'messenger';
+        /** Registration: when it ends. */
+        readonly untilMs: number;
+        /** Registration: where the partner chooses; null when this mail does not send the invitation. */
+        readonly invitationLink: string | null;
+      }
+  );
+
+export interface Known<Book> {
+  readonly facts: FactsAnswer;
+  /** Of the organisation whose mail it is: what it says about whole mails counts. */
+  readonly policy: Book;
+  /** The one that decides about a recipient. */
+  policyOf(recipient: string): Book;
+}
+
+/** Policy and keys of everyone in the envelope, all of one log position. */
+export type AskFacts<Book> = (question: Omit<FactsQuestion, 'ruleBooks'>) => Promise<Known<Book>>;
+
+export interface PolicySnapshot {
+  readonly book: CompiledRuleBook;
+  readonly position: string;
+  /** What senders write in braces, lower case. */
+  readonly commands: ReadonlySet<string>;
+  /** Header fields that its rules ask for, lower case. */
+  readonly fields: ReadonlySet<string>;
+}

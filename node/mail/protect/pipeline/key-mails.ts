@@ -16,10 +16,9 @@ import type { Copy } from '#domain/policy/plan.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { FactsAnswer } from './facts.ts';
 import { filesOfKinds } from './key-files.ts';
-import { entityOf } from './layer.ts';
 import type { LinePorts } from './line-ports.ts';
-import type { Protector } from './protector.ts';
-import type { StampedMail } from './stamped-mail.ts';
+import type { Protector, StampedMail } from './stamped-mail.ts';
+import { entityOf } from './well-formed.ts';
 
 export async function keyMails(
   mail: StampedMail,

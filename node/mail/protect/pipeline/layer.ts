@@ -2,9 +2,9 @@
  * One layer of protection while a mail is opened: what goes in, what comes out.
  */
 
-import type { Octets } from '#domain/formats/mime/octets.ts';
-import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
-import type { Conversions } from '#domain/mail/conversions.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { LayerReport, LeftClosed } from '#domain/mail/verdict.ts';
 import type { WeakCipher } from '#domain/policy/rule-book.ts';
 import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
@@ -13,11 +13,10 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { MailName } from './brought-keys.ts';
 import type { Ask, RecipientKeys } from './facts.ts';
+import type { OpeningMail } from './well-formed.ts';
 
-export interface OpeningMail extends Conversions {
-  readonly octets: Octets;
-  readonly entity: MimeEntity;
-}
+/** As it stands in the mail. In a larger one the entries of a thousand recipients are a fifth at most. */
+const KEPT_BYTES_MAX = 4 * 1024 * 1024;
 
 /** What one layer gave: its report, and what is inside. */
 export interface LayerEnd {
@@ -68,8 +67,17 @@ export interface OpenContext {
   readonly attachedDepth?: number;
 }
 
-/** A decrypted or unwrapped entity; null when its structure is beyond the limits. */
-export function entityOf(octets: Octets): OpeningMail | null {
-  const parsed = parseMime(octets);
-  return parsed.kind === 'continue' ? { octets, entity: parsed.mail } : null;
+/** Null: it was asked for once. */
+const bodies = new WeakMap<MimeEntity, Uint8Array | null>();
+
+/**
+ * The decoded body of an encrypted part that is opened for several of our people, each with their own keys. It grows with their
+ * number, so decoding it for each would cost the square. Ciphertext only: nothing that came out of a key is kept.
+ * The same array each time, which nobody may change. Null for the first who asks, as most mails have no second, and when it is large.
+ */
+export function keptBody({ octets, entity }: OpeningMail): Uint8Array | null {
+  if (entity.end - entity.bodyStart > KEPT_BYTES_MAX) return null;
+  const body = bodies.has(entity) ? (bodies.get(entity) ?? gather(decodedBody(octets, entity))) : null;
+  bodies.set(entity, body);
+  return body;
 }

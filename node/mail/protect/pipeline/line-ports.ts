@@ -2,6 +2,8 @@
  * What the stages of the line reach the world through.
  */
 
+import { createHash } from 'node:crypto';
+import type { ReceivedMail } from '#domain/mail/line.ts';
 import type { ExtensionSettings } from '#node/formats/extensions/load-extensions.ts';
 import type { PdfRequest, PdfResult } from '#node/formats/pdf/port.ts';
 import type { LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
@@ -9,6 +11,16 @@ import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Ask } from './facts.ts';
+
+/** A mail of the spool that is to be brought to its end. */
+export interface SpooledJob {
+  readonly spoolId: string;
+  readonly path: string;
+  /** Of the file; absent: not known. */
+  readonly sizeBytes?: number;
+  /** It was under way before, in this run or an earlier one, and may have left something behind. */
+  readonly again?: boolean;
+}
 
 /** One mail as one encrypted PDF; its time and memory are the worker's, or the browser's that prints it. */
 export type MakePdf = (request: PdfRequest) => Promise<PdfResult>;
@@ -46,4 +58,15 @@ export interface LinePorts {
   readonly queue: LeavingQueue;
   /** Queue ids of what has left already, from a gateway that is gone; nearly always empty. */
   readonly left: ReadonlySet<string>;
+}
+
+/** Message-IDs of the notices about one mail: the same on a second run, so that a mail program shows no second one. */
+export function noticeId(
+  { header }: Pick<ReceivedMail, 'header'>,
+  key: string,
+  to: string,
+  { settings }: Pick<LinePorts, 'settings'>,
+): string {
+  const digest = createHash('sha256').update(`${header.spoolId}|${key}|${to}`).digest('hex');
+  return `<${digest.slice(0, 32)}@${settings.hostname}>`;
 }

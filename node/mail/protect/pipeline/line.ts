@@ -28,41 +28,37 @@ import { fetchClient } from '#node/platform/fetch/client.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { answerChallenge } from './answer-challenge.ts';
-import { askMailboxes } from './ask-mailboxes.ts';
-import { askPdfPasswords } from './ask-pdf-passwords.ts';
-import { decideMail } from './decide-mail.ts';
-import { type AskFacts, classify, type Known, keysToFind, parseMail, planMail } from './decision.ts';
-import { type Ask, type FactsAnswer, ruleBookOf } from './facts.ts';
+import { askMailboxes, askPdfPasswords } from './ask-pdf-passwords.ts';
+import { decideMail, planMail } from './decide-mail.ts';
+import { classify, keysToFind } from './decision.ts';
+import {
+  type Ask,
+  type AskFacts,
+  type FactsAnswer,
+  type Known,
+  type PolicySnapshot,
+  ruleBookOf,
+} from './facts.ts';
 import { findKeys } from './find-keys.ts';
 import { holdMail } from './hold-mail.ts';
-import type { LeavingQueue, LinePorts, LineSettings, MakePdf } from './line-ports.ts';
+import type { LeavingQueue, LinePorts, LineSettings, MakePdf, SpooledJob } from './line-ports.ts';
 import { makeKeys } from './make-keys.ts';
 import { openMail } from './open.ts';
 import { keepQuarantined, openRecipients } from './open-recipients.ts';
+import { parseMail } from './parse.ts';
 import { passUnchanged } from './pass-unchanged.ts';
 import { bounceAmbiguousReset } from './password-reset.ts';
 import { protectMail } from './protect.ts';
 import { relayMail } from './relay.ts';
 import type { MailReport, RecipientReport } from './report.ts';
-import { knownRuleBooks, type PolicySnapshot } from './rule-books.ts';
+import { knownRuleBooks } from './rule-books.ts';
 import { sendBackMail } from './send-back.ts';
 import { spoolBoxes } from './spool-boxes.ts';
 import { type StampPolicy, stampMail } from './stamp.ts';
 import { answerTakeBack } from './take-back-answer.ts';
-import { waitForLookups, withFailedLookups } from './wait-for-lookups.ts';
-import { waitForPeople } from './wait-for-people.ts';
+import { waitForLookups, waitForPeople, withFailedLookups } from './wait-for-lookups.ts';
 
 const NOTHING: ReadonlySet<string> = new Set();
-
-/** A mail of the spool that is to be brought to its end. */
-export interface SpooledJob {
-  readonly spoolId: string;
-  readonly path: string;
-  /** Of the file; absent: not known. */
-  readonly sizeBytes?: number;
-  /** It was under way before, in this run or an earlier one, and may have left something behind. */
-  readonly again?: boolean;
-}
 
 /** How the line is through with a mail. */
 export interface LineEnd {

@@ -11,9 +11,9 @@ import { linkedFilesWord } from '#domain/partners/webmail/linked-files.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { itemOfMail } from '#node/partners/webmail/protocol/delivery.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { entityOf } from './layer.ts';
 import type { LinePorts } from './line-ports.ts';
 import type { StampedMail } from './stamped-mail.ts';
+import { entityOf } from './well-formed.ts';
 
 interface Separated {
   /** What goes its way, without the files. */

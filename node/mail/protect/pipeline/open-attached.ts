@@ -16,10 +16,11 @@ import { restoreHeader } from '#domain/mail/header-restoration.ts';
 import { applyEdits } from '#domain/mail/rewrite.ts';
 import { type LayerReport, notShown, verdictOf } from '#domain/mail/verdict.ts';
 import { disarmUnproven, isUnproven } from './disarm-version.ts';
-import { entityOf, type Open, type OpenContext, type Opened, type OpeningMail } from './layer.ts';
+import type { Open, OpenContext, Opened } from './layer.ts';
 import { partOf } from './open-openpgp.ts';
 import { leftClosedIn } from './protected-part.ts';
 import { senderOf } from './signer-address.ts';
+import { entityOf, type OpeningMail } from './well-formed.ts';
 
 /** Wrapped by the sender's server, by a relay, and forwarded. Each level multiplies the private key operations. */
 const DEPTH_MAX = 3;

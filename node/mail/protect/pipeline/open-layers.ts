@@ -8,13 +8,14 @@ import { hasPartInEpilogue } from '#domain/formats/mime/stray-text.ts';
 import { signatureTechnology } from '#domain/mail/protection-kind.ts';
 import type { LayerReport, Technology } from '#domain/mail/verdict.ts';
 import type { DecompressionBudget } from '#node/formats/crypto/openpgp/open.ts';
-import type { LayerEnd, OpenContext, Opened, OpeningMail } from './layer.ts';
+import type { LayerEnd, OpenContext, Opened } from './layer.ts';
 import { isEncryptedMessage, openAttached } from './open-attached.ts';
 import { openInlinePgp, openPgpEncrypted, openPgpFile, partOf, verifyPgpSigned } from './open-openpgp.ts';
 import { openParts, textWithTwin } from './open-parts.ts';
 import { openCms, verifyCmsSigned } from './open-smime.ts';
 import { isTextFile, leftClosedIn, protectedPart } from './protected-part.ts';
 import { markedUnchecked } from './signer-address.ts';
+import type { OpeningMail } from './well-formed.ts';
 
 /** Triple wrapping is three, a mailing list's signature around it a fourth; more is an attack on our time. */
 const LAYERS_MAX = 8;

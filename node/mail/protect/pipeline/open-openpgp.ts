@@ -18,10 +18,10 @@ import { isArmoured } from '#node/formats/crypto/openpgp/armour.ts';
 import { type InlinePiece, openInline } from '#node/formats/crypto/openpgp/inline.ts';
 import { failedReport, type OpenRequest, openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { type FindSigners, verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
-import { keptBody } from './kept-body.ts';
-import { entityOf, type LayerEnd, type OpenContext, type OpeningMail } from './layer.ts';
+import { keptBody, type LayerEnd, type OpenContext } from './layer.ts';
 import { fileEntity, hasExtension, insideOf, payloadOf, signedPart, textEntity } from './payload.ts';
 import { markedUnchecked, signedBySender } from './signer-address.ts';
+import { entityOf, type OpeningMail } from './well-formed.ts';
 
 /** Keys known for the addresses in From and Sender: a signature of anyone else is not the author's. */
 function signersOf(context: OpenContext): FindSigners {

@@ -20,17 +20,11 @@ import { type LayerReport, type LeftClosed, notShown, verdictOf } from '#domain/
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { disarmed, disarmUnproven } from './disarm-version.ts';
-import {
-  entityOf,
-  type LayerEnd,
-  type Open,
-  type OpenContext,
-  type Opened,
-  type OpeningMail,
-} from './layer.ts';
+import type { LayerEnd, Open, OpenContext, Opened } from './layer.ts';
 import { isEncryptedMessage, openAttached } from './open-attached.ts';
 import { openPgpFile, openPgpMessage, partOf } from './open-openpgp.ts';
 import { holdsMarkup, isTextFile, leftClosedIn, protectedPart } from './protected-part.ts';
+import { entityOf, type OpeningMail } from './well-formed.ts';
 
 /** Each costs operations with private keys; people send some files with a letter. */
 const OPENED_MAX = 20;

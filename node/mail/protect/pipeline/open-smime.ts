@@ -15,16 +15,14 @@ import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-signed.ts';
 import type { SeenRecipients } from '#node/formats/crypto/cms/seen-recipients.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { announce } from './announce.ts';
-import { certificateForAnswers } from './certificate-for-answers.ts';
-import { judgedSigner } from './judged-signers.ts';
-import { keptBody } from './kept-body.ts';
-import type { LayerEnd, OpenContext, OpeningMail } from './layer.ts';
+import { announce, certificateForAnswers } from './announce.ts';
+import { judgedSigner, timeStampOf } from './judged-signers.ts';
+import { keptBody, type LayerEnd, type OpenContext } from './layer.ts';
 import { insideOf, payloadOf, signedPart, unwrapped } from './payload.ts';
 import { isMessageName } from './protected-part.ts';
 import { rememberedCertificate } from './remembered-certificate.ts';
 import { domainOf, signedBySender, withoutRevocationCheck } from './signer-address.ts';
-import { timeStampOf } from './time-of-signature.ts';
+import type { OpeningMail } from './well-formed.ts';
 
 export async function openCms(mail: OpeningMail, context: OpenContext): Promise<LayerEnd> {
   const cms = (): Iterable<Uint8Array> => decodedBody(mail.octets, mail.entity);

@@ -24,12 +24,13 @@ import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { keepAttachedCertificates } from './attached-certificates.ts';
 import { disarmed, disarmUnproven } from './disarm-version.ts';
 import type { FactsAnswer, RecipientKeys } from './facts.ts';
-import { entityOf, type OpenContext, type Opened, type OpeningMail } from './layer.ts';
+import type { OpenContext, Opened } from './layer.ts';
 import type { LinePorts } from './line-ports.ts';
 import { newBudget, openLayers } from './open-layers.ts';
+import { withSignedOriginals } from './payload.ts';
 import { openWithSentKeys } from './sent-keys.ts';
-import { withSignedOriginals } from './signed-original.ts';
 import { senderOf } from './signer-address.ts';
+import { entityOf, type OpeningMail } from './well-formed.ts';
 import { unpackedOnce, withoutWrapping } from './winmail.ts';
 
 /** What the rule book says about all mails. */

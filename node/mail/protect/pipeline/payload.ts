@@ -4,7 +4,9 @@
  * It should be a MIME entity (RFC 8551 §3.1, RFC 3156 §4). Scripts sign and encrypt a bare text or a file
  * (`openssl smime -sign -in letter.txt`): its first lines are no header, and whoever takes them for one drops them.
  */
+
 import { lookup } from 'mrmime';
+import { withFiles } from '#domain/formats/mime/attach-files.ts';
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
@@ -13,13 +15,15 @@ import { joinOctets, type Octets, octetsOf, windowOf } from '#domain/formats/mim
 import { formatParameter, formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { entityPieces } from '#domain/formats/mime/split-header.ts';
-import { asciiBytes, latin1Text, utf8Bytes } from '#domain/formats/mime/text.ts';
+import { asciiBytes, gather, latin1Text, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { endedField } from '#domain/formats/mime/tidy-field.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { charsetOf, textOfUtf16 } from '#domain/mail/bare-text.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { entityOf, type LayerEnd, type OpenContext, type OpeningMail } from './layer.ts';
-import { withSignedOriginals } from './signed-original.ts';
+import type { LayerEnd, OpenContext } from './layer.ts';
+import { entityOf, type OpeningMail } from './well-formed.ts';
 
 export interface Payload {
   readonly mail: OpeningMail;
@@ -170,4 +174,25 @@ export function fileEntity(name: string, content: Iterable<Uint8Array>): Iterabl
     structuredField('Content-Transfer-Encoding', 'base64'),
   ]);
   return entityPieces(fields, encodeBase64(content));
+}
+
+/**
+ * Keeps a signed object whose content had to be converted. It is attached under a type and a name that no mail client
+ * renders, so the reader can still archive it or verify its signature.
+ * Each original is a multipart/signed or a CMS part. Returns null if the result exceeds the MIME limits.
+ */
+export function withSignedOriginals(
+  mail: OpeningMail,
+  originals: readonly OpeningMail[],
+): OpeningMail | null {
+  if (originals.length === 0) return mail;
+  const files = originals.map(({ octets, entity }, i) => {
+    const isCms = entity.children.length === 0;
+    return {
+      name: `signed-original${i === 0 ? '' : `-${i + 1}`}.${isCms ? 'p7m' : 'eml'}.bin`,
+      mediaType: 'application/octet-stream',
+      octets: gather(isCms ? decodedBody(octets, entity) : octets.chunks(entity.start, entity.end)),
+    };
+  });
+  return entityOf(withFiles(mail.octets, mail.entity, files, newBoundary));
 }

@@ -6,9 +6,8 @@ import type { OutgoingNotice, ProtectedMail } from '#domain/mail/line.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import { INVITATION_TEXTS } from '#domain/partners/pdf/carrier-texts.ts';
 import { dayInWords } from '#domain/partners/pdf/date-words.ts';
-import type { PdfPassed } from './ask-pdf-passwords.ts';
-import type { LinePorts } from './line-ports.ts';
-import { noticeId } from './notice-id.ts';
+import { type LinePorts, noticeId } from './line-ports.ts';
+import type { PdfPassed } from './stamped-mail.ts';
 
 type Unnoticed = Omit<ProtectedMail, 'notices'>;
 

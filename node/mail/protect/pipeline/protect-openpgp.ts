@@ -15,7 +15,7 @@ import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import type { OpenPgpSigner } from '#node/formats/crypto/openpgp/signature-packet.ts';
 import { innerEntity } from './inner-entity.ts';
 import type { LinePorts } from './line-ports.ts';
-import type { Protected, Protector } from './protector.ts';
+import type { Protected, Protector } from './stamped-mail.ts';
 
 export function openPgpProtector(mail: PlannedMail, ports: LinePorts): Protector {
   const signers = new Map<DomainSigns | undefined, Promise<OpenPgpSigner | null>>();

@@ -5,6 +5,7 @@
 
 import { type SmallFile, withFiles } from '#domain/formats/mime/attach-files.ts';
 import { subjectOf } from '#domain/formats/mime/subject.ts';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { answerableFor } from '#domain/mail/answerable.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import type { Version } from '#domain/mail/line.ts';
@@ -13,15 +14,14 @@ import { templateInUse } from '#domain/partners/pdf/template-in-use.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { PdfButton, PdfRequest, PdfResult } from '#node/formats/pdf/port.ts';
+import { itemOfMail, type MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import type { FactsAnswer } from './facts.ts';
+import type { FactsAnswer, PdfPasswordAnswer } from './facts.ts';
 import { filesOfKinds } from './key-files.ts';
-import { entityOf, type OpeningMail } from './layer.ts';
 import type { LinePorts, MakePdf } from './line-ports.ts';
-import { pdfOnline } from './pdf-online.ts';
-import type { PdfPasswordAnswer } from './pdf-question.ts';
-import type { Protected, Protector } from './protector.ts';
-import type { StampedMail } from './stamped-mail.ts';
+import { letterHeader, sealedLetter } from './protect-webmail.ts';
+import type { OnlineLetter, PdfPassed, Protected, Protector, StampedMail } from './stamped-mail.ts';
+import { entityOf, type OpeningMail } from './well-formed.ts';
 import { unpackedForPdf } from './winmail.ts';
 
 /** Its button may lead to the letter (pdf-online.ts). */
@@ -118,4 +118,44 @@ function withAttached(carrier: OpeningMail | null, files: readonly SmallFile[]):
 async function makeAtAll(makePdf: MakePdf, request: PdfRequest): Promise<PdfResult> {
   const made = await makePdf(request);
   return 'refused' in made ? makePdf({ ...request, algorithm: 'aes-256' }) : made;
+}
+
+interface ReadOnline {
+  readonly letter: OnlineLetter;
+  /** Behind the button in the PDF. */
+  readonly button: PdfButton;
+}
+
+/**
+ * A letter that goes out as PDF, as it is kept on the webmail servers: for telephones, which do not open files inside a PDF. Its mailbox
+ * opens with the password of the PDF, and the button in the PDF leads there.
+ * Null: it is in the PDF only.
+ */
+function pdfOnline(
+  mail: StampedMail,
+  version: Version,
+  group: CopyGroup,
+  { answer, mailbox }: PdfPassed,
+  writer: string,
+  { settings }: Pick<LinePorts, 'settings'>,
+): ReadOnline | null {
+  if (answer.kind !== 'ready' || !answer.online || !mailbox) return null;
+  const { servers, url, untilMs } = answer.online;
+  const index = 2 * mail.groups.length + group.index; // Behind the copies and their files (link-files.ts).
+  const { receivedAtMs: atMs } = mail.header.session;
+  const name = itemOfMail(mail.header.spoolId, index);
+  const record: MailboxRecord = {
+    ...{ v: 1, mailbox: mailbox.name, publicKey: toBase64Url(mailbox.publicKey), lock: mailbox.lock },
+    ...{ series: 1, changes: 1, isClosed: false, language: answer.partnerLanguage, ofPdf: true },
+  };
+  const header = {
+    ...letterHeader(version, writer, atMs),
+    ...(answer.reply && { answerAt: answer.reply.address }),
+  };
+  const item = { name, atMs, expiresAtMs: untilMs };
+  const sealed = sealedLetter(version, header, { record, item }, settings.layout.scratch);
+  return {
+    letter: { index, ...sealed, mailbox: { ...sealed.mailbox, servers, announcement: null } },
+    button: { address: `${url.replace(/\/+$/, '')}/pdf/${mailbox.name}/${name}`, untilMs, opensLetter: true },
+  };
 }

@@ -12,12 +12,24 @@ import { isAuthenticated } from '#node/formats/crypto/cms/content-cipher.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { RecipientKeyError } from '#node/formats/crypto/cms/recipient-info.ts';
 import { micalgOf, type SignRequest, signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
-import type { RecipientKeys, SigningKeys } from './facts.ts';
+import type { SigningKeys } from '../answers/signing-keys.ts';
+import type { RecipientKeys } from './facts.ts';
 import { type InnerEntity, innerEntity } from './inner-entity.ts';
 import type { LinePorts } from './line-ports.ts';
-import type { Protected, Protector } from './protector.ts';
 import { rememberedCertificate } from './remembered-certificate.ts';
-import { NoTimeStamp, type SignatureStamper, signatureStamper } from './time-stamp.ts';
+import type { Protected, Protector } from './stamped-mail.ts';
+
+/** The mail waits (node/mail/protect/fault.ts). */
+class NoTimeStampYet extends Error {
+  readonly code = 'no-time-stamp-yet';
+}
+
+/**
+ * The time stamp of a signature that is being made. Where the rule demands one and none can be had, the mail waits in the
+ * spool, and goes back to its sender when that takes too long.
+ * It has waited long enough.
+ */
+class NoTimeStamp extends Error {}
 
 const NO_FIELDS = new Uint8Array(0);
 
@@ -156,4 +168,31 @@ async function signedOpaque(inner: InnerEntity, request: SignRequest): Promise<C
 function* withOuterFields(fields: Uint8Array, entity: Iterable<Uint8Array>): Iterable<Uint8Array> {
   yield fields;
   yield* entity;
+}
+
+interface SignatureStamper {
+  readonly stamp: NonNullable<SignRequest['stamp']>;
+  /** For the trace, once a signature is made: why it went without. */
+  readonly note: () => { readonly note?: string };
+}
+
+function signatureStamper(
+  mail: PlannedMail,
+  demand: TimeStampDemand,
+  ports: Pick<LinePorts, 'ask'>,
+): SignatureStamper {
+  let without: string | null = null;
+  return {
+    async stamp(signature) {
+      const { receivedAtMs } = mail.header.session;
+      const answer = await ports.ask('timeStamp', { signature, receivedAtMs });
+      if (answer.token !== null) return answer.token;
+      if (demand === 'required') {
+        throw new (answer.isLate ? NoTimeStamp : NoTimeStampYet)(`no time stamp yet: ${answer.why}`);
+      }
+      without = answer.why;
+      return null;
+    },
+    note: () => (without === null ? {} : { note: `signed without a time stamp: ${without}` }),
+  };
 }

@@ -2,27 +2,27 @@
  * Webmail for the mail line: the mail sealed to the key of its mailbox, which no gateway and no webmail server has. In front of it
  * stand, for reports to the sender, the fields that name the mail; `send` keeps them back.
  */
+
 import { readFileSync } from 'node:fs';
 import { addressKey } from '#domain/formats/address/address.ts';
+import { parseAddressList } from '#domain/formats/address/address-list.ts';
+import { withAddress } from '#domain/formats/address/with-address.ts';
 import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { answerableFor } from '#domain/mail/answerable.ts';
 import type { OutgoingNotice, Version } from '#domain/mail/line.ts';
-import { buildNotice } from '#domain/mail/notice.ts';
+import { buildNotice, mayBeAnswered } from '#domain/mail/notice.ts';
 import { mailContent } from '#domain/partners/pdf/mail-content.ts';
 import { announcement } from '#domain/partners/webmail/announcement.ts';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
-import { sealAbout } from '#node/partners/webmail/protocol/about-letter.ts';
+import { type AboutLetter, sealAbout } from '#node/partners/webmail/protocol/about-letter.ts';
 import { type Delivery, itemOfMail } from '#node/partners/webmail/protocol/delivery.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { aboutLetter } from './letter-about.ts';
-import type { LinePorts } from './line-ports.ts';
-import type { MailboxAnswer } from './mailbox-question.ts';
-import { noticeId } from './notice-id.ts';
-import type { Protector } from './protector.ts';
-import type { StampedMail } from './stamped-mail.ts';
+import type { MailboxAnswer } from './facts.ts';
+import { type LinePorts, noticeId } from './line-ports.ts';
+import type { Protector, StampedMail } from './stamped-mail.ts';
 
 /** Of attachments that can be searched for: a list of letters holds all of them in memory. */
 const FILE_NAMES_MAX = 50;
@@ -118,4 +118,28 @@ export function letterHeader({ entity, octets }: Version, writer: string, atMs: 
   const fileNames = attachments.slice(0, FILE_NAMES_MAX).map(({ name }) => name.slice(0, NAME_CHARS_MAX));
   const files = attachments.length;
   return { v: 1, from, to, cc, subject, atMs, sizeBytes, files, fileNames, writer, messageId };
+}
+
+/** What the gateways will want to know of a letter when its webmail server has something to say: who wrote it, and whether he wants to know. */
+function aboutLetter(
+  mail: StampedMail,
+  { writer, subject, messageId, atMs }: LetterHeader,
+  item: string,
+  reader: string,
+): AboutLetter {
+  const isHidden = mail.plans.some(({ asks }) => asks?.hidesSubject);
+  const receipt = receiptFor(mail, writer, reader);
+  return { v: 1, item, sender: writer, subject: isHidden ? '' : subject, messageId, atMs, receipt };
+}
+
+function receiptFor(mail: StampedMail, writer: string, reader: string): AboutLetter['receipt'] {
+  const { header } = mail.entity;
+  const recipient = withAddress(mail.header.envelope.recipients, reader);
+  // RFC 3834 §2: programs and lists are told nothing. RFC 3461 §4.1: NEVER.
+  if (!mayBeAnswered(writer, header) || recipient?.notify?.includes('NEVER')) return 'never';
+  // RFC 8098 §2.1: to nobody but who wrote it.
+  const asked = parseAddressList(firstValue(header, 'disposition-notification-to') ?? '');
+  const isAsked =
+    asked.ok && asked.mailboxes.some(({ address }) => addressKey(address.text) === addressKey(writer));
+  return isAsked ? 'asked' : 'by-policy';
 }

@@ -9,6 +9,7 @@ import { withAddress } from '#domain/formats/address/with-address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
 import { answerableFor } from '#domain/mail/answerable.ts';
+import { type CloudWays, placeOf } from '#domain/mail/cloud/cloud-ways.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import type {
   HeldRecipient,
@@ -22,10 +23,8 @@ import type {
 import type { Method } from '#domain/policy/facts.ts';
 import type { Copy } from '#domain/policy/plan.ts';
 import { withoutBackscatter } from './bounce-terms.ts';
-import { withinClouds } from './cloud-size.ts';
-import type { FactsAnswer, RecipientKeys } from './facts.ts';
+import { type FactsAnswer, keysByAddress, type RecipientKeys } from './facts.ts';
 import { keyMails } from './key-mails.ts';
-import { keysByAddress } from './keys-by-address.ts';
 import type { LinePorts } from './line-ports.ts';
 import { linkFiles } from './link-files.ts';
 import { pdfInvitations } from './pdf-invitations.ts';
@@ -33,10 +32,12 @@ import { openPgpProtector } from './protect-openpgp.ts';
 import { pdfProtector } from './protect-pdf.ts';
 import { smimeProtector } from './protect-smime.ts';
 import { webmailProtector } from './protect-webmail.ts';
-import type { Protected, Protector } from './protector.ts';
 import { ruleAlerts } from './rule-alerts.ts';
 import { senderNotices } from './sender-notice.ts';
-import type { StampedMail } from './stamped-mail.ts';
+import type { Protected, Protector, StampedMail } from './stamped-mail.ts';
+
+const TAKEN_BYTES_MAX = 112 * 1024 * 1024; // Of Exchange Online, for mail that comes in from elsewhere; others take less.
+const GROWTH = 1.37; // Base64 with its line ends (RFC 2045 §6.8).
 
 const WAIT_TEXTS = {
   registration: 'the partner was asked to choose a password',
@@ -244,4 +245,19 @@ function giveBack(
 
 function recipientOf(mail: PlannedMail, address: string): EnvelopeRecipient {
   return withAddress(mail.header.envelope.recipients, address) ?? { address };
+}
+
+/**
+ * Encryption makes a mail a third larger: what a cloud would refuse for its size then is refused before it is encrypted, so that
+ * its sender learns at once.
+ */
+export function withinClouds(protector: Protector, ways: CloudWays | undefined): Protector {
+  if (!ways) return protector;
+  return async (version, group, recipients) => {
+    const passesCloud = group.recipients.some(({ address }) => placeOf(address, ways) !== null);
+    const sizeBytes = version.octets.sizeBytes * (group.copy.protection.encrypt ? GROWTH : 1);
+    if (passesCloud && sizeBytes > TAKEN_BYTES_MAX)
+      return { failure: 'message-too-large', detail: 'larger than the cloud takes it when it is encrypted' };
+    return protector(version, group, recipients);
+  };
 }

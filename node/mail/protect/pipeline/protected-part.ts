@@ -11,7 +11,7 @@ import { isUnencryptedArmour } from '#domain/mail/openpgp-structure.ts';
 import { protectionOf } from '#domain/mail/protection-kind.ts';
 import type { LeftClosed } from '#domain/mail/verdict.ts';
 import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
-import type { OpeningMail } from './layer.ts';
+import type { OpeningMail } from './well-formed.ts';
 
 interface ProtectedPart {
   readonly what: 'encrypted' | 'signed' | 'compressed';

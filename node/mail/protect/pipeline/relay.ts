@@ -2,7 +2,8 @@
  * Stage `relay`: queues what leaves, returns what cannot be protected, holds what waits; durable when it resolves.
  */
 
-import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { firstValue, type Header } from '#domain/formats/mime/header.ts';
+import type { Envelope, EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { MailboxCopy, OutgoingNotice, ProtectedMail } from '#domain/mail/line.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { onHoldIn } from '#node/cluster/shadow/progress.ts';
@@ -12,15 +13,13 @@ import { dropStaleHolds } from '#node/storage/spool/hold-folder.ts';
 import { withBounceTerms } from './bounce-terms.ts';
 import { type Fate, fatesIn } from './fates.ts';
 import { type HoldReason, holdMail } from './hold-mail.ts';
-import { asKnown, withWay } from './known-recipient.ts';
 import type { LinePorts } from './line-ports.ts';
 import { markCopies } from './mark-for-clouds.ts';
-import { needsNoTls } from './needs-no-tls.ts';
-import { queueHeader } from './queued-as.ts';
+import { asKnown, queueHeader, withWay } from './queued-as.ts';
 import type { RecipientReport } from './report.ts';
 import { returnReport } from './return-report.ts';
-import { smallCopy } from './small-copy.ts';
-import { stillToLeave } from './still-to-leave.ts';
+
+const BYTES_MAX = 1024 * 1024; // Each attempt to send the other one reads it.
 
 export interface Relayed {
   readonly recipients: readonly RecipientReport[];
@@ -213,4 +212,46 @@ function recipientReport(
   if (returned) return { recipient, rule, reasons, end: 'back-to-sender', why: returned.failure, copies };
   const end = plan.end.kind === 'deleted' ? 'deleted' : 'delivered';
   return { recipient, rule, reasons, end, why: '', copies };
+}
+
+/**
+ * `TLS-Required: No` (RFC 8689 §4.1, §5): its sender wants a mail to arrive also where the recipient's domain has a fault in its TLS.
+ * The field counts for nothing in a mail that came with REQUIRETLS.
+ */
+function needsNoTls(header: Header, { requireTls }: Pick<Envelope, 'requireTls'>): boolean {
+  return !requireTls && firstValue(header, 'tls-required')?.trim().toLowerCase() === 'no';
+}
+
+/** Whether a copy is small enough to wait in the header of another one in the queue; it can be read once more either way. */
+function smallCopy(copy: LeavingCopy): { readonly isSmall: boolean; readonly copy: LeavingCopy } {
+  const pieces = copy.pieces[Symbol.iterator]();
+  const held: Uint8Array[] = [];
+  for (let bytes = 0; bytes <= BYTES_MAX; ) {
+    const next = pieces.next();
+    if (next.done) return { isSmall: true, copy: { ...copy, pieces: held } };
+    held.push(Uint8Array.prototype.slice.call(next.value));
+    bytes += next.value.length;
+  }
+  return { isSmall: false, copy: { ...copy, pieces: allOf(held, pieces) } };
+}
+
+function* allOf(held: readonly Uint8Array[], rest: Iterator<Uint8Array>): Generator<Uint8Array> {
+  yield* held;
+  for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
+}
+
+/**
+ * Of an adopted mail some copies have left already, from the gateway that is gone. What was to follow one of them may not have: then it
+ * leaves by itself.
+ */
+export function stillToLeave(copies: readonly LeavingCopy[], left: ReadonlySet<string>): LeavingCopy[] {
+  if (left.size === 0) return [...copies];
+  const leaving = new Map<string, LeavingCopy>();
+  for (const copy of copies) {
+    const { followedBy, ...alone } = copy;
+    const next = (followedBy ?? []).filter(({ header }) => !left.has(header.queueId));
+    if (left.has(copy.header.queueId)) for (const one of next) leaving.set(one.header.queueId, one);
+    else leaving.set(copy.header.queueId, next.length > 0 ? { ...alone, followedBy: next } : alone);
+  }
+  return [...leaving.values()];
 }

@@ -12,9 +12,8 @@ import { writtenIn } from '#domain/mail/written-in.ts';
 import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
 import type { LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
-import { asKnown } from './known-recipient.ts';
 import type { LinePorts } from './line-ports.ts';
-import { queueHeader } from './queued-as.ts';
+import { asKnown, queueHeader } from './queued-as.ts';
 
 /** What a report to the sender is made of. */
 export interface ReturnedMail

@@ -16,8 +16,7 @@ import { ownerOf, reportDomain } from '#domain/mail/report-domain.ts';
 import { alertText } from '#domain/partners/notices/alert.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import type { FactsAnswer } from './facts.ts';
-import type { LinePorts } from './line-ports.ts';
-import { noticeId } from './notice-id.ts';
+import { type LinePorts, noticeId } from './line-ports.ts';
 
 type Planned = ClassifiedMail & { readonly plans: readonly RecipientPlan[] };
 

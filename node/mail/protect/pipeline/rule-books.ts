@@ -2,20 +2,11 @@
  * The rule books that one worker knows, by the log position of their publication. Only a book that it lacks is sent to it:
  * with thousands of rules it is larger than most mails. The same holds for the owners of mail domains.
  */
-import { type CompiledRuleBook, compileRuleBook } from '#domain/policy/compile.ts';
+
+import { compileRuleBook } from '#domain/policy/compile.ts';
 import { fieldsAskedBy } from '#domain/policy/decision-record.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
-import type { AskFacts } from './decision.ts';
-import type { Ask, FactsAnswer, SentRuleBook } from './facts.ts';
-
-export interface PolicySnapshot {
-  readonly book: CompiledRuleBook;
-  readonly position: string;
-  /** What senders write in braces, lower case. */
-  readonly commands: ReadonlySet<string>;
-  /** Header fields that its rules ask for, lower case. */
-  readonly fields: ReadonlySet<string>;
-}
+import type { Ask, AskFacts, FactsAnswer, PolicySnapshot, SentRuleBook } from './facts.ts';
 
 type Known = ReadonlyMap<string, PolicySnapshot & Pick<SentRuleBook, 'owner'>>;
 

@@ -19,12 +19,9 @@ import {
   type RecipientOutcome,
   senderNotice,
 } from '#domain/partners/pdf/sender-notice.ts';
-import type { MailboxPassed } from './ask-mailboxes.ts';
-import type { PdfPassed } from './ask-pdf-passwords.ts';
 import { type Fate, fatesIn } from './fates.ts';
-import type { LinePorts } from './line-ports.ts';
-import { noticeId } from './notice-id.ts';
-import type { StampedMail } from './stamped-mail.ts';
+import { type LinePorts, noticeId } from './line-ports.ts';
+import type { MailboxPassed, PdfPassed, StampedMail } from './stamped-mail.ts';
 import { takeBackId } from './take-back-answer.ts';
 
 type Unnoticed = Omit<ProtectedMail, 'notices'>;

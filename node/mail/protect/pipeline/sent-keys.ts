@@ -22,8 +22,9 @@ import {
 } from '#node/formats/crypto/openpgp/public-key.ts';
 import type { SentKey } from './brought-keys.ts';
 import type { Ask, Questions } from './facts.ts';
-import type { OpenContext, Opened, OpeningMail } from './layer.ts';
+import type { OpenContext, Opened } from './layer.ts';
 import { openLayers } from './open-layers.ts';
+import type { OpeningMail } from './well-formed.ts';
 
 const ATTACHED_MAX = 4; // People attach one.
 const KEY_BYTES_MAX = 256 * 1024; // Ten times a key with many subkeys; signatures of others are dropped anyway.

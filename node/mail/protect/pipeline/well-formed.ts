@@ -2,9 +2,23 @@
  * A mail in the form in which it is judged by the rules and leaves: were it mended only after the rules, an attachment that
  * they could not see would go out as they never decided.
  */
+
 import { mendMail, withHeaderEnded } from '#domain/formats/mime/mend.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
+import type { Conversions } from '#domain/mail/conversions.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { entityOf, type OpeningMail } from './layer.ts';
+
+export interface OpeningMail extends Conversions {
+  readonly octets: Octets;
+  readonly entity: MimeEntity;
+}
+
+/** A decrypted or unwrapped entity; null when its structure is beyond the limits. */
+export function entityOf(octets: Octets): OpeningMail | null {
+  const parsed = parseMime(octets);
+  return parsed.kind === 'continue' ? { octets, entity: parsed.mail } : null;
+}
 
 /** A mended part may show more to mend: a multipart whose boundary is known now. */
 const MENDS_MAX = 4;

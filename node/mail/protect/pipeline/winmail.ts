@@ -13,8 +13,8 @@ import type { MailFacts } from '#domain/policy/facts.ts';
 import type { Copy } from '#domain/policy/plan.ts';
 import type { UnpackWinmail } from '#domain/policy/rule-book.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { entityOf, type OpeningMail } from './layer.ts';
 import { protectedPart } from './protected-part.ts';
+import { entityOf, type OpeningMail } from './well-formed.ts';
 
 interface Unpacked {
   readonly mail: OpeningMail;

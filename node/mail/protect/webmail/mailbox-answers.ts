@@ -5,14 +5,16 @@
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
-import type { AnswerMailbox } from '#node/mail/protect/answers/answer.ts';
-import type { MailboxQuestion } from '#node/mail/protect/pipeline/mailbox-question.ts';
 import { mailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
 import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
+import type { MailboxAnswer, MailboxQuestion } from '../pipeline/facts.ts';
 import { type HandOverPorts, isHandedOver } from './hand-over-password.ts';
 import { announceAt } from './tell-partner.ts';
+
+/** Finds the mailbox of a partner, or opens one. */
+export type AnswerMailbox = (question: MailboxQuestion) => Promise<MailboxAnswer>;
 
 export function mailboxAnswers(ports: HandOverPorts): AnswerMailbox {
   const { models } = ports;

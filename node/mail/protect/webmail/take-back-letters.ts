@@ -1,10 +1,10 @@
 /** Takes back the letters that their sender has named; false when none is in a mailbox. Rejects as the log does: the answer waits then, as any mail. */
 
-import type { TakeBackQuestion } from '#node/mail/protect/pipeline/take-back-question.ts';
 import { recallItem } from '#node/partners/webmail-accounts/recall-letter.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import type { TakeBackQuestion } from '../pipeline/facts.ts';
 
 interface Ports {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;

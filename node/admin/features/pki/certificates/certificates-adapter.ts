@@ -20,7 +20,7 @@ import {
   seen,
   unavailable,
 } from '#node/admin/server/api/port-parts.ts';
-import type { CertificateJudge } from '#node/mail/protect/answers/answer.ts';
+import type { CertificateJudge } from '#node/mail/protect/answers/validator-port.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { endingsOf, isRoutine } from '#node/pki/ca/endings.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';

@@ -3,7 +3,8 @@
  */
 
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
-import { type AnswerPdfPassword, answersTo } from '#node/mail/protect/answers/answer.ts';
+import { answersTo } from '#node/mail/protect/answers/answer.ts';
+import type { AnswerPdfPassword } from '#node/mail/protect/answers/pdf-passwords.ts';
 import { listenersOf } from '#node/mail/protect/answers/ruling.ts';
 import { askingNobody } from './asking-nobody.ts';
 

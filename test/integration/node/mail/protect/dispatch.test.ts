@@ -7,7 +7,7 @@ import { after, describe, it, mock } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { type Dispatcher, dispatcher } from '#node/mail/protect/dispatch.ts';
-import type { SpooledJob } from '#node/mail/protect/pipeline/line.ts';
+import type { SpooledJob } from '#node/mail/protect/pipeline/line-ports.ts';
 import { openUnderWay } from '#node/mail/protect/under-way.ts';
 import { workerPool } from '#node/mail/protect/worker-pool.ts';
 import { processLog } from '#node/platform/runtime/log.ts';

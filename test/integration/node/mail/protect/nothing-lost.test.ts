@@ -15,9 +15,9 @@ import type { CopyGroup } from '#domain/mail/groups.ts';
 import type { PlannedMail, Version } from '#domain/mail/line.ts';
 import { STATUS_TEXTS } from '#domain/mail/status-texts.ts';
 import { UNPROTECTED } from '#domain/policy/plan.ts';
-import { entityOf } from '#node/mail/protect/pipeline/layer.ts';
 import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
 import { stampVersion } from '#node/mail/protect/pipeline/stamp.ts';
+import { entityOf } from '#node/mail/protect/pipeline/well-formed.ts';
 import { votingButtons, writeTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
 import {
   bob,

@@ -11,14 +11,18 @@ import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
 import { LogError, type LogStatus } from '#consensus/event-log.ts';
-import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
-import { DEFAULT_PDF_POLICY, PDF_POLICY_STREAM, pdfPolicyDecider } from '#domain/partners/pdf/pdf-policy.ts';
+import {
+  DEFAULT_PDF_POLICY,
+  PDF_POLICY_STREAM,
+  type PdfPolicy,
+  pdfPolicyDecider,
+} from '#domain/partners/pdf/pdf-policy.ts';
 import { NO_PDF_COMMANDS } from '#domain/partners/pdf/subject-commands.ts';
 import { type Outbox, openOutbox } from '#node/mail/protect/answers/outbox.ts';
 import { pdfMailings } from '#node/mail/protect/answers/pdf-mailings.ts';
 import { type PdfPasswordPorts, pdfPasswords } from '#node/mail/protect/answers/pdf-passwords.ts';
 import type { PdfWaitPorts } from '#node/mail/protect/answers/pdf-waiting.ts';
-import type { PdfPasswordQuestion } from '#node/mail/protect/pipeline/pdf-question.ts';
+import type { PdfPasswordQuestion } from '#node/mail/protect/pipeline/facts.ts';
 import { pdfKeysClient } from '#node/pki/keys/pdf-client.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedPost } from '#node/platform/fetch/guarded-request.ts';

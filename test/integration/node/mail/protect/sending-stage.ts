@@ -26,10 +26,12 @@ import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.
 import { answersTo } from '#node/mail/protect/answers/answer.ts';
 import { askedPeople } from '#node/mail/protect/answers/asked-people.ts';
 import { certificateJudge } from '#node/mail/protect/answers/certificate-judge.ts';
-import { classify, parseMail, planMail } from '#node/mail/protect/pipeline/decision.ts';
+import { planMail } from '#node/mail/protect/pipeline/decide-mail.ts';
+import { classify } from '#node/mail/protect/pipeline/decision.ts';
 import type { Ask } from '#node/mail/protect/pipeline/facts.ts';
 import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
 import { openMail } from '#node/mail/protect/pipeline/open.ts';
+import { parseMail } from '#node/mail/protect/pipeline/parse.ts';
 import { protectMail } from '#node/mail/protect/pipeline/protect.ts';
 import { stampMail } from '#node/mail/protect/pipeline/stamp.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';

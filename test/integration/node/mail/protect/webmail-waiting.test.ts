@@ -97,7 +97,7 @@ before(async () => {
     outbox: {
       holds: () => false,
       async record(fact) {
-        const { recordFact } = await import('#node/mail/protect/answers/outbox-fact.ts');
+        const { recordFact } = await import('#node/mail/protect/answers/outbox.ts');
         await recordFact(ledger, fact);
         return 'recorded';
       },

@@ -6,8 +6,8 @@ import type { OpenedMail } from '#domain/mail/line.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { answerChallenge } from '#node/mail/protect/pipeline/answer-challenge.ts';
-import { entityOf } from '#node/mail/protect/pipeline/layer.ts';
 import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
+import { entityOf } from '#node/mail/protect/pipeline/well-formed.ts';
 
 it('a header is looked at once, not for each of a thousand recipients', async () => {
   const recipients = Array.from({ length: 1000 }, (_, i) => `p${i}@example.org`);

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import pino from 'pino';
 import type { PartnerKeyFacts } from '#domain/pki/keys/partner-key.ts';
 import { openPgpKeyKeeper } from '#node/mail/protect/answers/keep-openpgp-key.ts';
-import type { Fact } from '#node/mail/protect/answers/outbox-fact.ts';
+import type { Fact } from '#node/mail/protect/answers/outbox.ts';
 import type { SentKey } from '#node/mail/protect/pipeline/brought-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { type Happening, recorded } from '../../../../support/projections/history.ts';

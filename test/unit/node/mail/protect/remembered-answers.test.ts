@@ -1,8 +1,9 @@
 /** What a worker does not ask again: verdicts on signers, announcements of partners. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { SignerAnswer } from '#node/mail/protect/answers/validator-port.ts';
 import { announce } from '#node/mail/protect/pipeline/announce.ts';
-import type { Ask, SignerAnswer } from '#node/mail/protect/pipeline/facts.ts';
+import type { Ask } from '#node/mail/protect/pipeline/facts.ts';
 import { judgedSigner } from '#node/mail/protect/pipeline/judged-signers.ts';
 
 const IDENTITY = { name: 'Bob', addresses: [], fingerprint: 'ab', issuer: 'CA', claimedAtMs: null };

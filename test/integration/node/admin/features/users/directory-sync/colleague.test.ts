@@ -18,7 +18,7 @@ import { readings } from '#node/admin/features/users/directory-sync/readings.ts'
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
 import { certificateKeeper } from '#node/mail/protect/answers/keep-certificate.ts';
 import type { Keeping } from '#node/mail/protect/answers/kept-keys.ts';
-import { recordFact } from '#node/mail/protect/answers/outbox-fact.ts';
+import { recordFact } from '#node/mail/protect/answers/outbox.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';

@@ -13,9 +13,9 @@ import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { deputiesPort } from '#node/admin/features/users/users/deputies-adapter.ts';
 import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
-import { absenceOf } from '#node/mail/protect/answers/absence.ts';
 import { askedPeople } from '#node/mail/protect/answers/asked-people.ts';
 import { readPeople } from '#node/mail/protect/answers/read-people.ts';
+import { absenceOf } from '#node/mail/protect/answers/recipient-keys.ts';
 import type { Ruling } from '#node/mail/protect/answers/ruling.ts';
 import type { FactsQuestion, RecipientKeys } from '#node/mail/protect/pipeline/facts.ts';
 import { publishReceivePolicy } from '#node/mail/protect/receive-policy.ts';
