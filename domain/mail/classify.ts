@@ -24,11 +24,11 @@ import type {
 
 import type { Author } from './author.ts';
 import { isBounce } from './bounce.ts';
-import type { ClassifiedMail, ParsedMail } from './line.ts';
 import { wasPassedOn } from './passed-on.ts';
 import { type MailProperties, propertiesOf } from './properties.ts';
 import { isWhollyClearSigned, protectionOf } from './protection-kind.ts';
 import { sensitivityLabels } from './sensitivity-labels.ts';
+import type { ClassifiedMail, ParsedMail } from './stages.ts';
 import { wholeEncryptionOf } from './whole-encryption.ts';
 
 /** What the own mail program of one of ours opens. */

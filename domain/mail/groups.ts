@@ -7,7 +7,7 @@ import { withAddress } from '#domain/formats/address/with-address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
 import { conversionWords } from './conversions.ts';
-import type { PlannedMail, Version } from './line.ts';
+import type { PlannedMail, Version } from './stages.ts';
 
 export interface CopyGroup {
   readonly index: number;

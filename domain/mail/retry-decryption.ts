@@ -7,7 +7,7 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { entitiesOf } from '#domain/formats/mime/tree.ts';
-import type { ParsedMail } from './line.ts';
+import type { ParsedMail } from './stages.ts';
 
 export function asksForRetry({ header, entity }: ParsedMail, recipient: string): boolean {
   const { sender } = header.envelope;

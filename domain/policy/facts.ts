@@ -24,7 +24,7 @@ export interface SensitivityLabel {
   readonly name: string;
 }
 
-/** What the directory of people says of somebody (node/mail/protect/answers/people-directory.ts). */
+/** What the directory of people says of somebody (node/mail/protect/directory/user-directory.ts). */
 export interface PersonFacts {
   /** `department` → its values; the names are those of domain/users/attribute-names.ts. */
   readonly attributes: Readonly<Record<string, readonly string[]>>;

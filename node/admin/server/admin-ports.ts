@@ -87,11 +87,11 @@ import { tokensPort } from '#node/admin/server/rest/tokens-adapter.ts';
 import type { clusterClient } from '#node/cluster/administration/client.ts';
 import type { othersClient } from '#node/cluster/peer/others-client.ts';
 import { installerAt } from '#node/host/upgrade/installer.ts';
-import { askedPeople } from '#node/mail/protect/answers/asked-people.ts';
-import { certificateJudge } from '#node/mail/protect/answers/certificate-judge.ts';
+import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-settings.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { validateClient } from '#node/pki/revocation/client.ts';
+import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
 import type { fetchClient } from '#node/platform/fetch/client.ts';
 import type { openJournal } from '#node/storage/trace/journal.ts';
 

@@ -11,9 +11,9 @@ import { renewDue } from '#node/admin/features/system/server-certificates/renew-
 import type { Upgrades } from '#node/admin/features/system/upgrade/upgrade-adapter.ts';
 import { directoriesLook } from '#node/admin/features/users/directory-sync/keep-synchronised.ts';
 import { finishErasures } from '#node/admin/features/users/erasure/erasure-adapter.ts';
-import { certificateJudge } from '#node/mail/protect/answers/certificate-judge.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-settings.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { PortSources } from './admin-ports.ts';
 

@@ -21,7 +21,7 @@ import type { PortParts } from '#node/admin/server/api/port-parts.ts';
 import { clusterClient } from '#node/cluster/administration/client.ts';
 import { othersClient } from '#node/cluster/peer/others-client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
-import { heldLooksClient } from '#node/mail/protect/held-looks-client.ts';
+import { heldLooksClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
 import { publicKeys } from '#node/partners/key-server/answers/public-keys.ts';
 import { publishedAuthorities } from '#node/partners/key-server/answers/published-authorities.ts';
 import { serveAnswers } from '#node/partners/key-server/answers/serve-answers.ts';

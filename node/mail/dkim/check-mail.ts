@@ -5,7 +5,7 @@
  * a reader is told about signatures of persons only (domain/mail/verdict.ts).
  */
 import { Readable } from 'node:stream';
-import type { ReceivedMail } from '#domain/mail/line.ts';
+import type { ReceivedMail } from '#domain/mail/stages.ts';
 import {
   type CheckedMail,
   type CheckResults,

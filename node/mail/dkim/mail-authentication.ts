@@ -1,7 +1,7 @@
 /** DKIM, ARC and the results about strangers' mail, as the mail line uses them: what it finds, and the last step of what leaves. */
 
 import { checksAt, NO_CHECKS } from '#domain/mail/dkim/mail-checks.ts';
-import type { ReceivedMail } from '#domain/mail/line.ts';
+import type { ReceivedMail } from '#domain/mail/stages.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { QueueCopy, QueueWriter } from '#node/storage/queue/queue-writer.ts';

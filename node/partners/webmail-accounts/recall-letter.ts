@@ -1,6 +1,6 @@
 /**
  * Takes back a letter that lies unread in a partner's mailbox. The webmail servers are told as by any mail of the queue; when all
- * have answered, its sender is told what became of it (node/mail/protect/webmail/tell-sender.ts).
+ * have answered, its sender is told what became of it (node/mail/protect/webmail/notify-sender.ts).
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';

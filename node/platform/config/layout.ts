@@ -63,7 +63,7 @@ export interface Layout {
   readonly receiveDoor: string;
   /** There in a cluster, where something newer can be missing in it. Written by `protect`. */
   readonly receivePolicyUntil: string;
-  /** Of `protect`, for `receive`: until when nothing is missing (node/mail/protect/policy-until.ts). */
+  /** Of `protect`, for `receive`: until when nothing is missing (node/mail/protect/receive-config/policy-lease.ts). */
   readonly policyUntilSocket: string;
   /** Mail servers in clouds, for `receive`. Written by `protect`. */
   readonly receiveCloud: string;

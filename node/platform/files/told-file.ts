@@ -1,5 +1,5 @@
 /**
- * A file in which `protect` tells something of the log (node/mail/protect/tell-receive.ts).
+ * A file in which `protect` tells something of the log (node/mail/protect/receive-config/published-file.ts).
  *
  * Looked at again at most every CHECK_MS, unless the caller allows less. One that is not there or cannot be read is no answer: the last one stands, null
  * before the first.

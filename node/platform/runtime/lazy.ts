@@ -2,7 +2,7 @@
  * A function whose code is loaded at its first call: for what is large, and never called on many gateways.
  *
  * Errors: `unavailable` when the code cannot be read, as while a new version is put in the place of this one. A mail waits
- *         for that (node/mail/protect/fault.ts). The next call tries again.
+ *         for that (node/mail/protect/workers/fault.ts). The next call tries again.
  */
 export function lazy<Params extends unknown[], Result>(
   load: () => Promise<(...params: Params) => Result>,

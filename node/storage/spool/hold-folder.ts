@@ -19,7 +19,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { PdfWait } from '#domain/mail/line.ts';
+import type { PdfWait } from '#domain/mail/stages.ts';
 import type { Method } from '#domain/policy/facts.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';

@@ -83,7 +83,7 @@ describe('the texts of the page', () => {
       ...writtenIn('domain/mail/author.ts', /byNobody\(/),
       ...writtenIn('domain/partners/pdf/pdf-facts.ts', /return /),
       ...writtenIn('domain/partners/webmail/webmail-facts.ts', /(?:return|\?) /),
-      ...writtenIn('node/mail/protect/answers/partner-choice.ts', /why: /),
+      ...writtenIn('node/pki/keyring/encryption-keys.ts', /why: /),
       ...writtenIn('domain/pki/certificates/choice.ts', /return /).map(
         (unfit) => `0123456789abcdef ${unfit}`,
       ),

@@ -9,7 +9,7 @@ import type { CommandContext } from '#node/admin/cli/command.ts';
 import { policyExplain } from '#node/admin/cli/explain-command.ts';
 import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-port.ts';
 import { tryMail } from '#node/admin/features/policy/rules/try-mail.ts';
-import type { Ask, FactsQuestion } from '#node/mail/protect/pipeline/facts.ts';
+import type { Ask, FactsQuestion } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { factsAbout } from '../../support/node/mail/protect/known-people.ts';
 

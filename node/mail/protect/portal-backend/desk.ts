@@ -11,7 +11,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import { chosenSince } from '#domain/partners/pdf/letter-password.ts';
 import { passwordInForce, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
-import type { Outbox } from '#node/mail/protect/answers/outbox.ts';
+import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import type { Look } from '#node/partners/page-kit/branding.ts';
 import { lookOfDomain } from '#node/partners/page-kit/branding.ts';
 import { addressLockedUntil, recordAddress } from '#node/partners/pdf-passwords/address-lock.ts';

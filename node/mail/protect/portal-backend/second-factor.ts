@@ -11,7 +11,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import { CODE_TEXTS } from '#domain/partners/pdf/code-texts.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
-import type { WriteOwnMail } from '#node/mail/protect/answers/own-mails.ts';
+import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
 import type { PairName } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';

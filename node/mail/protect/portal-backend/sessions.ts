@@ -7,7 +7,7 @@
 import { foldStream } from '#domain/kernel/decider.ts';
 import { isSessionGood } from '#domain/partners/pdf/letter-password.ts';
 import { pdfSessionStream, pdfSessionsDecider } from '#domain/partners/pdf/pdf-sessions.ts';
-import type { Outbox } from '#node/mail/protect/answers/outbox.ts';
+import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { readPair } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

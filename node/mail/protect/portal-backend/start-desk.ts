@@ -1,8 +1,8 @@
 /** Brings the desk up in the `protect` process of a gateway that has a portal. */
 
 import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
-import type { Outbox } from '#node/mail/protect/answers/outbox.ts';
-import { type FinishOwnMail, ownMails } from '#node/mail/protect/answers/own-mails.ts';
+import { type FinishOwnMail, ownMails } from '#node/mail/protect/notices/system-mail.ts';
+import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

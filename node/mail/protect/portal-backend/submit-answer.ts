@@ -13,7 +13,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
 import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
-import type { Outbox } from '#node/mail/protect/answers/outbox.ts';
+import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { PORTAL_LISTENER, type Submission } from '#node/partners/portal/backend/port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { z } from 'zod';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { WriteOwnMail } from '#node/mail/protect/answers/own-mails.ts';
+import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';

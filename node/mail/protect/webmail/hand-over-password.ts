@@ -1,7 +1,7 @@
 /** Hands the password of a webmail account to the messenger, where the policy has one (docs/guides/pdfmail.md); recorded once. */
 
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
-import type { Outbox } from '#node/mail/protect/answers/outbox.ts';
+import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
 import type { AccountPorts } from '#node/partners/webmail-accounts/new-password.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';

@@ -1,7 +1,7 @@
 /** What `protect` does for webmail: it tells `send` the servers, and takes what comes from them. */
 
 import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
-import { type FinishOwnMail, ownMails } from '#node/mail/protect/answers/own-mails.ts';
+import { type FinishOwnMail, ownMails } from '#node/mail/protect/notices/system-mail.ts';
 import { partnerSpool } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
 import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -9,9 +9,9 @@ import type { ProcessContext, RunningProcess } from '#node/platform/runtime/runn
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { noteObeyer } from './obey-note.ts';
+import { noteObeyer } from './apply-notification.ts';
+import { takePosts } from './incoming-posts.ts';
 import { publishWebmail } from './publish-webmail.ts';
-import { takePosts } from './take-posts.ts';
 
 export interface WebmailNeeds {
   readonly models: ReadModels;

@@ -1,5 +1,5 @@
 /**
- * What came from webmail servers, on this gateway: `protect` takes it into the mail line and marks it (node/mail/protect/webmail/take-posts.ts).
+ * What came from webmail servers, on this gateway: `protect` takes it into the mail line and marks it (node/mail/protect/webmail/incoming-posts.ts).
  *
  *   <name>.sgf            waits for the mail line
  *   <name>.sgf.taken      is in it: its server may remove its own

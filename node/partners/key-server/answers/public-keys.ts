@@ -7,7 +7,6 @@ import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.t
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
-import { ownCertificate } from '#node/mail/protect/answers/own-keys.ts';
 import type {
   PublicKeysPort,
   PublishedCertificate,
@@ -16,6 +15,7 @@ import type {
 } from '#node/partners/key-server/questions/port.ts';
 import { lookOfDomain } from '#node/partners/page-kit/branding.ts';
 import { smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
+import { ownCertificate } from '#node/pki/keyring/own-keys.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { EnrolledPerson } from '#projections/people.ts';
 import type { ReadModels } from '#projections/read-models.ts';

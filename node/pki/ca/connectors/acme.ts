@@ -1,7 +1,7 @@
 /**
  * ACME for mail addresses: RFC 8555 §7.4 and §7.5, with the identifier and the challenge of RFC 8823 §3.
  *
- *   order → authorization ┄ the authority's mail is answered (node/mail/protect/pipeline/answer-challenge.ts) ┄ ready → certificate
+ *   order → authorization ┄ the authority's mail is answered (node/mail/protect/pipeline/plan/acme-challenge.ts) ┄ ready → certificate
  *
  * Each question goes as far as the authority lets it and leaves the rest to the next one. Until the mail has come only the
  * order is looked at: whoever reads the authorization may be sent another mail.

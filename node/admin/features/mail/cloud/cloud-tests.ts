@@ -126,7 +126,7 @@ export function cloudTests(parts: PortParts, ask: AskGateways): CloudTests {
       dropQueueCommand(layout, removal, Date.now());
       return answer ?? { taken: false, host: '', answer: 'no answer within a minute' };
     },
-    // Recorded by the mail line at the first such mail (node/mail/protect/cloud/note-arrival.ts).
+    // Recorded by the mail line at the first such mail (node/mail/protect/cloud/record-arrival.ts).
     checkArrival: async ({ name }) => known(name).passed.arrival !== undefined,
   };
 }

@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HeldRecords } from '#node/admin/features/policy/records/held-records.ts';
-import { readSeenAuthorities } from '#node/mail/protect/answers/seen-authorities.ts';
+import { readSeenAuthorities } from '#node/pki/validation/untrusted-authorities.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { IsOurs } from './flow-counts.ts';

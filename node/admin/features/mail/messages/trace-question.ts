@@ -8,7 +8,7 @@
 
 import { z } from 'zod';
 import type { TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
-import { AUTHORITIES_MAX, seenSchema } from '#node/mail/protect/answers/seen-authorities.ts';
+import { AUTHORITIES_MAX, seenSchema } from '#node/pki/validation/untrusted-authorities.ts';
 import { flowQuestionSchema, flowStepsSchema } from './flow-steps.ts';
 import { MAIL_STATES } from './trace-model.ts';
 import { mailPartsSchema } from './trace-records.ts';

@@ -26,7 +26,7 @@ const receivedSchema = z.looseObject({
   cloud: z.string().optional(),
 });
 
-/** Of `protect`: what the line decided (node/mail/protect/pipeline/report.ts). */
+/** Of `protect`: what the line decided (node/mail/protect/pipeline/contracts/report.ts). */
 const decidedSchema = z.looseObject({
   spoolId: z.string(),
   atMs: z.number(),
@@ -91,7 +91,7 @@ const lookSchema = z.looseObject({
 });
 export type LookRecord = z.infer<typeof lookSchema>;
 
-/** Of `protect`: what became of a letter in the recipient's mailbox (node/mail/protect/webmail/obey-note.ts). */
+/** Of `protect`: what became of a letter in the recipient's mailbox (node/mail/protect/webmail/apply-notification.ts). */
 const mailboxSchema = z.looseObject({
   event: z.literal('mailbox'),
   act: z.enum(['read', 'answered', 'ended', 'taken-back', 'was-read', 'was-gone']),

@@ -61,7 +61,7 @@ export function termsOf(parts: MailParts): Set<string> {
   return terms;
 }
 
-/** Of the word that the line wrote (node/mail/protect/pipeline/relay.ts). */
+/** Of the word that the line wrote (node/mail/protect/pipeline/enqueue/enqueue.ts). */
 export function leftAs(protection: string): LeftAs {
   if (protection.startsWith('pdf')) return 'pdf';
   if (protection === 'webmail') return 'webmail';

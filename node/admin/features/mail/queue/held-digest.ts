@@ -15,7 +15,7 @@ import {
 import { HELD_DIGEST_TEXTS } from '#domain/mail/held-digest-texts.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
-import { sendEndingMail } from '#node/mail/protect/answers/ending-mail.ts';
+import { sendEndingMail } from '#node/mail/protect/notices/internal-notice.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { HeldEverywhere, QueuePort } from './queue-port.ts';
 import { heldQuestionSchema } from './waiting-question.ts';

@@ -6,7 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import type { HeldTraces } from '#node/admin/features/mail/messages/held-traces.ts';
 import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { SpoolCalls } from '#node/mail/protect/spool-commands.ts';
+import type { SpoolCalls } from '#node/mail/protect/spool/spool-commands.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { CommandOutcome, CommandResult } from '#node/storage/queue/queue-command.ts';
 import { askRelease, dropHeld, holdIdOf, isBeingReleased } from '#node/storage/spool/hold-folder.ts';

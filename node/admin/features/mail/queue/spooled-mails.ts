@@ -7,7 +7,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { HeldTraces } from '#node/admin/features/mail/messages/held-traces.ts';
-import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/spool-commands.ts';
+import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/spool/spool-commands.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { heldMails, STOPPED } from '#node/storage/spool/hold-folder.ts';
 import { spooledAtMs, spooledFileOf, spoolIdOfFile, unprocessedIdOf } from '#node/storage/spool/spool-id.ts';

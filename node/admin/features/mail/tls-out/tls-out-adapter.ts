@@ -2,7 +2,7 @@
 import { domainToASCII } from 'node:url';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { keptTlsReports } from '#node/mail/protect/tls-received/keep-report.ts';
+import { keptTlsReports } from '#node/mail/protect/tls-received/store-report.ts';
 import {
   daysWithResults,
   type PolicyResults,

@@ -2,7 +2,7 @@
 
 import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { PdfWait } from '#domain/mail/line.ts';
+import type { PdfWait } from '#domain/mail/stages.ts';
 import { limitRows } from '#node/admin/features/mail/connection-rules/door-adapter.ts';
 import { clusterGlance } from '#node/admin/features/system/cluster/cluster-glance.ts';
 import { directoryConcerns } from '#node/admin/features/users/directory-sync/directory-concerns.ts';
@@ -12,7 +12,7 @@ import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import { isUp, isWanted, PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
-import { type LineState, readLineState } from '#node/mail/protect/line-state.ts';
+import { type LineState, readLineState } from '#node/mail/protect/spool/pipeline-state.ts';
 import { lastDoubt } from '#node/mail/receive/cloud/doubts.ts';
 import { endingSoon, endingsOf } from '#node/pki/ca/endings.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';

@@ -7,7 +7,7 @@ import type { DirectoryConcern } from '#node/admin/features/users/directory-sync
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
-import type { LineState } from '#node/mail/protect/line-state.ts';
+import type { LineState } from '#node/mail/protect/spool/pipeline-state.ts';
 import type { EndingRow } from '#node/pki/ca/endings.ts';
 import type { HsmState } from '#node/pki/hsm/port.ts';
 import type { IgnoredSetting } from '#node/platform/config/settings.ts';

@@ -7,7 +7,7 @@ import { seen } from '#node/admin/server/api/port-parts.ts';
 import { meantBy } from '#node/admin/server/api/short-id.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import type { SeenAuthority } from '#node/mail/protect/answers/seen-authorities.ts';
+import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
 import type { AuthoritiesParts } from './authorities-parts.ts';
 import type { AuthoritiesPort, UndecidedAuthority } from './authorities-port.ts';
 

@@ -4,7 +4,7 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { issuersAbove } from '#node/mail/protect/answers/issuers-above.ts';
+import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ExportedFile, ExportFormat } from './certificates-port.ts';
 import { exportName } from './export-name.ts';

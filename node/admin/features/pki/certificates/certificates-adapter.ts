@@ -20,10 +20,10 @@ import {
   seen,
   unavailable,
 } from '#node/admin/server/api/port-parts.ts';
-import type { CertificateJudge } from '#node/mail/protect/answers/validator-port.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { endingsOf, isRoutine } from '#node/pki/ca/endings.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
+import type { CertificateJudge } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { undecidedKeys } from '#projections/undecided-keys.ts';
 import { exportFile } from './certificate-export.ts';

@@ -10,7 +10,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { metaOf, type PortParts, seen, unavailable } from '#node/admin/server/api/port-parts.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { issuersAbove } from '#node/mail/protect/answers/issuers-above.ts';
+import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { CertificatesPort, ExportedFile } from './certificates-port.ts';

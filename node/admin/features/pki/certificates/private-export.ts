@@ -9,7 +9,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { type PortParts, perform, unavailable } from '#node/admin/server/api/port-parts.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { issuersAbove } from '#node/mail/protect/answers/issuers-above.ts';
+import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
 import type { ExportedFile } from './certificates-port.ts';
 import { exportName } from './export-name.ts';
 import { passwordFor } from './export-password.ts';

@@ -11,8 +11,8 @@ import { type PortParts, perform, unavailable } from '#node/admin/server/api/por
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { askTimeStamp } from '#node/mail/protect/answers/ask-time-stamp.ts';
-import type { CertificateJudge } from '#node/mail/protect/answers/validator-port.ts';
+import { askTimeStamp } from '#node/pki/time-stamps/request-time-stamp.ts';
+import type { CertificateJudge } from '#node/pki/validation/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { TimeStampServerChange, TimeStampServerRow, TimeStampsPort } from './time-stamps-port.ts';
 

@@ -1,7 +1,7 @@
 /** Records of decisions for the management: each question in a thread of its own, so that the page is answered meanwhile. */
 
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { workerPool } from '#node/mail/protect/worker-pool.ts';
+import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { ReadLayout, RecordJob, RecordJobs } from './record-jobs.ts';
 

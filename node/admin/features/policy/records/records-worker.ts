@@ -1,6 +1,6 @@
 /** The thread of one question about records of decisions: it opens them, and ends with the answer. */
 import { workerData } from 'node:worker_threads';
-import { serveJobs } from '#node/mail/protect/worker-jobs.ts';
+import { serveJobs } from '#node/mail/protect/workers/worker-jobs.ts';
 import { doRecordJob, type ReadLayout, type RecordJob } from './record-jobs.ts';
 
 const layout = workerData as ReadLayout;

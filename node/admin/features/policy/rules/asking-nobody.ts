@@ -1,6 +1,6 @@
 /** The search for keys as the dry run has it: it says who would be asked, and asks nobody. */
 import { sourcesFor } from '#domain/pki/partners/key-search.ts';
-import type { AnswerPorts } from '#node/mail/protect/answers/answer.ts';
+import type { AnswerPorts } from '#node/mail/protect/requests/request-handlers.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 export function askingNobody({ keySearch }: Pick<ReadModels, 'keySearch'>): AnswerPorts['search'] {

@@ -1,8 +1,8 @@
 /** Dry runs, each in a thread of its own that ends with it: whatever a mail does to its parser, the management goes on. */
 
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PoolOptions } from '#node/mail/protect/worker-pool.ts';
-import { workerPool } from '#node/mail/protect/worker-pool.ts';
+import type { PoolOptions } from '#node/mail/protect/workers/worker-pool.ts';
+import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { DryRunFile, DryRunMail } from './policy-port.ts';
 import type { TriedBook } from './trial-books.ts';
 import type { Trial, TrialEnd } from './try-mail.ts';

@@ -3,9 +3,9 @@
  */
 
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
-import { answersTo } from '#node/mail/protect/answers/answer.ts';
-import type { AnswerPdfPassword } from '#node/mail/protect/answers/pdf-passwords.ts';
-import { listenersOf } from '#node/mail/protect/answers/ruling.ts';
+import type { AnswerPdfPassword } from '#node/mail/protect/pdf/pdf-passwords.ts';
+import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
+import { answersTo } from '#node/mail/protect/requests/request-handlers.ts';
 import { askingNobody } from './asking-nobody.ts';
 
 type Asked = Parameters<typeof answersTo>[0];

@@ -1,7 +1,7 @@
 /** The rule books of a dry run: those in force, and the one that is tried in the place of its owner's. */
 import { type CompiledRuleBook, compileRuleBook } from '#domain/policy/compile.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import type { Ask, AskFacts, DecidingBook } from '#node/mail/protect/pipeline/facts.ts';
+import type { Ask, AskFacts, DecidingBook } from '#node/mail/protect/pipeline/contracts/requests.ts';
 
 export interface TriedBook {
   /** The organisation whose book it is; null: the common one. */

@@ -5,7 +5,7 @@
 
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { type Header, parseHeader } from '#domain/formats/mime/header.ts';
-import type { ClassifiedMail, PlannedMail, Version } from '#domain/mail/line.ts';
+import type { ClassifiedMail, PlannedMail, Version } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
@@ -13,9 +13,9 @@ import type { RuleBook } from '#domain/policy/rule-book.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import type { Ask, FactsAnswer } from '#node/mail/protect/pipeline/facts.ts';
-import { innerEntity } from '#node/mail/protect/pipeline/inner-entity.ts';
-import { stampVersion } from '#node/mail/protect/pipeline/stamp.ts';
+import type { Ask, FactsAnswer } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { innerEntity } from '#node/mail/protect/pipeline/protect/inner-entity.ts';
+import { stampVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import type { TriedCopy, TriedKey } from './policy-port.ts';
 import { copyText } from './result-text.ts';
 

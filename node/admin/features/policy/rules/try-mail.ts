@@ -1,11 +1,11 @@
 /**
- * The dry run of one mail: as `receive` would have spooled it, through the stages that decide (node/mail/protect/pipeline/decision.ts).
+ * The dry run of one mail: as `receive` would have spooled it, through the stages that decide (node/mail/protect/pipeline/classify/classify.ts).
  */
 
 import { HEADER_BYTES_MAX } from '#domain/formats/mime/header.ts';
 import { joinOctets, type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
 import type { SessionFacts, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { ClassifiedMail, ReceivedMail } from '#domain/mail/line.ts';
+import type { ClassifiedMail, ReceivedMail } from '#domain/mail/stages.ts';
 import type { CompiledRuleBook } from '#domain/policy/compile.ts';
 import { type AskedRule, explainRules } from '#domain/policy/explain.ts';
 import { directionOf } from '#domain/policy/facts.ts';
@@ -13,10 +13,10 @@ import type { CheckResults } from '#domain/policy/mail-authentication.ts';
 import { mailAsAsked } from '#domain/policy/obeyed-commands.ts';
 import { wantsKeys } from '#domain/policy/plan-keys.ts';
 import { writtenResults } from '#node/mail/dkim/foreign-results.ts';
-import { planMail } from '#node/mail/protect/pipeline/decide-mail.ts';
-import { classify, keysToFind } from '#node/mail/protect/pipeline/decision.ts';
-import type { Ask } from '#node/mail/protect/pipeline/facts.ts';
-import { parseMail } from '#node/mail/protect/pipeline/parse.ts';
+import { classify, keysToFind } from '#node/mail/protect/pipeline/classify/classify.ts';
+import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
+import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
 import { HeaderEnd, makeFields, readHeader } from '#node/mail/receive/trace-fields.ts';
 import { composeMail } from './compose-mail.ts';
 import type { DryRunDecision, DryRunFile, DryRunMail } from './policy-port.ts';

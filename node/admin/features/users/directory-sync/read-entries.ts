@@ -5,7 +5,7 @@ import {
   searchCertificates,
   searchServer,
 } from '#node/admin/features/users/directory/read-server.ts';
-import { isClosed } from '#node/mail/protect/answers/read-people.ts';
+import { isClosed } from '#node/mail/protect/directory/ldap-lookup.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { domainAbove } from '#node/platform/fetch/directory-base.ts';
 import type { DirectoryEnd, DirectoryEntry, FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';

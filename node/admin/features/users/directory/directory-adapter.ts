@@ -4,7 +4,7 @@ import { SEATS_STREAM, seatsDecider } from '#domain/users/seats.ts';
 import { addressOf } from '#node/admin/features/users/users/typed-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
-import type { AskedPeople } from '#node/mail/protect/answers/asked-people.ts';
+import type { AskedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { DirectoryPort } from './directory-port.ts';
 import { personView } from './person-view.ts';

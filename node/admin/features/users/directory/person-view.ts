@@ -3,7 +3,7 @@
 import type { PersonFacts } from '#domain/policy/facts.ts';
 import { askedAboutPerson, type PersonAsked } from '#domain/policy/person-asked.ts';
 import type { GroupWay } from '#domain/users/nested-groups.ts';
-import type { Said } from '#node/mail/protect/answers/asked-people.ts';
+import type { Said } from '#node/mail/protect/directory/directory-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** A list, or a directory that was asked now. */

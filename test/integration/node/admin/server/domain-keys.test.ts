@@ -11,10 +11,10 @@ import type { DomainKeysPort } from '#node/admin/features/pki/domain-keys/domain
 import { metaOf, seen } from '#node/admin/server/api/port-parts.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
-import { keysToSend } from '#node/mail/protect/answers/keys-to-send.ts';
-import { decryptCertificates, decryptOpenPgpKeys } from '#node/mail/protect/answers/own-keys.ts';
-import { signingKeysOf } from '#node/mail/protect/answers/signing-keys.ts';
 import { renewPeople } from '#node/pki/ca/renew-ending.ts';
+import { keysToSend } from '#node/pki/keyring/keys-to-send.ts';
+import { decryptCertificates, decryptOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
+import { signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
 const DAY_MS = 86_400_000;

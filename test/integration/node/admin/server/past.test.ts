@@ -13,7 +13,7 @@ import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
 import type { AdminPorts } from '#node/admin/server/api/context.ts';
 import { AS_IT_WAS, AT_ANY_TIME, ONLY_NOW } from '#node/admin/server/api/past-answers.ts';
-import { certificateJudge } from '#node/mail/protect/answers/certificate-judge.ts';
+import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
 import { demoPorts, demoState } from '../../../../support/node/admin/server/demo-ports.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';

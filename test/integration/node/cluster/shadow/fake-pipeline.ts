@@ -17,7 +17,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { forgetDone, readDone } from '#node/cluster/shadow/done-recipients.ts';
 import { namesIn } from '#node/cluster/shadow/own-mails.ts';
 import { onHoldIn } from '#node/cluster/shadow/progress.ts';
-import { openRecipients } from '#node/mail/protect/pipeline/open-recipients.ts';
+import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { type QueueCommand, queueCommandSchema } from '#node/storage/queue/queue-command.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';

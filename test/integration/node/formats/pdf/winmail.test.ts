@@ -1,7 +1,7 @@
 /** A PDF shows the text of Outlook's `winmail.dat` and holds its files. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { unpackedForPdf } from '#node/mail/protect/pipeline/winmail.ts';
+import { unpackedForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
 import { tnefOf } from '../../../../support/domain/formats/tnef/tnef-file.ts';
 import { mailOf, part, pdfOf, requestFor, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 

@@ -5,7 +5,7 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
-import { ownOpenPgpKeys } from '#node/mail/protect/answers/own-keys.ts';
+import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { Gnupg, mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 

@@ -4,9 +4,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { joinParts, keyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
-import type { FoundKeys } from '#node/mail/protect/pipeline/brought-keys.ts';
-import type { Ask } from '#node/mail/protect/pipeline/facts.ts';
-import { findKeys, readNews } from '#node/mail/protect/pipeline/find-keys.ts';
+import { findKeys, readNews } from '#node/mail/protect/pipeline/classify/find-keys.ts';
+import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { type GnupgPartner, gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
 
 const bob = 'bob@partner.example';

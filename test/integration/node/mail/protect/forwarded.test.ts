@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import type { FactsAnswer } from '#node/mail/protect/pipeline/facts.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
-import { protectMail } from '#node/mail/protect/pipeline/protect.ts';
-import type { StampedMail } from '#node/mail/protect/pipeline/stamped-mail.ts';
+import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import type { FactsAnswer } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { StampedMail } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
+import { protectMail } from '#node/mail/protect/pipeline/protect/protect.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 

@@ -12,12 +12,12 @@ import { gather } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf } from '#domain/formats/mime/tree.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
-import type { PlannedMail, Version } from '#domain/mail/line.ts';
+import type { PlannedMail, Version } from '#domain/mail/stages.ts';
 import { STATUS_TEXTS } from '#domain/mail/status-texts.ts';
 import { UNPROTECTED } from '#domain/policy/plan.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
-import { stampVersion } from '#node/mail/protect/pipeline/stamp.ts';
-import { entityOf } from '#node/mail/protect/pipeline/well-formed.ts';
+import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
+import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import { stampVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import { votingButtons, writeTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
 import {
   bob,

@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import type { ClassifiedMail, Version } from '#domain/mail/line.ts';
-import type { FactsAnswer } from '#node/mail/protect/pipeline/facts.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
-import { openMail } from '#node/mail/protect/pipeline/open.ts';
+import type { ClassifiedMail, Version } from '#domain/mail/stages.ts';
+import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import type { FactsAnswer } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';

@@ -12,11 +12,11 @@ import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
-import type { PlannedMail, Version } from '#domain/mail/line.ts';
+import type { PlannedMail, Version } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { innerEntity } from '#node/mail/protect/pipeline/inner-entity.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
-import { stampVersion } from '#node/mail/protect/pipeline/stamp.ts';
+import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import { innerEntity } from '#node/mail/protect/pipeline/protect/inner-entity.ts';
+import { stampVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import { HeaderEnd, makeFields, readHeader } from '#node/mail/receive/trace-fields.ts';
 import { readByPython } from '../../../../support/mail-reader.ts';
 

@@ -18,11 +18,11 @@ import {
   pdfPolicyDecider,
 } from '#domain/partners/pdf/pdf-policy.ts';
 import { NO_PDF_COMMANDS } from '#domain/partners/pdf/subject-commands.ts';
-import { type Outbox, openOutbox } from '#node/mail/protect/answers/outbox.ts';
-import { pdfMailings } from '#node/mail/protect/answers/pdf-mailings.ts';
-import { type PdfPasswordPorts, pdfPasswords } from '#node/mail/protect/answers/pdf-passwords.ts';
-import type { PdfWaitPorts } from '#node/mail/protect/answers/pdf-waiting.ts';
-import type { PdfPasswordQuestion } from '#node/mail/protect/pipeline/facts.ts';
+import { type Outbox, openOutbox } from '#node/mail/protect/outbox/outbox.ts';
+import { type PdfPasswordPorts, pdfPasswords } from '#node/mail/protect/pdf/pdf-passwords.ts';
+import { pdfMailings } from '#node/mail/protect/pdf/pdf-reminders.ts';
+import type { PdfWaitPorts } from '#node/mail/protect/pdf/pending-passwords.ts';
+import type { PdfPasswordQuestion } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { pdfKeysClient } from '#node/pki/keys/pdf-client.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedPost } from '#node/platform/fetch/guarded-request.ts';

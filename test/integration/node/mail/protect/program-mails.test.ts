@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { gather } from '#domain/formats/mime/text.ts';
-import { unpackedForPdf } from '#node/mail/protect/pipeline/winmail.ts';
+import { unpackedForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import { pdfOf, requestFor, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';

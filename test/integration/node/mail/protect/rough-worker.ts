@@ -2,7 +2,7 @@
  * A worker for the pool's tests that does what its job says: answer, ask, wait for ever, throw, use all memory.
  */
 import { parentPort } from 'node:worker_threads';
-import type { FromWorker, ToWorker } from '#node/mail/protect/worker-pool.ts';
+import type { FromWorker, ToWorker } from '#node/mail/protect/workers/worker-pool.ts';
 
 const port = parentPort;
 if (!port) throw new Error('runs in a worker thread');

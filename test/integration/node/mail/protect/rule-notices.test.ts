@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { parseHeader } from '#domain/formats/mime/header.ts';
-import type { FactsAnswer } from '#node/mail/protect/pipeline/facts.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/line-ports.ts';
-import { ruleAlerts } from '#node/mail/protect/pipeline/rule-alerts.ts';
+import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import type { FactsAnswer } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { ruleAlerts } from '#node/mail/protect/pipeline/notify/rule-alerts.ts';
 import { readByPython, type ShownMail } from '../../../../support/mail-reader.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 

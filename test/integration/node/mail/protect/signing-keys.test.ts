@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { LogError } from '#consensus/event-log.ts';
-import { type Equip, signingKeys, signingKeysOf } from '#node/mail/protect/answers/signing-keys.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { type Equip, signingKeys, signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
   meta,

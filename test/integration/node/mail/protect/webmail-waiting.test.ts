@@ -21,8 +21,8 @@ import {
   webmailPolicyDecider,
 } from '#domain/partners/webmail/webmail-policy.ts';
 import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
-import { mailboxAnswers } from '#node/mail/protect/webmail/mailbox-answers.ts';
-import { type ChangePorts, tellAccountChanges } from '#node/mail/protect/webmail/tell-changes.ts';
+import { type ChangePorts, tellAccountChanges } from '#node/mail/protect/webmail/account-changes.ts';
+import { mailboxAnswers } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { pdfKeysClient } from '#node/pki/keys/pdf-client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -97,7 +97,7 @@ before(async () => {
     outbox: {
       holds: () => false,
       async record(fact) {
-        const { recordFact } = await import('#node/mail/protect/answers/outbox.ts');
+        const { recordFact } = await import('#node/mail/protect/outbox/outbox.ts');
         await recordFact(ledger, fact);
         return 'recorded';
       },

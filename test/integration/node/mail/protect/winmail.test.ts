@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { gather } from '#domain/formats/mime/text.ts';
 import type { Copy } from '#domain/policy/plan.ts';
-import { unpackedCopy, unpackedForPdf } from '#node/mail/protect/pipeline/winmail.ts';
+import { unpackedCopy, unpackedForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
 import {
   commonText,
   tnefOf,

@@ -9,7 +9,7 @@ import {
   EXTERNAL_ISSUERS_STREAM,
   externalIssuersDecider,
 } from '#domain/pki/certificates/external-issuers.ts';
-import { challengeAnswers } from '#node/mail/protect/answers/challenges.ts';
+import { challengeAnswers } from '#node/mail/protect/requests/acme-challenges.ts';
 import { askIssuer, type IssuerEnd, type IssuerPorts } from '#node/pki/ca/ask-issuer.ts';
 import { acme } from '#node/pki/ca/connectors/acme.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';

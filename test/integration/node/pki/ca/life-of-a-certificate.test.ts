@@ -12,11 +12,11 @@ import { after, before, describe, it } from 'node:test';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { decryptCertificates } from '#node/mail/protect/answers/own-keys.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
 import { issuerFor, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { listOf } from '#node/pki/ca/own-list.ts';
+import { decryptCertificates } from '#node/pki/keyring/own-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { opensslVerdict, pem } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {

@@ -9,10 +9,10 @@ import { operatorsPort } from '#node/admin/features/access/operators/operators-a
 import type { CertificatesParts } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
 import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { certificateJudge } from '#node/mail/protect/answers/certificate-judge.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
+import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';

@@ -4,7 +4,11 @@
  */
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
-import type { FactsAnswer, FactsQuestion, RecipientKeys } from '#node/mail/protect/pipeline/facts.ts';
+import type {
+  FactsAnswer,
+  FactsQuestion,
+  RecipientKeys,
+} from '#node/mail/protect/pipeline/contracts/requests.ts';
 
 const OURS = 'example.org';
 const isOurs = (address: string): boolean => address.endsWith(`@${OURS}`);

@@ -5,7 +5,7 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { GatewayAnswer } from '#node/admin/features/mail/messages/all-traces.ts';
 import type { AuthoritiesParts } from '#node/admin/features/pki/authorities/authorities-parts.ts';
 import { undecidedPort } from '#node/admin/features/pki/authorities/undecided-port.ts';
-import type { SeenAuthority } from '#node/mail/protect/answers/seen-authorities.ts';
+import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { make, NOW } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 

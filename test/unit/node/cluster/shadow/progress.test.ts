@@ -15,7 +15,7 @@ import {
   releasedMarker,
   waitingMarkers,
 } from '#node/cluster/shadow/progress.ts';
-import { openRecipients } from '#node/mail/protect/pipeline/open-recipients.ts';
+import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 const spoolId = newSpoolId('a', 1, Date.now());

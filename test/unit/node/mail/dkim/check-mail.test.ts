@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
-import type { ReceivedMail } from '#domain/mail/line.ts';
+import type { ReceivedMail } from '#domain/mail/stages.ts';
 import { checkMail } from '#node/mail/dkim/check-mail.ts';
 import type { FetchPort, RecordsEnd } from '#node/platform/fetch/port.ts';
 

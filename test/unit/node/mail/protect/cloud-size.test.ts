@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { CopyGroup } from '#domain/mail/groups.ts';
-import type { Version } from '#domain/mail/line.ts';
-import { withinClouds } from '#node/mail/protect/pipeline/protect.ts';
-import type { Protector } from '#node/mail/protect/pipeline/stamped-mail.ts';
+import type { Version } from '#domain/mail/stages.ts';
+import type { Protector } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
+import { withinClouds } from '#node/mail/protect/pipeline/protect/protect.ts';
 
 const MEGABYTE = 1024 * 1024;
 const done = { pieces: [], sevenBit: true };

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { detachKeyFiles } from '#node/mail/protect/pipeline/detach-key-files.ts';
-import type { Ask } from '#node/mail/protect/pipeline/facts.ts';
-import { entityOf } from '#node/mail/protect/pipeline/well-formed.ts';
+import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
+import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { detachKeyFiles } from '#node/mail/protect/pipeline/rewrite/detach-key-files.ts';
 import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const DAY = 86_400_000;

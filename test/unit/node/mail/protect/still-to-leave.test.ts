@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
-import { stillToLeave } from '#node/mail/protect/pipeline/relay.ts';
+import { stillToLeave } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
 
 const copy = (queueId: string, followedBy?: LeavingCopy[]): LeavingCopy =>
   ({ header: { queueId }, pieces: [], ...(followedBy && { followedBy }) }) as unknown as LeavingCopy;

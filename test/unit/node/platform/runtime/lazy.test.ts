@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { faultOf } from '#node/mail/protect/fault.ts';
+import { faultOf } from '#node/mail/protect/workers/fault.ts';
 import { lazy } from '#node/platform/runtime/lazy.ts';
 
 describe('a function that is loaded at need', () => {

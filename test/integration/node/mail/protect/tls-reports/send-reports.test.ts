@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import pino from 'pino';
-import { ownMails } from '#node/mail/protect/answers/own-mails.ts';
+import { ownMails } from '#node/mail/protect/notices/system-mail.ts';
 import { reportUris } from '#node/mail/protect/tls-reports/report-uris.ts';
 import { sendTlsReports } from '#node/mail/protect/tls-reports/send-reports.ts';
 import { dialBy } from '#node/mail/send/dial.ts';

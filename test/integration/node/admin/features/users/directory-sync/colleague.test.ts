@@ -16,9 +16,9 @@ import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/
 import { planSync } from '#node/admin/features/users/directory-sync/plan-sync.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
-import { certificateKeeper } from '#node/mail/protect/answers/keep-certificate.ts';
-import type { Keeping } from '#node/mail/protect/answers/kept-keys.ts';
-import { recordFact } from '#node/mail/protect/answers/outbox.ts';
+import type { Keeping } from '#node/mail/protect/key-learning/pending-keys.ts';
+import { certificateKeeper } from '#node/mail/protect/key-learning/store-certificate.ts';
+import { recordFact } from '#node/mail/protect/outbox/outbox.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';

@@ -12,7 +12,7 @@ import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/
 import { directoriesLook } from '#node/admin/features/users/directory-sync/keep-synchronised.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
-import { askedPeople } from '#node/mail/protect/answers/asked-people.ts';
+import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';

@@ -13,12 +13,12 @@ import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { deputiesPort } from '#node/admin/features/users/users/deputies-adapter.ts';
 import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
-import { askedPeople } from '#node/mail/protect/answers/asked-people.ts';
-import { readPeople } from '#node/mail/protect/answers/read-people.ts';
-import { absenceOf } from '#node/mail/protect/answers/recipient-keys.ts';
-import type { Ruling } from '#node/mail/protect/answers/ruling.ts';
-import type { FactsQuestion, RecipientKeys } from '#node/mail/protect/pipeline/facts.ts';
-import { publishReceivePolicy } from '#node/mail/protect/receive-policy.ts';
+import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
+import { readPeople } from '#node/mail/protect/directory/ldap-lookup.ts';
+import type { FactsQuestion, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { publishReceivePolicy } from '#node/mail/protect/receive-config/recipient-policy.ts';
+import type { Ruling } from '#node/mail/protect/requests/policy-scope.ts';
+import { absenceOf } from '#node/mail/protect/requests/recipient-facts.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';

@@ -25,7 +25,7 @@ import { directoryConcerns } from '#node/admin/features/users/directory-sync/dir
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { askedPeople } from '#node/mail/protect/answers/asked-people.ts';
+import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import { askSource } from '#node/pki/key-search/ask-source.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { changeDirectory } from '#node/platform/fetch/change-directory.ts';

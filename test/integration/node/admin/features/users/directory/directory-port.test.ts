@@ -8,7 +8,7 @@ import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-reco
 import { directoryPort } from '#node/admin/features/users/directory/directory-adapter.ts';
 import type { DirectoryPort } from '#node/admin/features/users/directory/directory-port.ts';
 import { perform } from '#node/admin/server/api/port-parts.ts';
-import { askedPeople } from '#node/mail/protect/answers/asked-people.ts';
+import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';

@@ -1,0 +1,52 @@
+/** Records that a mail server in a cloud was proven by a real mail, once: an operator who connects it waits for that. */
+
+import type { CloudOrigin } from '#domain/formats/smtp/envelope.ts';
+import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
+import type { FactsQuestion } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+interface Ports {
+  readonly models: Pick<ReadModels, 'cloudServers'>;
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+  readonly node: string;
+  readonly nowMs: () => number;
+  readonly log: Log;
+}
+
+type Answer = (question: string, params: unknown) => Promise<unknown>;
+
+/** The same answers; by the questions about mails it is seen where they are from. */
+export function notingArrivals(ports: Ports, answer: Answer): Answer {
+  const note = arrivalNoter(ports);
+  return (question, params) => {
+    const origin = question === 'facts' ? (params as FactsQuestion).cloud : undefined;
+    if (origin) note(origin);
+    return answer(question, params);
+  };
+}
+
+function arrivalNoter({ models, ledger, node, nowMs, log }: Ports): (origin: CloudOrigin) => void {
+  const underWay = new Set<string>();
+  return ({ server, by }) => {
+    const known = models.cloudServers.get(server);
+    if (by !== 'tenant' || !known || known.passed.arrival !== undefined || underWay.has(server)) return;
+    underWay.add(server);
+    const at = nowMs();
+    const command = { type: 'PassCloudTest', test: 'arrival', at } as const;
+    const meta = {
+      requestId: `arrival|${node}|${server}|${at}`,
+      actor: `node/${node}`,
+      reason: 'a mail has arrived',
+      atMs: at,
+    };
+    // A log that takes nothing now is asked again at the next mail.
+    execute(ledger, cloudServerDecider, cloudServerStream(server), command, meta)
+      .catch((error: Error) =>
+        log.warn({ server, error: error.message }, 'arrival from a cloud not recorded'),
+      )
+      .finally(() => underWay.delete(server));
+  };
+}

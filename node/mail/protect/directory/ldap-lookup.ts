@@ -1,0 +1,179 @@
+/**
+ * What a directory has about some people now: their attributes, and all groups that they are in, by way of other groups, too.
+ * An answer is whole, or there is none: with half of the groups a rule would not find somebody.
+ */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
+import { attributeName, DIRECTORY_ATTRIBUTES, usualAttribute } from '#domain/users/attribute-names.ts';
+import { addressesIn, commonName, oneLine, valuesIn } from '#domain/users/cell-values.ts';
+import type { DirectorySettings } from '#domain/users/directories.ts';
+import { entryKey } from '#domain/users/list-entry.ts';
+import { baseOf, domainAbove } from '#node/platform/fetch/directory-base.ts';
+import { filterText } from '#node/platform/fetch/filter-text.ts';
+import type {
+  DirectoryEnd,
+  DirectoryEntry,
+  DirectorySearch,
+  FetchFailure,
+  FetchPort,
+} from '#node/platform/fetch/port.ts';
+import { PRIMARY_GROUP_ATTRIBUTES, withPrimaryGroups } from '#node/platform/fetch/primary-groups.ts';
+import { together } from './user-directory.ts';
+
+/** RFC 4511, appendix A: it is on another server, it is not there for this user, he may not search it. */
+const CLOSED = ['10', '32', '50'];
+
+const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
+const ENTRIES_MAX = 5000; // Groups of one person; Windows itself lets nobody sign in who is in more than about a thousand.
+const NAMES_MAX = 15; // In one filter, each some hundred characters long, up to three times.
+const LEVELS_MAX = 20; // Groups in groups; deeper ones are a mistake, and would take too long.
+
+const ADDRESSES = ['mail', 'proxyAddresses', 'userPrincipalName'];
+const ATTRIBUTES = [
+  ...[...ADDRESSES, ...PRIMARY_GROUP_ATTRIBUTES, 'memberOf', 'uid', 'objectClass'],
+  ...DIRECTORY_ATTRIBUTES,
+];
+const GROUP_CLASSES = ['group', 'groupofnames', 'groupofuniquenames', 'posixgroup'];
+const GROUPS = `(|${GROUP_CLASSES.map((name) => `(objectClass=${name})`).join('')})`;
+
+export interface PeopleServer
+  extends Pick<DirectorySettings, 'startTls' | 'authority' | 'follow' | 'base' | 'peopleFilter' | 'columns'> {
+  readonly server: string;
+  /** `password` in clear. */
+  readonly user: { readonly dn: string; readonly password: string } | null;
+}
+
+/** The directory gave no answer, or no whole one. */
+class NoAnswer extends Error {
+  constructor({ detail }: Pick<FetchFailure, 'detail'>) {
+    super(detail);
+  }
+}
+
+/** `null`: it does not know the address. By `addressKey`. Rejects with `NoAnswer`. */
+export async function readPeople(
+  fetch: Pick<FetchPort, 'searchDirectory'>,
+  server: PeopleServer,
+  addresses: readonly string[],
+  withinMs: number,
+): Promise<ReadonlyMap<string, PersonFacts | null>> {
+  const endMs = performance.now() + withinMs;
+  const common = (): Omit<DirectorySearch, 'base' | 'scope' | 'filter' | 'attributes'> => {
+    const timeoutMs = Math.ceil(endMs - performance.now());
+    if (timeoutMs <= 0) throw new NoAnswer({ detail: `no answer within ${withinMs} ms` });
+    return {
+      server: server.server.replace(/\/$/, ''),
+      startTls: server.startTls,
+      follow: server.follow,
+      ...(server.authority !== null && { trust: server.authority }),
+      ...(server.user && { user: server.user }),
+      ...{ timeoutMs, bytesMax: ANSWER_BYTES_MAX, entriesMax: ENTRIES_MAX },
+    };
+  };
+  const base = await baseOf(server.base, common(), fetch);
+  if (typeof base !== 'string') throw new NoAnswer(base);
+  const searchBelow = (place: string, filter: string, attributes: readonly string[]) =>
+    fetch.searchDirectory({ ...common(), base: place, scope: 'sub', filter, attributes, inPages: true });
+  let placeOfGroups = domainAbove(base);
+  const searchGroups = async (filter: string, attributes: readonly string[]) => {
+    const end = await searchBelow(placeOfGroups, filter, attributes);
+    if (placeOfGroups === base || !isClosed(end)) return entriesIn(end);
+    placeOfGroups = base;
+    return entriesIn(await searchBelow(base, filter, attributes));
+  };
+  const wanted = new Set(addresses.map(addressKey));
+  const names = [...wanted]
+    .map(filterText)
+    .flatMap((address) => [
+      `(mail=${address})`,
+      `(proxyAddresses=smtp:${address})`,
+      `(userPrincipalName=${address})`,
+    ]);
+  const chosen = server.peopleFilter.replace(/^(?!\().+/, '($&)'); // A reading takes it without parentheses, too.
+  const people = await searchBelow(base, `(&${chosen}(|${names.join('')}))`, [
+    ...ATTRIBUTES,
+    ...server.columns,
+  ]);
+  const entries = await withPrimaryGroups(entriesIn(people), async (filter, attributes) => ({
+    kind: 'ok',
+    entries: await searchGroups(filter, attributes),
+  }));
+  const found = new Map<string, PersonFacts | null>([...wanted].map((address) => [address, null]));
+  for (const entry of entriesIn(entries)) {
+    const own = addressesOf(entry).filter((address) => wanted.has(address));
+    if (own.length === 0) continue;
+    const person = {
+      attributes: attributesOf(entry, server.columns),
+      groups: await groupsOf(entry, searchGroups),
+    };
+    // Several entries may have one address.
+    for (const address of own) found.set(address, together(found.get(address) ?? UNLISTED, person));
+  }
+  return found;
+}
+
+function entriesIn(end: DirectoryEnd): readonly DirectoryEntry[] {
+  if (end.kind !== 'ok') throw new NoAnswer(end);
+  return end.entries;
+}
+
+const textsOf = ({ attributes }: DirectoryEntry, name: string): string[] =>
+  (attributes[name.toLowerCase()] ?? []).map((value) => Buffer.from(value).toString('utf8'));
+
+/** As in a list: the name to sign in with is an address only where there is no other. */
+function addressesOf(entry: DirectoryEntry): readonly string[] {
+  const [mail = [], proxies = [], login = []] = ADDRESSES.map((name) =>
+    textsOf(entry, name).flatMap((text) => addressesIn(text).addresses),
+  );
+  return mail.length + proxies.length > 0 ? [...mail, ...proxies] : login;
+}
+
+function attributesOf(entry: DirectoryEntry, columns: readonly string[]): PersonFacts['attributes'] {
+  const found = new Map<string, string[]>();
+  for (const title of Object.keys(entry.attributes)) {
+    const column = columns.find((one) => one.toLowerCase() === title);
+    if (column === undefined && usualAttribute(title) === null) continue;
+    const name = attributeName(column ?? title);
+    const values = textsOf(entry, title).flatMap(valuesIn);
+    if (values.length > 0) found.set(name, [...new Set([...(found.get(name) ?? []), ...values])]);
+  }
+  return Object.fromEntries(found);
+}
+
+/** Level by level: servers differ in what `memberOf` has, and whether it is there at all. */
+async function groupsOf(
+  entry: DirectoryEntry,
+  search: (filter: string, attributes: readonly string[]) => Promise<readonly DirectoryEntry[]>,
+): Promise<string[]> {
+  const isGroup = textsOf(entry, 'objectClass').some((name) => GROUP_CLASSES.includes(name.toLowerCase()));
+  const seen = new Map<string, string>();
+  const take = (names: readonly string[]): string[] => {
+    const fresh = names.filter((name) => !seen.has(entryKey(name)));
+    for (const name of fresh) seen.set(entryKey(name), name);
+    return fresh;
+  };
+  let below = [entry.dn, ...take(textsOf(entry, 'memberOf').map(oneLine))];
+  const accounts = textsOf(entry, 'uid').map((uid) => `(memberUid=${filterText(uid)})`);
+  for (let level = 0; below.length > 0; level += 1) {
+    if (level === LEVELS_MAX)
+      throw new NoAnswer({ detail: `groups in groups, more than ${LEVELS_MAX} deep` });
+    const above: string[] = [];
+    for (let at = 0; at < below.length; at += NAMES_MAX) {
+      const members = below.slice(at, at + NAMES_MAX).map(filterText);
+      const asked = members.flatMap((dn) => [`(member=${dn})`, `(uniqueMember=${dn})`]);
+      const more = level === 0 && at === 0 ? accounts : [];
+      const groups = await search(`(&${GROUPS}(|${[...asked, ...more].join('')}))`, ['cn']);
+      above.push(...groups.map(({ dn }) => oneLine(dn)));
+    }
+    below = take(above);
+  }
+  return [...new Set([...(isGroup ? [entry.dn] : []), ...seen.values()].map(commonName))].sort();
+}
+
+/**
+ * Groups are searched in the whole domain above the people, by a reading and by a question alike, unless the user cannot get there.
+ * Not after a limit, or a fault of a server that it refers to: there are groups then, and people would fall out of them.
+ */
+export const isClosed = (end: DirectoryEnd): boolean =>
+  end.kind === 'failed' && CLOSED.includes(end.code ?? '') && !end.detail.includes('which it refers to');

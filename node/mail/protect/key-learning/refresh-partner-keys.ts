@@ -1,0 +1,84 @@
+/**
+ * Refreshes the OpenPGP keys in use every day, whether or not mail is sent: their owners may have revoked or extended them, or
+ * added a subkey. Key servers are asked by fingerprint, because they hide revoked keys from lookups by address and limit those.
+ *
+ * A key comes round every ROUND_MS, and is fetched when the last answer is older than NEWS_MS (node/pki/key-search/partner-key-search.ts).
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NewsJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { KnownPartnerKey } from '#projections/partner-keys.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+const ROUND_MS = 4 * 3_600_000;
+const POLL_MS = 5_000;
+const PER_LOOK_MAX = 15; // Three a second; keys.openpgp.org allows five.
+
+export interface PartnerNewsPorts {
+  readonly models: Pick<ReadModels, 'partnerKeys' | 'keySearch' | 'reach'>;
+  readonly search: Pick<PartnerKeySearch, 'refresh'>;
+  /** Reads what was found, in a worker, and records it. False: that failed. */
+  readonly read: (job: NewsJob) => Promise<boolean>;
+  /** Whether this gateway does it, of all that could. */
+  readonly leads: () => Promise<boolean>;
+  readonly log: Log;
+}
+
+/** Gives the function that stops it; it resolves when nothing is under way. */
+export function watchPartnerNews(ports: PartnerNewsPorts): () => Promise<void> {
+  const { models, leads, log } = ports;
+  const stopped = new AbortController();
+  const { signal } = stopped;
+  let round: KnownPartnerKey[] = [];
+  let perLook = 0;
+
+  async function look(): Promise<void> {
+    if (models.keySearch.search.sources.length === 0 || !(await leads())) return;
+    if (round.length === 0) {
+      round = keysInUse(models);
+      perLook = Math.min(Math.ceil((round.length * POLL_MS) / ROUND_MS), PER_LOOK_MAX);
+    }
+    for (const key of round.splice(0, perLook)) if (!signal.aborted) await refresh(key, ports, signal);
+  }
+
+  async function run(): Promise<void> {
+    while (!signal.aborted) {
+      await sleep(POLL_MS, undefined, { signal }).catch(() => {});
+      if (signal.aborted) return;
+      await look().catch((error: Error) => log.warn({ error: error.message }, 'no news of partners’ keys'));
+    }
+  }
+
+  const running = run();
+  return async () => {
+    stopped.abort();
+    await running;
+  };
+}
+
+async function refresh(
+  { fingerprint, facts }: KnownPartnerKey,
+  { search, read }: PartnerNewsPorts,
+  signal: AbortSignal,
+): Promise<void> {
+  const [address = ''] = facts.addresses;
+  // A slow server must not delay a shutdown.
+  const aborted = Promise.withResolvers<[]>();
+  const abort = (): void => aborted.resolve([]);
+  signal.addEventListener('abort', abort);
+  const found = await Promise.race([search.refresh(fingerprint, facts.addresses), aborted.promise]).finally(
+    () => signal.removeEventListener('abort', abort),
+  );
+  for (const { source, files, done } of found)
+    if (await read({ newsOf: fingerprint, address, source, files })) done();
+}
+
+/** Trusted keys, also those that only sign, and keys that are assigned to an address or domain. */
+function keysInUse({ partnerKeys, reach }: PartnerNewsPorts['models']): KnownPartnerKey[] {
+  const assigned = new Set([...reach.all()].flatMap(({ keys }) => keys.map(({ key }) => key)));
+  return [...partnerKeys.all()].filter(
+    ({ status, fingerprint }) =>
+      status === 'trusted' || (status === 'untrusted' && assigned.has(`openpgp/${fingerprint}`)),
+  );
+}

@@ -1,0 +1,82 @@
+/**
+ * Keeps the certificate that came with a partner's mail, so that the answer can be encrypted.
+ *
+ * Only what is fit for encryption and not known to be revoked, by a path to a trust anchor, and with the authorities of that path, which the next
+ * judgement needs. Whether it is used, or stands behind one that is in use, is chosen in domain/pki/certificates/choice.ts.
+ */
+import { randomUUID } from 'node:crypto';
+import { type CertificateCommand, isNews } from '#domain/pki/certificates/certificate.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import type { Announced } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { CertificateJudge } from '#node/pki/validation/port.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { Outbox } from '../outbox/outbox.ts';
+import type { Learn } from './learn-capabilities.ts';
+import { cameWith, type Keeping } from './pending-keys.ts';
+
+interface KeepPorts {
+  readonly models: ReadModels;
+  readonly judge: Pick<CertificateJudge, 'pathToEncrypt'>;
+  readonly feed: Pick<ModelsFeed, 'reached'>;
+  readonly ledger: Pick<LedgerPort, 'head'>;
+  readonly outbox: Pick<Outbox, 'record'>;
+  readonly node: string;
+  readonly keeping: Keeping;
+  readonly log: Log;
+  readonly nowMs: () => number;
+}
+
+export function certificateKeeper(ports: KeepPorts): Learn {
+  const { models, judge, keeping, log } = ports;
+
+  async function keep({ address, forAnswers, isAttached = false, mail }: Announced): Promise<void> {
+    if (forAnswers === null) return;
+    const { path, problem } = await judge.pathToEncrypt(forAnswers.certificate, forAnswers.others);
+    const reason = cameWith(mail, isAttached ? 'attached to the mail' : 'with the signed mail');
+    // Revocation is checked again for each message. Without the certificate, a reply could leave unencrypted.
+    if (path === null || (problem !== null && problem !== 'revocation-unknown')) return;
+    const isNew = ({ sha256 }: X509Certificate): boolean => isNews(models.certificates.get(sha256));
+    // The anchor at the end is here already; the leaf comes last, so that it is never without its path.
+    const withoutAnchor = path.length > 1 ? path.slice(0, -1) : path;
+    for (const certificate of withoutAnchor.filter(isNew).reverse()) {
+      const end = await ports.outbox.record({ of: 'certificate', ...recordOf(ports, certificate, reason) });
+      if (end !== 'recorded') return;
+    }
+    const { position } = await ports.ledger.head();
+    await ports.feed.reached(position);
+    log.info({ address, mail: mail.spoolId }, 'kept the certificate of a partner');
+  }
+
+  return (announced) => {
+    const { address, forAnswers } = announced;
+    // People of ours have certificates of ours: a valid signature of theirs from outside is a mail that came back.
+    if (forAnswers === null || models.people.domainOf(address) !== null) return;
+    const { sha256 } = rememberedCertificate(forAnswers.certificate);
+    if (keeping.has(sha256) || !isNews(models.certificates.get(sha256))) return;
+    const kept = keep(announced)
+      .catch((error: Error) =>
+        log.warn({ error: error.message, address }, 'certificate of a signed mail not kept'),
+      )
+      .finally(() => keeping.delete(sha256));
+    keeping.set(sha256, kept);
+  };
+}
+
+function recordOf({ models, node, nowMs }: KeepPorts, certificate: X509Certificate, reason: string) {
+  const at = nowMs();
+  const facts = factsOfCertificate(certificate, null);
+  const command: Extract<CertificateCommand, { type: 'ImportCertificate' }> = {
+    type: 'ImportCertificate',
+    ...facts,
+    origin: 'signed-mail',
+    keyKnownFor: models.certificates.addressesOfKey(facts.publicKeySha256),
+    at,
+  };
+  const meta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs: at };
+  return { command, meta };
+}

@@ -1,0 +1,185 @@
+/**
+ * Tells the postmaster by mail what ends soon: what the gateway cannot renew by itself, and partners' certificates that no
+ * other one follows; then the owners. Recorded first, so that of several gateways one sends it, once.
+ */
+
+import { existsSync } from 'node:fs';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { ENDING_NOTICE_STREAM, endingNoticeDecider } from '#domain/pki/certificates/ending-notice.ts';
+import { ENDING_TEXTS, OWNER_TEXTS } from '#domain/pki/certificates/ending-texts.ts';
+import {
+  OWNER_NOTICE_STREAM,
+  OWNER_STAGES,
+  type OwnerThing,
+  ownerNoticeDecider,
+} from '#domain/pki/certificates/owner-notice.ts';
+import { isImported } from '#domain/pki/keys/key-record.ts';
+import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { type EndingParts, type EndingRow, endingsOf, needingYou } from '#node/pki/ca/endings.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { type EndingMail, sendEndingMail } from './internal-notice.ts';
+
+const POLL_MS = 3_600_000;
+const PARTNER_MS = 14 * 86_400_000; // Time to ask for a new one; a partner who writes has sent it by then.
+const SHOWN_MAX = 200; // A mail, not a list of all partners: the page has that.
+
+interface NoticePorts extends EndingParts {
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'status'>;
+  readonly log: Log;
+  readonly nowMs: () => number;
+}
+
+/** Now, and every hour. Gives the function that stops it; it resolves when what was recorded is told. */
+export function watchEndings(ports: NoticePorts): () => Promise<void> {
+  let running: Promise<void> = Promise.resolve();
+  const look = async (): Promise<void> => {
+    // At the first start `send` is still making the key of the queue.
+    if (!existsSync(ports.layout.queuePublicKey) || !(await ports.ledger.status()).writable) return;
+    await tellEndings(ports);
+    await tellOwners(ports);
+  };
+  const lookAgain = (): void => {
+    running = look().catch((error: Error) =>
+      ports.log.warn({ error: error.message }, 'what ends soon was not told'),
+    );
+  };
+  lookAgain();
+  const timer = setInterval(lookAgain, POLL_MS);
+  return async () => {
+    clearInterval(timer);
+    await running;
+  };
+}
+
+const nameOf = ({ id, name }: EndingRow): string => id ?? name;
+
+async function tellEndings(ports: NoticePorts): Promise<void> {
+  const { settings, ledger } = ports;
+  const nowMs = ports.nowMs();
+  const to = postmasterOf(ports);
+  if (to === null) return;
+  const rows = endingsOf(ports, nowMs, nowMs + PARTNER_MS).filter(({ endsAtMs }) => endsAtMs > nowMs);
+  const yours = needingYou(rows, nowMs);
+  const partners = rows.filter(({ what }) => what.startsWith('partner-'));
+  const things = [...yours, ...partners].map((row) => ({ thing: nameOf(row), endsAt: row.endsAtMs }));
+  const command = { type: 'TellEndings' as const, things, at: nowMs };
+  const meta = {
+    requestId: `endings|${settings.node}|${nowMs}`,
+    actor: `node/${settings.node}`,
+    reason: 'it ends soon',
+    atMs: nowMs,
+  };
+  const done = await execute(ledger, endingNoticeDecider, ENDING_NOTICE_STREAM, command, meta);
+  const told = done.kind === 'done' ? done.events.flatMap((event) => event.things) : [];
+  if (told.length === 0) return;
+  const fresh = new Set(told.map(({ thing }) => thing));
+  const isFresh = (row: EndingRow): boolean => fresh.has(nameOf(row));
+  await send(ports, to, yours.filter(isFresh), partners.filter(isFresh));
+}
+
+async function send(
+  ports: NoticePorts,
+  to: string,
+  yours: readonly EndingRow[],
+  partners: readonly EndingRow[],
+): Promise<void> {
+  const texts = ENDING_TEXTS[ports.models.people.domainOf(to)?.settings.language ?? 'en'];
+  const part = (title: string, rows: readonly EndingRow[]): string[] => {
+    const lines = rows
+      .slice(0, SHOWN_MAX)
+      .map(({ name, endsAtMs }) => `${new Date(endsAtMs).toISOString().slice(0, 10)}  ${name}`);
+    return rows.length === 0 ? [] : [title, ...lines, ...(rows.length > SHOWN_MAX ? ['…'] : []), ''];
+  };
+  await sendEndingMail(ports, {
+    to,
+    subject: texts.subject(yours.length + partners.length),
+    lines: [...part(texts.yours, yours), ...part(texts.partners, partners), texts.where],
+  });
+}
+
+/** As for mail to the gateway's own name: who is set, or the postmaster of the mail domain that it lies in. */
+function postmasterOf({ settings, models }: NoticePorts): string | null {
+  if (settings.receive.postmaster) return settings.receive.postmaster;
+  const host = settings.hostname.toLowerCase();
+  const homes = [...models.people.domains()]
+    .map(({ domain }) => domain)
+    .filter((domain) => host === domain || host.endsWith(`.${domain}`))
+    .sort((a, b) => b.length - a.length);
+  return homes[0] === undefined ? null : `postmaster@${homes[0]}`;
+}
+
+interface OwnerPorts extends EndingParts {
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+  readonly nowMs: () => number;
+}
+
+/**
+ * Tells people by mail that a certificate or key of theirs ends soon which the gateway cannot renew: an imported one, or one
+ * whose private key they have on a smart card. Recorded first, so that of several gateways one sends it, once for each stage.
+ */
+async function tellOwners(ports: OwnerPorts): Promise<void> {
+  const { models, settings, ledger } = ports;
+  const at = ports.nowMs();
+  // Also those that are known without their private key, which is on a smart card.
+  const things = endingsOf(ports, at, at + OWNER_STAGES[0] * DAY_MS)
+    .filter((row) => isOwners(row, models))
+    .flatMap((row) => thingOf(row, at));
+  if (things.length === 0) return;
+  const command = { type: 'TellOwners' as const, things, at };
+  const meta = {
+    requestId: `owners|${settings.node}|${at}`,
+    actor: `node/${settings.node}`,
+    reason: 'it ends soon',
+    atMs: at,
+  };
+  const done = await execute(ledger, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, meta);
+  const news =
+    done.kind === 'done' ? done.events.flatMap((event) => ('things' in event ? event.things : [])) : [];
+  for (const [owner, own = []] of Object.entries(Object.groupBy(news, (one) => one.owner))) {
+    await sendEndingMail(ports, mailTo(owner, own, models));
+  }
+}
+
+/** Somebody of ours has to get the next one; a partner's is not ours to care for. */
+function isOwners({ what, id, name }: EndingRow, { people, ownKeys, externalIssuing }: ReadModels): boolean {
+  // Nobody reads mail to the name that the keys of a whole domain have: the postmaster is told of them.
+  if (id === null || people.domainOf(name) === null || domainOfKeys(name) !== null) return false;
+  switch (what) {
+    case 'own-imported-certificate': {
+      const request = externalIssuing.requestOf(addressKey(name));
+      // That authority is asked for the next one in time.
+      return request.status !== 'answered' || id !== `smime/${request.certificate}`;
+    }
+    case 'own-openpgp': {
+      const key = ownKeys.ofFingerprint(id.slice('openpgp/'.length));
+      return key !== null && isImported(key.facts);
+    }
+    // Known here without its private key, which is on a card or in the owner's program.
+    case 'partner-certificate':
+    case 'partner-openpgp':
+      return true;
+    default:
+      return false;
+  }
+}
+
+/** In the last stage that has begun; none before the first, or when it is over. */
+function thingOf({ id, name, endsAtMs }: EndingRow, atMs: number): OwnerThing[] {
+  const days = OWNER_STAGES.findLast((stage) => endsAtMs < atMs + stage * DAY_MS);
+  if (id === null || days === undefined || endsAtMs <= atMs) return [];
+  return [{ owner: name, thing: id, endsAt: endsAtMs, days }];
+}
+
+function mailTo(owner: string, things: readonly OwnerThing[], { people }: ReadModels): EndingMail {
+  const texts = OWNER_TEXTS[people.domainOf(owner)?.settings.language ?? 'en'];
+  const lines = things.map(({ thing, endsAt }) => {
+    const [kind = '', fingerprint = ''] = thing.split('/');
+    const name = kind === 'openpgp' ? texts.key : texts.certificate;
+    return `${new Date(endsAt).toISOString().slice(0, 10)}  ${name}, ${fingerprint.slice(0, 16)}`;
+  });
+  return { to: owner, subject: texts.subject, lines: [texts.what, '', ...lines, '', texts.next] };
+}

@@ -1,0 +1,36 @@
+/** A mail of the gateway about what ends soon, to somebody inside. */
+import { buildNotice } from '#domain/mail/notice.ts';
+import { reportDomain } from '#domain/mail/report-domain.ts';
+import type { EndingParts } from '#node/pki/ca/endings.ts';
+import { ownMails } from './system-mail.ts';
+
+export interface EndingMail {
+  readonly to: string;
+  readonly subject: string;
+  readonly lines: readonly string[];
+}
+
+export async function sendEndingMail(
+  { settings, layout, models, nowMs }: EndingParts & { readonly nowMs: () => number },
+  { to, subject, lines }: EndingMail,
+): Promise<void> {
+  const atMs = nowMs();
+  await ownMails({ layout, hostname: settings.hostname, nowMs })({
+    id: `endings ${settings.node} ${atMs} ${to}`,
+    spoolId: `${settings.node}.0.endings`,
+    kind: 'notice',
+    sender: null,
+    to,
+    zone: 'inside',
+    pieces: (messageId) =>
+      buildNotice({
+        from: `MAILER-DAEMON@${reportDomain(to, settings.hostname, models.people.organisationOf(to))}`,
+        to,
+        subject,
+        text: lines.join('\n'),
+        nowMs: atMs,
+        messageId,
+        kind: 'auto-generated',
+      }),
+  });
+}

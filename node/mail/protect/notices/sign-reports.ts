@@ -1,0 +1,72 @@
+/** Signs the reports that `send` writes to somebody outside (node/storage/queue/reports-to-sign.ts), and puts them into the queue. */
+
+import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { partsOf } from '#node/mail/dkim/mail-parts.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { type QueueHeader, queueIdOfFile } from '#node/storage/queue/queue-header.ts';
+import { type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
+import { isReport } from '#node/storage/queue/reports-to-sign.ts';
+import { openSealedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
+import type { FinishOwnMail } from './system-mail.ts';
+
+const POLL_MS = 1000;
+
+interface Ports {
+  readonly layout: Layout;
+  readonly keys: Pick<KeysPort, 'openSealedKey'>;
+  readonly finish: FinishOwnMail;
+  readonly log: Log;
+}
+
+/** Gives the function that stops it; it resolves when none is under way. */
+export function signReports({ layout, keys, finish, log }: Ports): () => Promise<void> {
+  mkdirSync(layout.queueReports, { recursive: true, mode: FOLDER_MODE });
+  let queue: QueueWriter | null = null; // Made at need: `send` may still be making the queue's key.
+  let running: Promise<void> | null = null;
+
+  async function sign(path: string): Promise<void> {
+    const file = await openSealedFile<QueueHeader>(path, (box) => keys.openSealedKey({ box }));
+    try {
+      const { whole, parts } = partsOf(file.octets.chunks(), layout.scratch);
+      const copy = { header: file.header, pieces: whole.chunks() };
+      const isOurs = parts !== null && isReport(file.header, parts.header);
+      if (!isOurs) log.warn({ queueId: file.header.queueId }, 'not signed: it is no report');
+      queue ??= queueWriter(layout);
+      await queue.write([isOurs ? await finish(copy) : copy]);
+    } finally {
+      file.close();
+    }
+  }
+
+  async function look(): Promise<void> {
+    for (const name of readdirSync(layout.queueReports)) {
+      if (queueIdOfFile(name) === null) continue;
+      const path = join(layout.queueReports, name);
+      try {
+        await sign(path);
+      } catch (error) {
+        log.warn({ name, error: (error as Error).message }, 'a report was not signed');
+        if (error instanceof SealedFileError) renameSync(path, `${path}.damaged`);
+        continue; // All others are tried again.
+      }
+      rmSync(path);
+    }
+  }
+
+  const timer = setInterval(() => {
+    running ??= look()
+      .catch((error: Error) => log.warn({ error: error.message }, 'reports were not signed'))
+      .finally(() => {
+        running = null;
+      });
+  }, POLL_MS);
+  return async () => {
+    clearInterval(timer);
+    await running;
+    await queue?.close();
+  };
+}

@@ -1,0 +1,220 @@
+/**
+ * Facts that come about while the log takes no changes: durable here, recorded in order when it does again.
+ *
+ * Shape:  `spool/outbox.jsonl`, a fact a line, with its request id: whatever was recorded already, before a crash, is
+ *         recorded once. While one waits, later ones go behind it.
+ * What has to be agreed first is no fact: a PDF password or an own key makes its mail wait, a sign-in at
+ * the portal is refused for the time being.
+ * Errors: `record` rejects with what is neither a refusal nor a log without changes. Beyond FACTS_MAX a fact is not kept
+ *         and `full` is answered: what partners announce, they announce again.
+ */
+
+import { z } from 'zod';
+import { type PdfPairCommand, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
+import {
+  type PdfReplyCommand,
+  pdfRepliesDecider,
+  pdfRepliesStream,
+} from '#domain/partners/pdf/pdf-replies.ts';
+import {
+  type EndPdfSession,
+  pdfSessionStream,
+  pdfSessionsDecider,
+} from '#domain/partners/pdf/pdf-sessions.ts';
+import {
+  type WebmailAccountCommand,
+  webmailAccountDecider,
+  webmailAccountStream,
+} from '#domain/partners/webmail/webmail-account.ts';
+import {
+  type CertificateCommand,
+  certificateDecider,
+  certificateStream,
+} from '#domain/pki/certificates/certificate.ts';
+import { type PartnerKeyCommand, partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
+import { type PartnerCommand, partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { SyncedLines } from '#node/platform/files/synced-lines.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { isLogAway } from '#node/storage/ledger/log-away.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+
+const FACTS_MAX = 10_000; // Some megabytes; a day without a majority in a large house.
+const POLL_MS = 1000;
+
+export interface OutboxPorts {
+  readonly layout: Pick<Layout, 'spoolOutbox'>;
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'status'>;
+  readonly onCount: (facts: number) => void;
+  readonly log: Log;
+}
+
+export interface Outbox {
+  record(fact: Fact): Promise<'recorded' | 'waits' | 'full'>;
+  /** Whether a fact of this request waits here. */
+  holds(requestId: string): boolean;
+  stop(): Promise<void>;
+}
+
+export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbox {
+  const file = new SyncedLines(layout.spoolOutbox);
+  const waiting: Fact[] = file.read().flatMap((line) => factSchema.safeParse(line).data ?? []);
+  let emptying: Promise<void> | null = null;
+  let adding: Promise<unknown> = Promise.resolve();
+  onCount(waiting.length);
+
+  const holds = (requestId: string): boolean => waiting.some(({ meta }) => meta.requestId === requestId);
+
+  /** One at a time: the file is written anew in between. */
+  function keep(fact: Fact): Promise<'waits' | 'full'> {
+    const added = adding.then(async () => {
+      if (holds(fact.meta.requestId)) return 'waits' as const;
+      if (waiting.length >= FACTS_MAX) return 'full' as const;
+      await file.append(fact);
+      waiting.push(fact);
+      onCount(waiting.length);
+      return 'waits' as const;
+    });
+    adding = added.catch(() => {});
+    return added;
+  }
+
+  async function empty(): Promise<void> {
+    if (waiting.length === 0 || !(await ledger.status()).writable) return;
+    const before = waiting.length;
+    let done = 0;
+    try {
+      for (const fact of waiting.slice()) {
+        await recordFact(ledger, fact);
+        done += 1;
+      }
+    } catch (error) {
+      if (!isLogAway(error)) throw error;
+    }
+    if (done === 0) return;
+    const rewritten = adding.then(async () => {
+      waiting.splice(0, done);
+      await file.rewrite(waiting);
+      onCount(waiting.length);
+    });
+    adding = rewritten.catch(() => {});
+    await rewritten;
+    log.info({ facts: done, of: before }, 'what came about without a majority is recorded');
+  }
+
+  const look = (): Promise<void> => {
+    emptying ??= empty()
+      .catch((error: Error) => log.error({ error: error.message }, 'outbox was not emptied'))
+      .finally(() => {
+        emptying = null;
+      });
+    return emptying;
+  };
+  const timer = setInterval(() => void look(), POLL_MS);
+
+  return {
+    holds,
+    async record(fact) {
+      if (waiting.length > 0) return keep(fact);
+      try {
+        await recordFact(ledger, fact);
+        return 'recorded';
+      } catch (error) {
+        if (!isLogAway(error)) throw error;
+        return keep(fact);
+      }
+    },
+    async stop() {
+      clearInterval(timer);
+      await emptying;
+      await adding;
+      await file.close();
+    },
+  };
+}
+
+type KeptCertificate = Extract<CertificateCommand, { type: 'ImportCertificate' }>;
+type KeptKey = Extract<PartnerKeyCommand, { type: 'ImportPartnerKey' }>;
+type HandOver = Extract<PdfPairCommand, { type: 'RecordPdfHandOver' }>;
+type WebmailHandOver = Extract<WebmailAccountCommand, { type: 'RecordWebmailHandOver' }>;
+
+const meta = z.object({ requestId: z.string(), actor: z.string(), reason: z.string(), atMs: z.number() });
+/** Two addresses, as the stream's name has them. */
+const pair = z.object({ sender: z.string(), recipient: z.string() });
+/** Written by this program, so that only what tells commands apart is looked at. */
+const typed = <Command extends { readonly type: string }>(type: Command['type']) =>
+  z.custom<Command>((value) => (value as Command | null)?.type === type);
+
+/**
+ * What may wait in the outbox, and how it is recorded. A storage format: later kinds get another `of`.
+ *
+ * Only facts that are true whatever else happens: what came with a partner's signed mail, that a partner answered in
+ * the portal or signed out there, that the messenger has taken a password.
+ */
+const factSchema = z.discriminatedUnion('of', [
+  z.object({
+    of: z.literal('partner'),
+    command: z.custom<Extract<PartnerCommand, { readonly address: string }>>(
+      (value) => typeof (value as { address?: unknown } | null)?.address === 'string',
+    ),
+    meta,
+  }),
+  z.object({ of: z.literal('certificate'), command: typed<KeptCertificate>('ImportCertificate'), meta }),
+  z.object({ of: z.literal('partner-key'), command: typed<KeptKey>('ImportPartnerKey'), meta }),
+  z.object({ of: z.literal('pdf-reply'), pair, command: typed<PdfReplyCommand>('RecordPdfReply'), meta }),
+  z.object({ of: z.literal('pdf-pair'), pair, command: typed<HandOver>('RecordPdfHandOver'), meta }),
+  z.object({ of: z.literal('pdf-session'), pair, command: typed<EndPdfSession>('EndPdfSession'), meta }),
+  z.object({
+    of: z.literal('webmail-account'),
+    address: z.string(),
+    command: typed<WebmailHandOver>('RecordWebmailHandOver'),
+    meta,
+  }),
+]);
+export type Fact = z.infer<typeof factSchema>;
+
+/** A refusal is an end, too: the fact is not one any more. Rejects with the log's errors. */
+export async function recordFact(
+  ledger: Pick<LedgerPort, 'readStream' | 'append'>,
+  fact: Fact,
+): Promise<void> {
+  switch (fact.of) {
+    case 'partner': {
+      const { command } = fact;
+      await execute(ledger, partnerDecider, partnerStream(command.address), command, fact.meta);
+      return;
+    }
+    case 'certificate': {
+      const { command } = fact;
+      await execute(ledger, certificateDecider, certificateStream(command.sha256), command, fact.meta);
+      return;
+    }
+    case 'partner-key': {
+      const { command } = fact;
+      await execute(ledger, partnerKeyDecider, partnerKeyStream(command.fingerprint), command, fact.meta);
+      return;
+    }
+    case 'pdf-reply': {
+      const { sender, recipient } = fact.pair;
+      const stream = pdfRepliesStream(sender, recipient);
+      await execute(ledger, pdfRepliesDecider, stream, fact.command, fact.meta);
+      return;
+    }
+    case 'pdf-pair': {
+      const { sender, recipient } = fact.pair;
+      await execute(ledger, pdfPairDecider, pdfPairStream(sender, recipient), fact.command, fact.meta);
+      return;
+    }
+    case 'webmail-account': {
+      const { address, command } = fact;
+      await execute(ledger, webmailAccountDecider, webmailAccountStream(address), command, fact.meta);
+      return;
+    }
+    case 'pdf-session': {
+      const { sender, recipient } = fact.pair;
+      await execute(ledger, pdfSessionsDecider, pdfSessionStream(sender, recipient), fact.command, fact.meta);
+      return;
+    }
+  }
+}

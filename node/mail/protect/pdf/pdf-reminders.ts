@@ -1,0 +1,159 @@
+/**
+ * Mails about PDFs that no mail of a sender brings with it: reminders of invitations, and a notice that an operator
+ * asked for once more. Each is recorded first, and sent by whoever recorded it: at most one, from one gateway.
+ */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { buildNotice } from '#domain/mail/notice.ts';
+import { reportDomain } from '#domain/mail/report-domain.ts';
+import { dayInWords } from '#domain/partners/pdf/date-words.ts';
+import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
+import {
+  type PdfPair,
+  passwordInForce,
+  pdfPairDecider,
+  pdfPairStream,
+} from '#domain/partners/pdf/pdf-pair.ts';
+import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
+import { invitationMail } from '#node/mail/protect/pipeline/notify/pdf-invitations.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { runAll } from '#node/platform/runtime/run-all.ts';
+import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
+import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
+import type { OpenInvitation } from '#projections/pdf.ts';
+import { type FinishOwnMail, ownMails, type WriteOwnMail } from '../notices/system-mail.ts';
+import { invitationAddress, languagesOf, type PdfPasswordPorts } from './pdf-passwords.ts';
+
+export interface PdfMailings {
+  /** What is due now. */
+  send(): Promise<void>;
+}
+
+interface MailingPorts extends PdfPasswordPorts {
+  readonly layout: Layout;
+  readonly hostname: string;
+  readonly finish: FinishOwnMail;
+}
+
+export function pdfMailings(ports: MailingPorts): PdfMailings {
+  const write = ownMails(ports);
+  return {
+    async send() {
+      const nowMs = ports.nowMs();
+      const { pdf } = ports.models;
+      const invitations = [...pdf.openInvitations()].map(
+        (invitation) => () =>
+          nowMs >= invitation.expiresAt ? expire(ports, invitation) : remind(ports, invitation, write),
+      );
+      const asked = [...pdf.pairs()].filter(({ noticeAsked }) => noticeAsked !== null);
+      const notices = asked.map((pair) => () => tellAgain(ports, pair, write));
+      await runAll([...invitations, ...notices], takesNoChanges);
+    },
+  };
+}
+
+const metaOf = (ports: MailingPorts, what: string, stream: string, number: number): CommandMeta => ({
+  // With the node: only the gateway whose event it is sends.
+  requestId: `pdf|${what}|${stream}|${number}|${ports.node}`,
+  actor: `node/${ports.node}`,
+  reason: what,
+  atMs: ports.nowMs(),
+});
+
+async function expire(ports: MailingPorts, { sender, recipient, since }: OpenInvitation): Promise<void> {
+  const stream = pdfInvitationStream(sender, recipient);
+  const meta = metaOf(ports, 'the invitation has ended', stream, since);
+  const command = { type: 'ExpirePdfInvitation', at: meta.atMs } as const;
+  await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
+  await caughtUp(ports);
+}
+
+async function remind(ports: MailingPorts, invitation: OpenInvitation, write: WriteOwnMail): Promise<void> {
+  const { sender, recipient, since, reminders, expiresAt, invitedBy, spoolId } = invitation;
+  const afterDays = [...ports.models.pdf.policy.registration.remindAfterDays].sort((a, b) => a - b)[
+    reminders
+  ];
+  if (afterDays === undefined || ports.nowMs() < since + afterDays * DAY_MS) return;
+  const link = await invitationAddress(ports, invitation);
+  if (link === null) return;
+  const number = reminders + 1;
+  const stream = pdfInvitationStream(sender, recipient);
+  const meta = metaOf(ports, 'reminder', stream, since + number);
+  const command = { type: 'RemindPdfPartner', number, at: meta.atMs } as const;
+  const done = await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
+  await caughtUp(ports);
+  if (done.kind === 'refused' || done.events.length === 0) return;
+  const { partnerLanguage: language } = languagesOf(ports.models, invitedBy, { sender, recipient });
+  await write({
+    id: `reminder ${number} ${since} ${recipient}`,
+    spoolId,
+    kind: 'mail',
+    sender: invitedBy,
+    to: recipient,
+    zone: 'outside',
+    pieces: (messageId) =>
+      invitationMail({
+        sender: invitedBy,
+        recipient,
+        language,
+        link,
+        untilMs: expiresAt,
+        reminder: true,
+        nowMs: ports.nowMs(),
+        messageId,
+      }),
+  });
+}
+
+/** To the sender of the pair, who is inside; never for a password of all senders (the decider refuses to ask). */
+async function tellAgain(ports: MailingPorts, pair: PdfPair, write: WriteOwnMail): Promise<void> {
+  const asked = pair.noticeAsked;
+  const current = passwordInForce(pair, ports.nowMs());
+  if (asked === null || !current) return;
+  const { sender, recipient } = pair;
+  if (ports.models.people.domainOf(sender) === null) return;
+  const stream = pdfPairStream(sender, recipient);
+  const password = await ports.pdfKeys.pdfPassword({ stream, version: current.version });
+  const meta = metaOf(ports, 'told again', stream, asked);
+  const command = { type: 'RecordPdfNotice', asked, at: meta.atMs } as const;
+  const done = await execute(ports.ledger, pdfPairDecider, stream, command, meta);
+  await caughtUp(ports);
+  if (done.kind === 'refused' || done.events.length === 0) return;
+  const language = languagesOf(ports.models, sender, pair).senderLanguage;
+  const { fromName, subject, text } = senderNotice({
+    language,
+    subject: '',
+    writtenAt: dayInWords(current.since, language),
+    recipients: [
+      {
+        address: recipient,
+        outcome: { kind: 'pdf', password: { kind: 'told', text: password, isRenewed: current.version > 1 } },
+      },
+    ],
+    stated: null,
+  });
+  await write({
+    id: `notice ${asked} ${recipient}`,
+    spoolId: current.spoolId === '' ? `${ports.node}.0.pdf-notice` : current.spoolId,
+    kind: 'notice',
+    sender: null,
+    to: sender,
+    zone: 'inside',
+    pieces: (messageId) =>
+      buildNotice({
+        from: `MAILER-DAEMON@${reportDomain(sender, ports.hostname, ports.models.people.organisationOf(sender))}`,
+        fromName,
+        to: sender,
+        subject,
+        text,
+        nowMs: ports.nowMs(),
+        messageId,
+        kind: 'auto-generated',
+      }),
+  });
+}
+
+async function caughtUp({ ledger, feed }: MailingPorts): Promise<void> {
+  const { position } = await ledger.head();
+  await feed.reached(position);
+}

@@ -1,0 +1,128 @@
+/**
+ * Looks for keys of recipients that a rule asks for and that are not known, before the mail is decided.
+ *
+ * What servers give is read here, in a worker that may be killed, and recorded by the main thread. For each recipient the
+ * sources are asked in their order until there is a key to encrypt with, all recipients at the same time, and no longer than
+ * the limit that is set. A source that fails or is not reached in that time is reported, never taken for one without a key.
+ */
+import type { FailedLookup, SignMethod } from '#domain/policy/facts.ts';
+import { loneRevocations } from '#node/formats/crypto/openpgp/lone-revocations.ts';
+import { withNewerCopy, withRevocation } from '#node/formats/crypto/openpgp/newer-copy.ts';
+import { keyOfAddress } from '#node/formats/crypto/openpgp/one-address.ts';
+import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import {
+  describeKey,
+  importPublicKeys,
+  type OpenPgpKeyDescription,
+} from '#node/formats/crypto/openpgp/public-key.ts';
+import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
+import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import type { FoundKeys, MailName, NewsJob } from '../contracts/discovered-keys.ts';
+import type { Ask } from '../contracts/requests.ts';
+
+const KEYS_MAX = 10; // Of one person at one server: old ones and the present one.
+
+interface Searched {
+  /** The facts about the recipients may be out of date. */
+  readonly mayHaveChanged: boolean;
+  /** By address, for recipients who have no key yet. */
+  readonly failed: ReadonlyMap<string, FailedLookup>;
+}
+
+/** `wanted`: by address, the methods that would help. */
+export async function findKeys(
+  wanted: ReadonlyMap<string, readonly SignMethod[]>,
+  mail: MailName,
+  atMs: number,
+  ask: Ask,
+): Promise<Searched> {
+  const failed = new Map<string, FailedLookup>();
+  const searches = [...wanted].map(async ([address, methods]) => {
+    const { sources, waitMs, hasKey = false } = await ask('keySources', { address, methods });
+    const untilMs = performance.now() + waitMs;
+    const whys: string[] = [];
+    for (const source of sources) {
+      const withinMs = Math.ceil(untilMs - performance.now());
+      const answer = withinMs > 0 ? await ask('askKeySource', { source, address, withinMs }) : null;
+      if (answer?.kind !== 'answered') {
+        whys.push(`${source}: ${answer?.why ?? 'not asked in time'}`);
+        continue;
+      }
+      const { certificates, openPgp } = answer.found;
+      const keys = await readOpenPgp(openPgp, address, atMs, ask);
+      const found = { address, source, mail, certificates: certificatesIn(certificates), openPgp: keys };
+      const { possible } = await ask('foundKeys', found);
+      if (possible.some((method) => methods.includes(method))) return true;
+      if (answer.incomplete) whys.push(`${source}: ${answer.incomplete}`);
+    }
+    if (whys.length > 0) failed.set(address, { failure: 'key-lookup-failed', methods, why: whys.join('; ') });
+    return sources.length > 0 || hasKey;
+  });
+  return { mayHaveChanged: (await Promise.all(searches)).some(Boolean), failed };
+}
+
+/** Records what the owner has added to a known OpenPGP key. Other keys in the files are ignored: nothing replaces a key in use. */
+export async function readNews(
+  { newsOf: fingerprint, address, source, files }: NewsJob,
+  atMs: number,
+  ask: Ask,
+): Promise<void> {
+  const known = await ask('partnerKey', { fingerprint });
+  if (!known) return;
+  let merged = known;
+  for (const file of files.slice(0, KEYS_MAX)) {
+    const { keys } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
+    for (const { publicKey } of keys.filter((key) => key.fingerprint === fingerprint).slice(0, KEYS_MAX))
+      merged = (await withNewerCopy(merged, publicKey, atMs)) ?? merged;
+    for (const { packet } of loneRevocations(file).slice(0, KEYS_MAX))
+      merged = (await withRevocation(merged, packet, atMs)) ?? merged;
+  }
+  if (merged === known) return;
+  const openPgp = [foundKeyOf(await describeKey(merged, atMs))];
+  await ask('foundKeys', { address, source, mail: null, certificates: [], openPgp });
+}
+
+type FoundKey = FoundKeys['openPgp'][number];
+
+const foundKeyOf = (key: OpenPgpKeyDescription): FoundKey => ({
+  fingerprint: key.fingerprint,
+  facts: factsOfPartnerKey(key),
+  revoked: key.status === 'revoked',
+});
+
+async function readOpenPgp(
+  files: readonly Uint8Array[],
+  address: string,
+  atMs: number,
+  ask: Ask,
+): Promise<FoundKey[]> {
+  const found: FoundKey[] = [];
+  const known = files.length === 0 ? [] : (await ask('openPgpSigners', { addresses: [address] })).keys;
+  for (const file of files.slice(0, KEYS_MAX)) {
+    const { keys } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
+    for (const { fingerprint, publicKey } of keys.slice(0, KEYS_MAX)) {
+      const ours = known.find((one) => one.fingerprint === fingerprint);
+      // A server's copy may be older than ours, or lack a part. Of a new one only this address is believed.
+      const counts = ours
+        ? await withNewerCopy(ours.publicKey, publicKey, atMs)
+        : keyOfAddress(publicKey, address);
+      const key = counts && (await describeKey(counts, atMs));
+      if (key && (ours || isOfUse(key))) found.push(foundKeyOf(key));
+    }
+  }
+  return found;
+}
+
+const isOfUse = ({ status, usages, addresses }: OpenPgpKeyDescription): boolean =>
+  status === 'valid' && usages.includes('encrypt') && addresses.length > 0;
+
+function certificatesIn(files: readonly Uint8Array[]): Uint8Array[] {
+  try {
+    return readableCertificates(files.slice(0, KEYS_MAX))
+      .map(({ der }) => der)
+      .slice(0, KEYS_MAX * 2); // With their issuers.
+  } catch (error) {
+    if (error instanceof X509Error) return []; // Material of a stranger.
+    throw error;
+  }
+}

@@ -1,0 +1,48 @@
+/**
+ * The rule books that one worker knows, by the log position of their publication. Only a book that it lacks is sent to it:
+ * with thousands of rules it is larger than most mails. The same holds for the owners of mail domains.
+ */
+
+import { compileRuleBook } from '#domain/policy/compile.ts';
+import { fieldsAskedBy } from '#domain/policy/decision-record.ts';
+import { commandsInForce } from '#domain/policy/key-commands.ts';
+import type { Ask, AskFacts, FactsAnswer, PolicySnapshot, SentRuleBook } from '../contracts/requests.ts';
+
+type Known = ReadonlyMap<string, PolicySnapshot & Pick<SentRuleBook, 'owner'>>;
+
+export function knownRuleBooks(ask: Ask): AskFacts<PolicySnapshot> {
+  let latest: Known = new Map();
+  let latestOwners: Pick<FactsAnswer, 'domainOwners' | 'ownersEdition'> = { domainOwners: {} };
+  return async (question) => {
+    // Held here while the question is under way: another mail may bring newer rule books meanwhile.
+    const known = latest;
+    const { domainOwners, ownersEdition } = latestOwners;
+    const answer = await ask('facts', { ...question, ruleBooks: [...known.keys()], ownersEdition });
+    const facts = answer.ownersEdition === ownersEdition ? { ...answer, domainOwners } : answer;
+    latestOwners = { domainOwners: facts.domainOwners, ownersEdition: facts.ownersEdition };
+    const sent = new Map(facts.newRuleBooks.map((book) => [book.position, snapshotOf(book)]));
+    if (sent.size > 0) latest = withNewer(latest, sent);
+    const policyAt = (position: string): PolicySnapshot => {
+      const found = sent.get(position) ?? known.get(position);
+      if (!found) throw new Error('facts and rule book of two positions');
+      return found;
+    };
+    const positions = new Map(facts.recipients.map((r) => [r.address, r.ruleBook.position]));
+    return {
+      facts,
+      policy: policyAt(facts.ruleBook.position),
+      policyOf: (recipient) => policyAt(positions.get(recipient) ?? facts.ruleBook.position),
+    };
+  };
+}
+
+/** Of each owner the newest book only. */
+function withNewer(known: Known, sent: Known): Known {
+  const replaced = new Set([...sent.values()].map(({ owner }) => owner));
+  return new Map([...[...known].filter(([, { owner }]) => !replaced.has(owner)), ...sent]);
+}
+
+function snapshotOf({ owner, position, book }: SentRuleBook): PolicySnapshot & Pick<SentRuleBook, 'owner'> {
+  const commands = new Set(Object.values(commandsInForce(book.commands)).flat());
+  return { owner, book: compileRuleBook(book), position, commands, fields: fieldsAskedBy(book) };
+}

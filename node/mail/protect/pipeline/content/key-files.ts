@@ -1,0 +1,52 @@
+/**
+ * The keys of a mail's author as files that partners' programs import.
+ *
+ * Certificates are one `.p7b` with all their issuers: Windows, macOS, Thunderbird and GnuPG import it as a whole, while
+ * Outlook keeps `.cer`, `.crt` and `.der` from its users. An OpenPGP key is an armoured file of its own, of the type that
+ * Thunderbird offers to import (RFC 3156 §7).
+ */
+
+import type { SmallFile } from '#domain/formats/mime/attach-files.ts';
+import type { PlannedMail } from '#domain/mail/stages.ts';
+import type { SignMethod } from '#domain/policy/facts.ts';
+import { keyKindsOf } from '#domain/policy/plan-keys.ts';
+import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
+import { armourKeys } from '#node/formats/crypto/openpgp/public-key.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+import type { KeyFiles } from '../contracts/rewritten-mail.ts';
+
+const NONE: KeyFiles = { smime: [], openpgp: [] };
+
+/** Those that the plans ask for. */
+export async function keyFilesFor(
+  { facts, plans }: PlannedMail,
+  ports: Pick<LinePorts, 'ask'>,
+): Promise<KeyFiles> {
+  const kinds = keyKindsOf(plans);
+  const { author } = facts;
+  if (kinds.length === 0 || author === null) return NONE;
+  const { certificates, openPgp } = await ports.ask('keysToSend', { address: author, kinds });
+  return {
+    smime:
+      certificates.length === 0
+        ? []
+        : [
+            {
+              name: `SMIME_${asName(author)}.p7b`,
+              mediaType: 'application/x-pkcs7-certificates',
+              octets: certificatesOnly(certificates),
+            },
+          ],
+    openpgp: openPgp.map(({ owner, publicKey }) => ({
+      name: `OpenPGP_${asName(owner)}.asc`,
+      mediaType: 'application/pgp-keys',
+      octets: armourKeys([publicKey]),
+    })),
+  };
+}
+
+export const filesOfKinds = (files: KeyFiles, kinds: readonly SignMethod[] = []): SmallFile[] =>
+  kinds.flatMap((kind) => files[kind]);
+
+/** An address may hold what is no part of a file's name on some systems. */
+const asName = (address: string): string => address.replace(/[^\p{L}\p{N}@.+_-]/gu, '_');

@@ -1,0 +1,137 @@
+/**
+ * What a part of a mail is protected by, to be seen without any key; and which parts a mail still has that are protected.
+ */
+
+import { dispositionOf, fileNameOf, isWinmail } from '#domain/formats/mime/attachment.ts';
+import { latin1Text } from '#domain/formats/mime/text.ts';
+import { decodedBody, decodedFront } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { isActive } from '#domain/mail/disarm-mail.ts';
+import { isUnencryptedArmour } from '#domain/mail/openpgp-structure.ts';
+import { protectionOf } from '#domain/mail/protection-kind.ts';
+import type { LeftClosed } from '#domain/mail/verdict.ts';
+import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
+import type { OpeningMail } from './content.ts';
+
+interface ProtectedPart {
+  readonly what: 'encrypted' | 'signed' | 'compressed';
+  /** `file`: a document that is protected by itself, no message. */
+  readonly form: 'multipart' | 'cms' | 'inline' | 'html' | 'file';
+}
+
+/** Null for ordinary content; its children are not looked at. */
+export function protectedPart(mail: OpeningMail): ProtectedPart | null {
+  const { octets, entity } = mail;
+  const type = entity.contentType.value;
+  const name = fileNameOf(entity);
+  if (type === 'multipart/signed') return { what: 'signed', form: 'multipart' };
+  if (type === 'multipart/encrypted') return { what: 'encrypted', form: 'multipart' };
+  if (entity.children.length > 0) return null;
+  if (isCmsName(type, name)) return cmsPart(mail, name);
+  if (/^application\/(?:pgp|(?:x-)?pkcs7)-signature$/.test(type)) return { what: 'signed', form: 'file' };
+  if (type === 'application/pgp-encrypted' || /\.(?:pgp|gpg|asc)$/i.test(name)) return openPgpFile(mail);
+  if (type === 'text/html') return htmlPart(mail);
+  const inline = type === 'text/plain' || type === 'application/pgp' ? protectionOf(octets, entity) : null;
+  if (!inline) return null;
+  const what = inline.kind === 'inline-encrypted' ? 'encrypted' : 'signed';
+  if (isTextFile(entity)) return openPgpFile(mail) ?? { what, form: 'file' };
+  return { what, form: 'inline' };
+}
+
+/** A text that is attached, as opposed to the body. Some clients name an inline PGP body `msg.asc`. */
+export function isTextFile(entity: MimeEntity): boolean {
+  const name = fileNameOf(entity);
+  if (name === '') return dispositionOf(entity) === 'attachment';
+  return !/^(?:msg|message|encrypted)\.(?:asc|pgp)$/i.test(name);
+}
+
+/** `smime.p7m` is a message (RFC 8551 §3.2.1); `contract.pdf.p7m` is a document. */
+export const isMessageName = (entity: MimeEntity): boolean =>
+  /^(?:smime\.p7[mz])?$/i.test(fileNameOf(entity));
+
+const isCmsName = (type: string, name: string): boolean =>
+  /^application\/(?:x-)?pkcs7-mime$/.test(type) || /\.p7[mz]$/i.test(name);
+
+function cmsPart({ octets, entity }: OpeningMail, name: string): ProtectedPart | null {
+  if (/^certs-only$/i.test(entity.contentType.parameters.get('smime-type') ?? '') || /\.p7c$/i.test(name)) {
+    return null;
+  }
+  switch (cmsTypeOf(decodedFront(octets, entity))) {
+    case 'signed':
+      return { what: 'signed', form: isMessageName(entity) ? 'cms' : 'file' };
+    case 'compressed':
+      return { what: 'compressed', form: 'cms' };
+    case 'other':
+      return null;
+    default:
+      return { what: 'encrypted', form: 'cms' };
+  }
+}
+
+const HEAD_OCTETS = 4096;
+
+function headOf({ octets, entity }: OpeningMail, octetsMax: number): string {
+  let head = '';
+  for (const piece of decodedBody(octets, entity)) {
+    head += latin1Text(piece.subarray(0, octetsMax - head.length));
+    if (head.length >= octetsMax) break;
+  }
+  return head;
+}
+
+/** Armoured, or binary: a packet with a session key comes first (RFC 9580 §5.1, §5.3). Keys are neither. */
+function openPgpFile(part: OpeningMail): ProtectedPart | null {
+  const head = headOf(part, HEAD_OCTETS);
+  const armour = /^-----BEGIN PGP (MESSAGE|SIGNATURE)-----/m.exec(head)?.[1];
+  if (armour === 'SIGNATURE') return { what: 'signed', form: 'file' };
+  if (armour === 'MESSAGE' && isUnencryptedArmour(head)) return { what: 'signed', form: 'file' };
+  // Symantec's products write a marker packet first (§5.8).
+  const isBinary = /^(?:[\xa8\xca]\x03PGP)?[\x84-\x86\x8c-\x8e\xc1\xc3]/.test(head);
+  return armour === 'MESSAGE' || isBinary ? { what: 'encrypted', form: 'file' } : null;
+}
+
+/** As in a text, armour may follow a greeting. */
+const HTML_OCTETS = 65_536;
+
+function htmlPart(part: OpeningMail): ProtectedPart | null {
+  const armour = /(?:^|[\n>])[ \t]*-----BEGIN PGP (SIGNED )?MESSAGE-----/.exec(headOf(part, HTML_OCTETS));
+  return armour && { what: armour[1] ? 'signed' : 'encrypted', form: 'html' };
+}
+
+/** Markup, also packed by Outlook, that a reader's program may show as one page with the text beside it. */
+export function holdsMarkup(entity: MimeEntity): boolean {
+  return [...entitiesOf(entity)].some(
+    (part) =>
+      part.children.length === 0 &&
+      (isActive(part.contentType.value) ||
+        isWinmail(part) ||
+        /^(?:message\/|text\/(?!plain$|calendar$|csv$|vcard$|x-vcard$))/.test(part.contentType.value) ||
+        /\.(?:x?html?|svg|xml|mht|eml)$/i.test(fileNameOf(part))),
+  );
+}
+
+/**
+ * What in a mail is still protected, the outermost of each; `why` of all of them, when that is known. The mail that a report
+ * returns (RFC 6522 §3) is none of it: the reader wrote it, and it was protected for somebody else.
+ */
+export function leftClosedIn({ octets, entity }: OpeningMail, why?: LeftClosed['why']): LeftClosed[] {
+  const found: LeftClosed[] = [];
+  const hasMarkup = holdsMarkup(entity);
+  const collect = (part: MimeEntity, inMail: boolean): void => {
+    const protection = protectedPart({ octets, entity: part });
+    if (protection === null) {
+      const isMail = isMessage(part);
+      const isReport = part.contentType.value === 'multipart/report';
+      for (const child of part.children) if (!isReport || !isMessage(child)) collect(child, inMail || isMail);
+      return;
+    }
+    const { what, form } = protection;
+    if (what === 'compressed') return;
+    const beside = hasMarkup && what === 'encrypted' && form !== 'file' ? 'beside-html' : 'form';
+    found.push({ what, why: inMail ? 'attached-mail' : form === 'html' ? 'in-html' : (why ?? beside) });
+  };
+  collect(entity, false);
+  return found;
+}
+
+const isMessage = ({ contentType }: MimeEntity): boolean => contentType.value.startsWith('message/');

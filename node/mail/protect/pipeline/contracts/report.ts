@@ -1,0 +1,50 @@
+/**
+ * What the line did with one mail: the trace record of `protect`.
+ *
+ * Holds addresses, names of rules, reasons; never a subject, a body or a key.
+ */
+
+import type { Zone } from '#domain/formats/smtp/envelope.ts';
+import type { Verdict } from '#domain/mail/verdict.ts';
+import type { CheckResults } from '#domain/policy/mail-authentication.ts';
+import type { DecidingBook } from './requests.ts';
+
+export interface RecipientReport {
+  readonly recipient: string;
+  readonly rule: string | null;
+  /** The rule book that decided; absent: none did. */
+  readonly ruleBook?: DecidingBook;
+  readonly reasons: readonly string[];
+  readonly end: 'delivered' | 'deleted' | 'hold' | 'back-to-sender';
+  /** Failure or hold reason; empty when delivered. */
+  readonly why: string;
+  /** The copies that were queued for it. */
+  readonly copies: readonly {
+    readonly queueId: string;
+    readonly deliverTo: string;
+    readonly protection: string;
+  }[];
+}
+
+export interface MailReport {
+  readonly spoolId: string;
+  readonly messageId: string;
+  readonly sender: string | null;
+  readonly sizeBytes: number;
+  /** Where it came from; absent: the line did not get through with it. */
+  readonly zone?: Zone;
+  /**
+   * Log position the decision was made under, and of the rule book for the whole mail. With `position` and the `ruleBook` of a
+   * recipient the decision about him can be replayed.
+   */
+  readonly position: string;
+  readonly ruleBookPosition: string;
+  readonly verdict: Verdict;
+  /** What SPF, DKIM, DMARC and ARC said; absent: nothing was checked. */
+  readonly checks?: CheckResults;
+  readonly recipients: readonly RecipientReport[];
+  /** Queue ids of what was made beside the recipients' copies: reports to the sender. Absent: none. */
+  readonly reports?: readonly string[];
+  /** Stages in order with the time each took, microseconds. */
+  readonly stages: readonly { readonly stage: string; readonly us: number }[];
+}

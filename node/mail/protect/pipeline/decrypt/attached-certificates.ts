@@ -1,0 +1,74 @@
+/**
+ * Certificates that a partner attaches to a mail, as people do when they are asked for theirs: his own and his authority's,
+ * in files as Windows, macOS and OpenSSL make them.
+ *
+ * Anybody can attach anything, so that a certificate counts only when it names the one From address; the main thread keeps it
+ * when it has a path to an authority that is trusted here, and it never replaces one that is in use.
+ */
+import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { readKeyFile } from '#node/formats/crypto/key-file.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
+import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import type { OpeningMail } from '../content/content.ts';
+import type { OpenContext } from './layer.ts';
+import { announce } from './report-signer.ts';
+
+const FILES_MAX = 8; // His certificate and those above it, each as a file of its own.
+const FILE_BYTES_MAX = 64 * 1024; // A chain of four with long keys has 10 KB.
+
+const TYPES = /^application\/(?:pkix-cert|x-x509-\w+-cert|x-pkcs7-certificates|x-pem-file)$/;
+const NAMES = /\.(?:cer|crt|der|pem|p7b|p7c)$/i;
+
+export async function keepAttachedCertificates(mail: OpeningMail, context: OpenContext): Promise<void> {
+  const { from } = context;
+  if (from === null) return;
+  const certificates = [...entitiesOf(mail.entity)]
+    .filter(isCertificateFile)
+    .slice(0, FILES_MAX)
+    .flatMap((part) => certificateFile(gather(decodedBody(mail.octets, part))).certificates);
+  const his = certificates.find(
+    (one) => !isCa(one) && bindsAddress(one, from) && allowsMailUsage(one, 'encrypt'),
+  );
+  if (!his) return;
+  await announce(context.ports.ask, {
+    address: from,
+    capabilities: null,
+    certificate: his.sha256,
+    signedAtMs: null,
+    forAnswers: { certificate: his.der, others: certificates.map(({ der }) => der) },
+    isAttached: true,
+    mail: context.mail,
+  });
+}
+
+export const isCertificateFile = (part: MimeEntity): boolean =>
+  part.children.length === 0 && (TYPES.test(part.contentType.value) || NAMES.test(fileNameOf(part)));
+
+interface CertificateFile {
+  readonly certificates: readonly X509Certificate[];
+  /** Something else is in it, too, or cannot be read. */
+  readonly hasMore: boolean;
+}
+
+/** Without certificates for what is something else: a name promises nothing. */
+export function certificateFile(file: Uint8Array): CertificateFile {
+  const unreadable = { certificates: [], hasMore: true };
+  if (file.length > FILE_BYTES_MAX) return unreadable;
+  try {
+    const parts = readKeyFile(file);
+    const bundles = parts.flatMap((part) => (part.kind === 'certificates' ? [part.octets] : []));
+    const entries = readCertificateBundle(bundles);
+    return {
+      certificates: entries.flatMap((entry) => (entry.ok ? [entry.certificate] : [])),
+      hasMore: bundles.length < parts.length || entries.some((entry) => !entry.ok),
+    };
+  } catch (error) {
+    if (error instanceof X509Error) return unreadable;
+    throw error;
+  }
+}

@@ -1,0 +1,90 @@
+/**
+ * Decrypts an attached message in place. Exchange and disclaimer tools wrap an encrypted message that they cannot edit in a
+ * new one, and only the gateway has the recipient's key.
+ *
+ * The attached message stays a message of its own, with its own sender. Its signature never counts for the outer message.
+ */
+import { parseFrom } from '#domain/formats/address/address-list.ts';
+import { structuredField } from '#domain/formats/mime/header.ts';
+import { joinOctets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { formatParameterised } from '#domain/formats/mime/parameters.ts';
+import { isContentField } from '#domain/formats/mime/split-header.ts';
+import { asciiBytes, gather } from '#domain/formats/mime/text.ts';
+import { endedField } from '#domain/formats/mime/tidy-field.ts';
+import { stripForged } from '#domain/mail/forged-status.ts';
+import { restoreHeader } from '#domain/mail/header-restoration.ts';
+import { applyEdits } from '#domain/mail/rewrite.ts';
+import { type LayerReport, notShown, verdictOf } from '#domain/mail/verdict.ts';
+import { entityOf, type OpeningMail } from '../content/content.ts';
+import { leftClosedIn } from '../content/protected-part.ts';
+import { disarmUnproven, isUnproven } from './disarm.ts';
+import type { Open, OpenContext, Opened } from './layer.ts';
+import { partOf } from './openpgp.ts';
+import { senderOf } from './signer-address.ts';
+
+/** Wrapped by the sender's server, by a relay, and forwarded. Each level multiplies the private key operations. */
+const DEPTH_MAX = 3;
+
+const CRLF = octetsOf(asciiBytes('\r\n'));
+
+export const isEncryptedMessage = (part: OpeningMail): boolean =>
+  part.entity.contentType.value.startsWith('message/') &&
+  leftClosedIn(part).some(({ what }) => what === 'encrypted');
+
+/** The part stays byte for byte unless something in it is decrypted. */
+export async function openAttached(part: OpeningMail, context: OpenContext, open: Open): Promise<Opened> {
+  const [entity] = part.entity.children;
+  const { attachedDepth = 0 } = context;
+  if (!entity || attachedDepth >= DEPTH_MAX) return { layers: [], content: null, left: leftClosedIn(part) };
+  const from = parseFrom(entity.header.fields);
+  const { layers, content, left } = await open(
+    { octets: part.octets, entity },
+    {
+      ...context,
+      from: from.ok ? from.address.text : null,
+      sender: senderOf(entity.header),
+      attachedDepth: attachedDepth + 1,
+    },
+  );
+  const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
+  const isDecrypted = content !== null && encrypted.some(({ outcome }) => outcome === 'opened');
+  const { scratch } = context.ports.settings.layout;
+  const restored = isDecrypted ? withHeaderOf({ ...part, entity }, content, layers) : null;
+  const safe = restored && disarmUnproven(restored, layers, scratch);
+  const inside = safe && entityOf(joinOctets([octetsOf(forwardedFields(part)), CRLF, safe.octets]));
+  if (!safe || !inside) {
+    const closed = encrypted.map((layer) => partOf(notShown(layer)));
+    return { layers: closed, content: null, left: closed.length > 0 ? left : leftClosedIn(part) };
+  }
+  const isProven = !isUnproven(layers);
+  const marked = layers.map((layer) =>
+    layer.kind === 'encrypted' && !layer.authenticated && isProven
+      ? { ...layer, signedInside: true as const }
+      : layer,
+  );
+  const told = (safe.disarmed ?? content?.disarmed) && { disarmed: true as const };
+  return { layers: marked.map(partOf), content: { ...inside, ...told }, left };
+}
+
+/** `forwarded=yes` keeps an attached message that is the only part from being taken for header protection (RFC 8551 §3.1). */
+function forwardedFields({ entity: { contentType, header } }: OpeningMail): Uint8Array {
+  const parameters = new Map([...contentType.parameters, ['forwarded', 'yes']]);
+  const others = header.fields.filter((field) => isContentField(field) && field.key !== 'content-type');
+  const type = structuredField('Content-Type', formatParameterised(contentType.value, parameters));
+  return Buffer.concat([type, ...others.map(endedField)]);
+}
+
+/** The decrypted content under the attached message's header, without any status that the header claims. */
+function withHeaderOf(
+  message: OpeningMail,
+  content: OpeningMail,
+  layers: readonly LayerReport[],
+): OpeningMail | null {
+  const { signature, signer } = verdictOf(layers);
+  const signers = signature === 'valid' ? (signer?.addresses ?? []) : [];
+  const { fields, payload } = restoreHeader(message.entity.header, content.entity, signers);
+  const header = entityOf(joinOctets([octetsOf(fields), CRLF]));
+  if (!header) return null;
+  const cleaned = gather(applyEdits(header.octets, header.entity.header, stripForged(header.entity)));
+  return entityOf(joinOctets([octetsOf(cleaned), windowOf(content.octets, payload.bodyStart, payload.end)]));
+}

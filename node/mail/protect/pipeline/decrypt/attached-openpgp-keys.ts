@@ -1,0 +1,167 @@
+/**
+ * OpenPGP keys that come with a mail: attached (RFC 3156 §7) or in its Autocrypt field (Autocrypt Level 1 §2.1).
+ *
+ * A key counts when it names the mail's sender: whoever sends another's key gets nothing by it. It is told to the main
+ * thread, where it waits for an operator's word. Of a key that is known, only what its owner added counts
+ * (newer-copy.ts). Who signs with a key that nobody here trusts is named in the status as that.
+ */
+import { addressKey } from '#domain/formats/address/address.ts';
+import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { autocryptKey } from '#domain/mail/autocrypt.ts';
+import type { LayerReport, SignatureProblem } from '#domain/mail/verdict.ts';
+import { withNewerCopy } from '#node/formats/crypto/openpgp/newer-copy.ts';
+import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import {
+  describeKey,
+  importPublicKeys,
+  type OpenPgpKeyDescription,
+} from '#node/formats/crypto/openpgp/public-key.ts';
+import type { OpeningMail } from '../content/content.ts';
+import type { SentKey } from '../contracts/discovered-keys.ts';
+import type { Ask, Questions } from '../contracts/requests.ts';
+import type { OpenContext, Opened } from './layer.ts';
+import { openLayers } from './unwrap-layers.ts';
+
+const ATTACHED_MAX = 4; // People attach one.
+const KEY_BYTES_MAX = 256 * 1024; // Ten times a key with many subkeys; signatures of others are dropped anyway.
+
+/** What a key that came along can change; `expired`: it may have been prolonged. */
+const KEY_WANTED: readonly (SignatureProblem | undefined)[] = ['signer-key-unknown', 'expired'];
+/** The octets are right, and by this key. */
+const PROVEN: readonly (SignatureProblem | undefined)[] = [
+  'not-trusted',
+  'expired',
+  'future-dated',
+  'revoked',
+];
+
+/** A key with all that is known of it and came along. */
+type Found = OpenPgpKeyDescription & Pick<SentKey, 'origin'> & { readonly trusted: boolean };
+
+/** As `openLayers`. */
+export async function openWithSentKeys(mail: OpeningMail, context: OpenContext): Promise<Opened> {
+  const opened = await openLayers(mail, context);
+  const { from } = context;
+  const sent = from === null ? [] : await keysIn(mail, opened.content ?? mail, from, context.atMs);
+  if (from === null || sent.length === 0) return opened;
+  const news = await newsIn(sent, from, context);
+  if (news.length === 0) return opened;
+  const judged = KEY_WANTED.includes(signatureOf(opened)?.problem)
+    ? await openKnowing(news, opened, mail, context)
+    : opened;
+  const signature = signatureOf(judged);
+  // A mail that somebody changed on its way brings no key.
+  if (signature && signature.outcome === 'not-verified' && !PROVEN.includes(signature.problem)) return judged;
+  for (const key of news) {
+    const { fingerprint, origin, status } = key;
+    await context.ports.ask('sentKey', {
+      address: from,
+      fingerprint,
+      origin,
+      signed: signature?.whole === true && signature.signer?.fingerprint === fingerprint,
+      sentAtMs: sentAt(mail, context.atMs),
+      facts: factsOfPartnerKey(key),
+      revoked: status === 'revoked',
+      mail: context.mail,
+    });
+  }
+  return judged;
+}
+
+async function openKnowing(
+  news: readonly Found[],
+  before: Opened,
+  mail: OpeningMail,
+  context: OpenContext,
+): Promise<Opened> {
+  const ports = { ...context.ports, ask: alsoKnowing(context.ports.ask, news) };
+  const again = await openLayers(mail, { ...context, ports });
+  return again.content === null && before.content !== null ? before : again;
+}
+
+type Signature = Extract<LayerReport, { kind: 'signed' }>;
+
+const signatureOf = ({ layers }: Opened): Signature | undefined =>
+  layers.findLast((layer): layer is Signature => layer.kind === 'signed' && layer.technology === 'openpgp');
+
+/** Known keys first: what an operator said of one counts. */
+function alsoKnowing(ask: Ask, news: readonly Found[]): Ask {
+  return async (question, params) => {
+    const answer = await ask(question, params);
+    if (question !== 'openPgpSigners') return answer;
+    const { keys } = answer as Questions['openPgpSigners'][1];
+    const others = keys.filter(({ fingerprint }) => !news.some((key) => key.fingerprint === fingerprint));
+    const all = [
+      ...others,
+      ...news.map(({ publicKey, fingerprint, trusted }) => ({ publicKey, fingerprint, trusted })),
+    ];
+    return { keys: all } as typeof answer;
+  };
+}
+
+/** Keys that are not known, and known ones with what the copy adds. */
+export async function newsIn(
+  sent: readonly (OpenPgpKeyDescription & Pick<SentKey, 'origin'>)[],
+  from: string,
+  { ports, atMs }: { readonly ports: { readonly ask: Ask }; readonly atMs: number },
+): Promise<Found[]> {
+  const { keys } = await ports.ask('openPgpSigners', { addresses: [from] });
+  const news: Found[] = [];
+  for (const key of sent) {
+    const known = keys.find(({ fingerprint }) => fingerprint === key.fingerprint);
+    if (!known) news.push({ ...key, trusted: false });
+    else {
+      const whole = await withNewerCopy(known.publicKey, key.publicKey, atMs);
+      const { trusted } = known;
+      if (whole) news.push({ ...(await describeKey(whole, atMs)), origin: key.origin, trusted });
+    }
+  }
+  return news;
+}
+
+/** Outlook and web mail send it as any file; what is in it decides. */
+const KEY_FILE_NAME = /\.(?:asc|gpg|pgp)$/i;
+
+export const isOpenPgpKeyFile = (part: MimeEntity): boolean =>
+  part.contentType.value === 'application/pgp-keys' ||
+  (part.children.length === 0 && KEY_FILE_NAME.test(fileNameOf(part)));
+
+async function keysIn(
+  outer: OpeningMail,
+  inner: OpeningMail,
+  from: string,
+  atMs: number,
+): Promise<(OpenPgpKeyDescription & Pick<SentKey, 'origin'>)[]> {
+  const attached = [...entitiesOf(inner.entity)]
+    .filter(isOpenPgpKeyFile)
+    .slice(0, ATTACHED_MAX)
+    .map((part) => ({ origin: 'mail' as const, bytes: gather(decodedBody(inner.octets, part)) }));
+  const inHeader = isReply(outer) ? null : autocryptKey(outer.entity.header, from);
+  const files = [...attached, ...(inHeader ? [{ origin: 'autocrypt' as const, bytes: inHeader }] : [])];
+  const found = new Map<string, OpenPgpKeyDescription & Pick<SentKey, 'origin'>>();
+  for (const { origin, bytes } of files.filter((file) => file.bytes.length <= KEY_BYTES_MAX)) {
+    const { keys } = await importPublicKeys(bytes, { atMs, selfSignaturesOnly: true });
+    for (const key of keys) {
+      const names = key.addresses.some((one) => addressKey(one) === addressKey(from));
+      // The attached one comes first: it is whole, while the field has the smallest form.
+      if (names && !found.has(key.fingerprint)) found.set(key.fingerprint, { ...key, origin });
+    }
+  }
+  return [...found.values()];
+}
+
+/** By a program, which says nothing of what its owner uses (Autocrypt Level 1 §2.3). */
+function isReply({ entity }: OpeningMail): boolean {
+  const submitted = firstValue(entity.header, 'auto-submitted') ?? '';
+  return entity.contentType.value === 'multipart/report' || /^auto-replied\b/i.test(submitted);
+}
+
+/** As its sender says, but never later than it came. */
+function sentAt({ entity }: OpeningMail, receivedAtMs: number): number {
+  const claimed = Date.parse(firstValue(entity.header, 'date') ?? '');
+  return Number.isNaN(claimed) ? receivedAtMs : Math.min(claimed, receivedAtMs);
+}

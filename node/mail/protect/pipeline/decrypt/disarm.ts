@@ -1,0 +1,63 @@
+/**
+ * What was decrypted without proof that nobody changed it has its HTML disarmed before a reader sees it.
+ *
+ * Proof is authenticated encryption, or a valid signature inside the encryption; one around it proves nothing of the
+ * plaintext, since anyone can sign a ciphertext that he has altered.
+ */
+
+import { withFiles } from '#domain/formats/mime/attach-files.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { holdsRichText, isKeptWinmail } from '#domain/formats/tnef/unpack-mail.ts';
+import { disarmMail } from '#domain/mail/disarm-mail.ts';
+import type { LayerReport } from '#domain/mail/verdict.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { entityOf, type OpeningMail } from '../content/content.ts';
+
+/** The same mail when there is nothing to disarm; null when it cannot be read again. */
+export function disarmUnproven(
+  mail: OpeningMail,
+  layers: readonly LayerReport[],
+  scratchFolder: string,
+  staysPacked = isKeptWinmail,
+): OpeningMail | null {
+  return isUnproven(layers) ? disarmed(mail, scratchFolder, staysPacked) : mail;
+}
+
+/**
+ * Without anything in its HTML that loads or sends, and with the original HTML attached as plain text.
+ * `staysPacked`: whether a part is a `winmail.dat` that no later step unpacks. Outlook would show its HTML.
+ */
+export function disarmed(
+  mail: OpeningMail,
+  scratchFolder: string,
+  staysPacked = isKeptWinmail,
+): OpeningMail | null {
+  const isOpaque = (part: MimeEntity): boolean => staysPacked(part) && holdsRichText(mail.octets, part);
+  const made = disarmMail(mail.octets, mail.entity, isOpaque);
+  if (made === null) return mail;
+  const scratch = sealedScratch(scratchFolder);
+  for (const piece of made.pieces) scratch.write(piece);
+  let read = entityOf(scratch.octets());
+  if (read && made.originals.length > 0)
+    read = entityOf(withFiles(read.octets, read.entity, made.originals, newBoundary));
+  return read && { ...mail, ...read, ...(made.isAltered && { disarmed: true }) };
+}
+
+export function isUnproven(layers: readonly LayerReport[]): boolean {
+  const open = layers.findLastIndex(
+    (layer) =>
+      layer.kind === 'encrypted' && layer.outcome === 'opened' && !layer.authenticated && !layer.signedInside,
+  );
+  if (open < 0) return false;
+  return !layers
+    .slice(open + 1)
+    .some(
+      (layer) =>
+        (layer.kind === 'signed' && layer.outcome !== 'not-verified' && layer.whole) ||
+        (layer.kind === 'encrypted' &&
+          layer.outcome === 'opened' &&
+          layer.authenticated &&
+          layer.whole !== false),
+    );
+}

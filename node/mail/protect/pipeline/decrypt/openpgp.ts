@@ -1,0 +1,221 @@
+/**
+ * OpenPGP layers of an incoming mail: PGP/MIME encrypted and signed, and inline armour in a text body.
+ */
+
+import { multipart } from '#domain/formats/mime/compose.ts';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { inspect, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { isContentField } from '#domain/formats/mime/split-header.ts';
+import { asciiBytes, gather, latin1Text } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { withoutSteering } from '#domain/kernel/text/direction.ts';
+import { charsetOf } from '#domain/mail/bare-text.ts';
+import type { LayerReport } from '#domain/mail/verdict.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { isArmoured } from '#node/formats/crypto/openpgp/armour.ts';
+import { type InlinePiece, openInline } from '#node/formats/crypto/openpgp/inline.ts';
+import { failedReport, type OpenRequest, openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
+import { type FindSigners, verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
+import { entityOf, type OpeningMail } from '../content/content.ts';
+import { keptBody, type LayerEnd, type OpenContext } from './layer.ts';
+import { fileEntity, hasExtension, insideOf, payloadOf, signedPart, textEntity } from './payload.ts';
+import { markedUnchecked, signedBySender } from './signer-address.ts';
+
+/** Keys known for the addresses in From and Sender: a signature of anyone else is not the author's. */
+function signersOf(context: OpenContext): FindSigners {
+  return async () => {
+    const { from, sender } = context;
+    if (from === null) return [];
+    const addresses = sender === null ? [from] : [from, sender];
+    return (await context.ports.ask('openPgpSigners', { addresses })).keys;
+  };
+}
+
+function requestOf(message: Uint8Array, context: OpenContext): OpenRequest {
+  return {
+    message,
+    ownKeys: context.recipient.decryptOpenPgp,
+    keys: context.ports.keys,
+    findSigners: signersOf(context),
+    budget: context.budget,
+    atMs: context.atMs,
+  };
+}
+
+const messageIn = (part: OpeningMail): Uint8Array =>
+  keptBody(part) ?? gather(decodedBody(part.octets, part.entity));
+
+/** RFC 3156 §4: the version part first, the message in the second. */
+export async function openPgpEncrypted(mail: OpeningMail, context: OpenContext): Promise<LayerEnd> {
+  const part = mail.entity.children[1];
+  if (!part || mail.entity.children.length !== 2) {
+    return { layers: [failedReport('structure of multipart/encrypted')], inside: null, unwraps: false };
+  }
+  return openPgpMessage({ ...mail, entity: part }, context);
+}
+
+/** A part whose body is an encrypted message that holds an entity, or a file. */
+export async function openPgpMessage(part: OpeningMail, context: OpenContext): Promise<LayerEnd> {
+  const end = await openOpenPgp(requestOf(messageIn(part), context));
+  const layers = end.layers.map((layer) => withAddress(layer, context));
+  if (end.kind === 'not-opened') return { layers, inside: null, unwraps: false };
+  const payload = payloadOf(octetsOf(end.content), insideOf(part, context));
+  if (!payload)
+    return { layers: [failedReport('structure beyond the limits')], inside: null, unwraps: false };
+  return { layers, inside: payload.mail, unwraps: true };
+}
+
+/** An encrypted file (`offer.pdf.pgp`): it stays a file, whatever is in it, so no text around it meets its content. */
+export async function openPgpFile(part: OpeningMail, context: OpenContext): Promise<LayerEnd> {
+  const message = messageIn(part);
+  if (hasTextAroundArmour(message))
+    return { layers: [], inside: null, unwraps: false, left: [{ what: 'encrypted', why: 'form' }] };
+  const end = await openOpenPgp(requestOf(message, context));
+  const layers = end.layers.map((layer) => withAddress(layer, context));
+  if (end.kind === 'not-opened') return { layers, inside: null, unwraps: false };
+  const file = fileEntity(decryptedName(part, end.fileName, context), [end.content]);
+  return { layers, inside: entityOf(octetsOf(gather(file))), unwraps: true };
+}
+
+/** Decrypting such a file would drop that text. */
+function hasTextAroundArmour(file: Uint8Array): boolean {
+  if ((file[0] ?? 0) >= 0x80 && !isArmoured(file)) return false; // Binary packets.
+  const [head, tail] = [file.subarray(0, 4096), file.subarray(-4096)].map((end) =>
+    Buffer.from(end).toString().trim(),
+  );
+  return !head?.startsWith('-----BEGIN PGP MESSAGE-----') || !tail?.endsWith('-----END PGP MESSAGE-----');
+}
+
+/**
+ * `offer.pdf.pgp` becomes `offer.pdf`. PGP Partitioned hides the name behind `Attachment1.pgp`: the real one is in the literal
+ * data packet, or in a field that Symantec's gateway saves.
+ */
+function decryptedName(part: OpeningMail, literalName: string, context: OpenContext): string {
+  const { fileName: outer = '' } = insideOf(part, context);
+  const saved = firstValue(part.entity.header, 'x-content-pgp-universal-saved-content-description') ?? '';
+  const inner = [literalName, decodeEncodedWords(saved)].map(baseName).filter((name) => name !== '');
+  const isPlaceholder = /^(?:attachment\d*)?$/i.test(outer);
+  return [outer, ...inner].find(hasExtension) ?? (isPlaceholder ? inner[0] : undefined) ?? outer;
+}
+
+/** Without path and control characters. RFC 4880 §5.9: `_CONSOLE` is a flag, not a name. */
+const baseName = (name: string): string =>
+  withoutSteering(name)
+    .replace(/^.*[/\\]|\p{Cc}/gsu, '')
+    .trim()
+    .slice(0, 255)
+    .replace(/^(?:_CONSOLE|[-.]*)$/, '');
+
+/**
+ * RFC 3156 §5. The part is verified exactly as it stands, then in its canonical form: inside an encryption some programs
+ * keep it with LF alone.
+ */
+export async function verifyPgpSigned(mail: OpeningMail, context: OpenContext): Promise<LayerEnd> {
+  const [content, signature] = mail.entity.children;
+  if (!content || !signature) throw new Error('two children were checked');
+  const octets = windowOf(mail.octets, content.start, content.end);
+  const verified = (pieces: Iterable<Uint8Array>): ReturnType<typeof verifyDetached> =>
+    verifyDetached({
+      content: gather(pieces),
+      signature: gather(decodedBody(mail.octets, signature)),
+      findSigners: signersOf(context),
+      atMs: context.atMs,
+      whole: true,
+    });
+  let layer = await verified(octets.chunks());
+  if (layer.problem === 'bytes-altered' && inspect(octets.chunks()).hasBareLineEnd) {
+    layer = await verified(lineEndsToCrlf(octets.chunks()));
+  }
+  return signedPart(mail, withAddress(layer, context), octets, context);
+}
+
+const ARMOUR_MARK = asciiBytes('-----BEGIN PGP ');
+
+/** Armour in a text body; only a body that is nothing else counts as signed or encrypted as a whole. */
+export async function openInlinePgp(mail: OpeningMail, context: OpenContext): Promise<LayerEnd | null> {
+  const text = gather(decodedBody(mail.octets, mail.entity));
+  if (Buffer.from(text.buffer, text.byteOffset, text.byteLength).indexOf(ARMOUR_MARK) < 0) return null;
+  const { message: _, ...request } = requestOf(text, context);
+  const found = await openInline({ ...request, text });
+  if (!found) return null;
+  const layers: LayerReport[] = [];
+  // An answer that quotes what somebody signed is no mail with a bad signature: as good as one without, and told quietly.
+  const protectedPieces = found.pieces.filter((piece) => piece.kind !== 'text');
+  if (!found.whole && protectedPieces.every(isOfUnknownSigner))
+    return { layers, inside: null, unwraps: false, left: [{ what: 'signed', why: 'quoted' }] };
+  for (const piece of protectedPieces) {
+    for (const layer of piece.layers) {
+      const judged = withAddress(layer, context);
+      layers.push(found.whole ? judged : partOf(judged));
+    }
+  }
+  if (!found.pieces.some((piece) => piece.kind === 'opened')) return { layers, inside: null, unwraps: false };
+  const declared = mail.entity.contentType.parameters.get('charset') ?? null;
+  const shown = found.pieces.map((piece) =>
+    piece.kind === 'opened'
+      ? inlineEntity(piece, piece.charset ?? declared, found.whole)
+      : textEntity(charsetFor(piece.text, declared), [piece.text]),
+  );
+  // What was decrypted is an entity of its own, never joined with the text around it.
+  const [only] = shown;
+  if (found.whole && only) return { layers, inside: entityOf(octetsOf(gather(only))), unwraps: true };
+  const inside = multipart(NO_FIELDS, 'multipart/mixed', newBoundary(), shown);
+  return { layers, inside: entityOf(octetsOf(gather(inside))), unwraps: true, left: [] };
+}
+
+/** Armour in a body usually holds text. Scripts also put a file there (`gpg -ea | mail`), and webmail add-ons a MIME entity. */
+function inlineEntity(
+  { content, fileName = '', layers }: Extract<InlinePiece, { kind: 'opened' }>,
+  charset: string | null,
+  isWhole: boolean,
+): Iterable<Uint8Array> {
+  // Beside other text, HTML must stay source code (EFAIL).
+  if (isWhole && layers.some(({ kind }) => kind === 'encrypted') && isBareEntity(content)) return [content];
+  const isBinary = content.includes(0) && !/^utf-?16/i.test(charset ?? '');
+  if (isBinary || latin1Text(content.subarray(0, 5)) === '%PDF-')
+    return fileEntity(baseName(fileName), [content]);
+  return textEntity(charsetFor(content, charset), [content]);
+}
+
+/** The pasted source of a message stays text, because its other header fields would be lost. */
+function isBareEntity(content: Uint8Array): boolean {
+  const entity = entityOf(octetsOf(content))?.entity;
+  return (
+    entity?.defects.length === 0 &&
+    firstValue(entity.header, 'content-type') !== null &&
+    entity.header.fields.every((field) => isContentField(field) || field.key === 'mime-version')
+  );
+}
+
+const isOfUnknownSigner = ({ layers }: { layers: readonly LayerReport[] }): boolean =>
+  layers.length > 0 &&
+  layers.every((layer) => layer.kind === 'signed' && layer.problem === 'signer-key-unknown');
+
+/**
+ * Armour is ASCII, so the charset of the mail around it says little of the text inside: what is UTF-8 is UTF-8, and
+ * other octets above 127 are neither ASCII nor UTF-8, whatever is declared.
+ */
+function charsetFor(text: Uint8Array, declared: string | null): string {
+  const found = charsetOf([text]);
+  if (found === 'utf-8') return found;
+  const vague = declared === null || /^(?:us-ascii|ascii|utf-?8)$/i.test(declared);
+  if (found === 'us-ascii') return declared ?? 'utf-8';
+  return vague ? 'windows-1252' : declared;
+}
+
+const NO_FIELDS = new Uint8Array(0);
+
+const withAddress = (layer: LayerReport, context: OpenContext): LayerReport =>
+  layer.kind === 'signed' ? signedBySender(layer, context) : layer;
+
+/** The same layer, of a part among others: its signature says nothing of the whole mail. */
+export function partOf(layer: LayerReport): LayerReport {
+  if (layer.kind === 'compressed') return layer;
+  if (layer.kind === 'encrypted') return { ...layer, whole: false };
+  if (layer.problem === 'revocation-unknown')
+    return { ...markedUnchecked(layer), whole: false, problem: 'part-only' };
+  const problem = layer.outcome === 'not-verified' ? layer.problem : 'part-only';
+  return { ...layer, whole: false, outcome: 'not-verified', ...(problem ? { problem } : {}) };
+}

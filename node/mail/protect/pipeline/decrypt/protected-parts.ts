@@ -1,0 +1,271 @@
+/**
+ * Protected parts among others: what Exchange, a mailing list or a mail program without MIME encryption makes of a mail.
+ *
+ * Opened are the forms that are known, each part as an entity of its own. Beside HTML of a stranger nothing encrypted is
+ * opened: a reader's program may show all parts as one page, whose HTML would send the text away (EFAIL). For an attached
+ * message, that HTML is disarmed instead.
+ */
+
+import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { structuredField } from '#domain/formats/mime/header.ts';
+import { joinOctets, type Octets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { formatParameterised } from '#domain/formats/mime/parameters.ts';
+import { contentFields } from '#domain/formats/mime/split-header.ts';
+import { asciiBytes, gather } from '#domain/formats/mime/text.ts';
+import { endedField } from '#domain/formats/mime/tidy-field.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { sameText } from '#domain/mail/alternative-text.ts';
+import { type LayerReport, type LeftClosed, notShown, verdictOf } from '#domain/mail/verdict.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { entityOf, type OpeningMail } from '../content/content.ts';
+import { holdsMarkup, isTextFile, leftClosedIn, protectedPart } from '../content/protected-part.ts';
+import { isEncryptedMessage, openAttached } from './attached-message.ts';
+import { disarmed, disarmUnproven } from './disarm.ts';
+import type { LayerEnd, Open, OpenContext, Opened } from './layer.ts';
+import { openPgpFile, openPgpMessage, partOf } from './openpgp.ts';
+
+/** Each costs operations with private keys; people send some files with a letter. */
+const OPENED_MAX = 20;
+
+interface Part {
+  /** As it stands in the mail. */
+  readonly start: number;
+  readonly end: number;
+  readonly entity: MimeEntity;
+  readonly kind: 'blank' | 'ordinary' | 'left' | 'signed' | 'message' | 'pgp-mime' | 'file' | 'attached';
+}
+
+/** Null when no part is protected. `open`: the way from the outermost layer inwards, for one part. */
+export async function openParts(
+  mail: OpeningMail,
+  context: OpenContext,
+  open: Open,
+): Promise<LayerEnd | null> {
+  const parts = partsOf(mail);
+  const found = parts.filter(({ kind }) => kind !== 'blank' && kind !== 'ordinary');
+  const [first] = found;
+  if (first === undefined) return null;
+  const rest = parts.filter(({ kind }) => kind === 'ordinary' || kind === 'left' || kind === 'attached');
+  const strangers = [...rest, ...parts.filter(({ kind }) => kind === 'signed')];
+  const wrapping = parts.filter((part) => part.kind === 'ordinary' && holdsWrapper(mail, part));
+  const marked = new Set([...strangers.filter(({ entity }) => holdsMarkup(entity)), ...wrapping]);
+  // Beside an attached message these stay closed, so their HTML cannot be disarmed.
+  const hasWrappers =
+    wrapping.length > 0 || found.some(({ kind }) => kind === 'message' || kind === 'pgp-mime');
+  const steps: Steps = { mail, context, open, marked, hasWrappers };
+  if (found.length === 1 && rest.length === 0 && first.kind !== 'file') {
+    const { layers, content, left } = await openPart(first, steps);
+    return { layers, inside: content, unwraps: content !== null, left };
+  }
+  let layers: LayerReport[] = [];
+  const left: LeftClosed[] = [];
+  const signers = new Set<string>();
+  const contents = new Map<Part, OpeningMail>();
+  for (const [i, part] of found.entries()) {
+    const end = i < OPENED_MAX ? await openPart(part, steps) : leftAlone(part, steps);
+    // A file or text in clear beside it makes it a part; signatures of parts never speak for the whole.
+    signers.add(signerOf(end.layers));
+    for (const layer of end.layers)
+      layers.push(layer.kind === 'encrypted' && rest.length === 0 ? layer : partOf(layer));
+    left.push(...end.left);
+    if (end.content) contents.set(part, end.content);
+  }
+  if (rest.length === 0 && signers.size === 1 && !signers.has('')) layers = layers.map(signedApart);
+  for (const part of parts) {
+    if (part.kind === 'ordinary') left.push(...leftClosedIn({ ...mail, entity: part.entity }));
+  }
+  if (contents.size === 0) return { layers, inside: null, unwraps: false, left };
+  const inside = joined(parts, contents, steps);
+  return { layers: inside ? layers : layers.map(notShown), inside, unwraps: inside !== null, left };
+}
+
+/** Fingerprint of the valid signature over a part; `''` without one. */
+function signerOf(layers: readonly LayerReport[]): string {
+  const { signature, signer } = verdictOf(layers);
+  return signature === 'valid' ? (signer?.fingerprint ?? '') : '';
+}
+
+const signedApart = (layer: LayerReport): LayerReport =>
+  layer.kind === 'signed' && layer.problem === 'part-only' ? { ...layer, problem: 'signed-apart' } : layer;
+
+interface Steps {
+  readonly mail: OpeningMail;
+  readonly context: OpenContext;
+  readonly open: Open;
+  /** Parts with HTML that is not out of an encryption. */
+  readonly marked: ReadonlySet<Part>;
+  /** A part is opaque-signed, compressed or encrypted, or contains such a part. */
+  readonly hasWrappers: boolean;
+}
+
+/** A mail client may unwrap such a part and show the HTML in it. */
+const holdsWrapper = ({ octets }: OpeningMail, part: Part): boolean =>
+  [...entitiesOf(part.entity)].some(
+    (entity) =>
+      entity.contentType.value === 'multipart/encrypted' || protectedPart({ octets, entity })?.form === 'cms',
+  );
+
+const isBesideMarkup = (part: Part, { marked }: Steps): boolean => marked.size > (marked.has(part) ? 1 : 0);
+
+function partsOf(mail: OpeningMail): Part[] {
+  const { children } = mail.entity;
+  const parts: Part[] = [];
+  for (let i = 0; i < children.length; i++) {
+    const entity = children[i] as MimeEntity;
+    const next = children[i + 1];
+    if (next && isPgpVersion({ ...mail, entity })) {
+      parts.push({ start: entity.start, end: next.end, entity: next, kind: 'pgp-mime' });
+      i += 1;
+    } else {
+      const text = textWithTwin({ ...mail, entity });
+      const kind = kindOf({ ...mail, entity: text ?? entity });
+      parts.push({ start: entity.start, end: entity.end, entity: text ?? entity, kind });
+    }
+  }
+  return parts;
+}
+
+/** RFC 3156 §4. Exchange keeps the two parts of an encrypted mail and makes `multipart/mixed` of it. */
+function isPgpVersion({ octets, entity }: OpeningMail): boolean {
+  if (entity.contentType.value !== 'application/pgp-encrypted' || entity.end - entity.bodyStart > 200)
+    return false;
+  return /^\s*Version:\s*1\s*$/i.test(Buffer.from(gather(decodedBody(octets, entity))).toString('latin1'));
+}
+
+function kindOf(mail: OpeningMail): Part['kind'] {
+  const found = protectedPart(mail);
+  if (found === null) return isEncryptedMessage(mail) ? 'attached' : isBlank(mail) ? 'blank' : 'ordinary';
+  if (found.form === 'file') return found.what === 'encrypted' ? 'file' : 'left';
+  if (found.form === 'html') return 'left';
+  return found.form === 'multipart' && found.what === 'signed' ? 'signed' : 'message';
+}
+
+function isBlank({ octets, entity }: OpeningMail): boolean {
+  if (entity.contentType.value !== 'text/plain' || entity.end - entity.bodyStart > 1000 || isTextFile(entity))
+    return false;
+  return /^[ \t\r\n]*$/.test(Buffer.from(gather(decodedBody(octets, entity))).toString('latin1'));
+}
+
+/**
+ * The armoured text of a `multipart/alternative` whose HTML says nothing else, so that nothing is lost without it. Null for
+ * other parts.
+ */
+export function textWithTwin({ octets, entity }: OpeningMail): MimeEntity | null {
+  const [text, html] = entity.children;
+  if (
+    entity.contentType.value !== 'multipart/alternative' ||
+    !text ||
+    !html ||
+    entity.children.length !== 2
+  ) {
+    return null;
+  }
+  const found = protectedPart({ octets, entity: text });
+  const isTwin =
+    html.contentType.value === 'text/html' && found?.form === 'inline' && found.what === 'encrypted';
+  return isTwin && sameText(octets, text, html) ? text : null;
+}
+
+async function openPart(part: Part, steps: Steps): Promise<Opened> {
+  const { mail, context, open } = steps;
+  const own: OpeningMail = { ...mail, entity: part.entity };
+  const besideMarkup = isBesideMarkup(part, steps);
+  if (part.kind === 'file') return openedBy(await openPgpFile(own, context));
+  if (part.kind === 'signed') return open(own, { ...context, onlyVerifies: besideMarkup });
+  if (part.kind === 'attached') {
+    const isSafe =
+      !steps.hasWrappers && [...steps.marked].every((other) => other === part || canDisarm(other));
+    return isSafe ? openAttached(own, context, open) : leftAlone(part, steps);
+  }
+  if (part.kind === 'left' || besideMarkup) return leftAlone(part, steps);
+  const opened = part.kind === 'pgp-mime' ? await openPgpMime(own, steps) : await open(own, context);
+  const { scratch } = context.ports.settings.layout;
+  return { ...opened, content: opened.content && disarmUnproven(opened.content, opened.layers, scratch) };
+}
+
+/** All of its markup is HTML, and no signature covers it. */
+const canDisarm = ({ kind, entity }: Part): boolean =>
+  kind === 'ordinary' &&
+  [...entitiesOf(entity)].every((part) =>
+    part.children.length > 0
+      ? part.contentType.value !== 'multipart/signed'
+      : part.contentType.value === 'text/html' || !holdsMarkup(part),
+  );
+
+async function openPgpMime(own: OpeningMail, { context, open }: Steps): Promise<Opened> {
+  const outer = openedBy(await openPgpMessage(own, context));
+  if (!outer.content) return outer;
+  const inner = await open(outer.content, context);
+  return { ...inner, layers: [...outer.layers, ...inner.layers], content: inner.content ?? outer.content };
+}
+
+const openedBy = ({ layers, inside, left = [] }: LayerEnd): Opened => ({ layers, content: inside, left });
+
+function leftAlone(part: Part, steps: Steps): Opened {
+  const why = part.kind !== 'left' && isBesideMarkup(part, steps) ? 'beside-html' : undefined;
+  return { layers: [], content: null, left: leftClosedIn({ ...steps.mail, entity: part.entity }, why) };
+}
+
+/** The mail with its opened parts in their places. Of several texts none may hold HTML that takes the next one along. */
+function joined(
+  parts: readonly Part[],
+  contents: ReadonlyMap<Part, OpeningMail>,
+  { mail, context, marked }: Steps,
+): OpeningMail | null {
+  const { scratch: folder } = context.ports.settings.layout;
+  const texts = [...contents.keys()].filter(({ kind }) => kind !== 'file');
+  const hasAttached = texts.some(({ kind }) => kind === 'attached');
+  const signatures = parts.map(({ entity }) => fileNameOf(entity)).filter((name) => DETACHED.test(name));
+  const written: Octets[] = [];
+  let isDisarmed = false;
+  for (const part of parts) {
+    const original = windowOf(mail.octets, part.start, part.end);
+    const opened = contents.get(part);
+    const isUnsafe = opened ? texts.length > 1 && part.kind !== 'file' : hasAttached && marked.has(part);
+    // A detached signature is over the file as it was sent.
+    const name = fileNameOf(part.entity);
+    if (opened && signatures.some((one) => one.replace(DETACHED, '') === name)) written.push(original);
+    const content = opened ?? (isUnsafe ? entityOf(original) : undefined);
+    const safe = content && isUnsafe ? disarmed(content, folder) : content;
+    if (safe === null) return null;
+    isDisarmed ||= safe?.disarmed === true;
+    written.push(safe ? partOctets(safe) : original);
+  }
+  const scratch = sealedScratch(folder);
+  for (const piece of withParts(mail, written)) scratch.write(piece);
+  const made = entityOf(scratch.octets());
+  return made && isDisarmed ? { ...made, disarmed: true } : made;
+}
+
+const DETACHED = /\.(?:sig|sign|asc|p7s)$/i;
+
+/** Header, preamble and epilogue stay. The boundary is new, because the sender's one may occur in what was decrypted. */
+function* withParts({ octets, entity }: OpeningMail, parts: readonly Octets[]): Generator<Uint8Array> {
+  const boundary = newBoundary();
+  const { value, parameters } = entity.contentType;
+  yield* entity.header.fields.filter(({ key }) => key !== 'content-type').map(endedField);
+  yield structuredField(
+    'Content-Type',
+    formatParameterised(value, new Map([...parameters, ['boundary', boundary]])),
+  );
+  if (entity.preambleEnd > entity.bodyStart) {
+    yield asciiBytes('\r\n');
+    yield* octets.chunks(entity.bodyStart, entity.preambleEnd);
+  }
+  for (const part of parts) {
+    yield asciiBytes(`\r\n--${boundary}\r\n`);
+    yield* part.chunks();
+  }
+  yield asciiBytes(`\r\n--${boundary}--`);
+  yield* entity.end > entity.epilogueStart
+    ? octets.chunks(entity.epilogueStart, entity.end)
+    : [asciiBytes('\r\n')];
+}
+
+/** Only its content fields: a part has no sender and no subject. */
+function partOctets({ octets, entity }: OpeningMail): Octets {
+  const header = Buffer.concat([contentFields(entity, null), asciiBytes('\r\n')]);
+  return joinOctets([octetsOf(header), windowOf(octets, entity.bodyStart, entity.end)]);
+}

@@ -1,0 +1,76 @@
+/**
+ * Tells the main thread what came with a partner's signed mail (what the program can read, where answers are to be
+ * encrypted to), not again with each mail: within some minutes the same announcement says nothing new, and one that
+ * could not be recorded is repeated after them.
+ */
+
+import { createHash } from 'node:crypto';
+import type { SignerReport } from '#node/formats/crypto/cms/judge-signer.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import type { Announced } from '../contracts/discovered-keys.ts';
+import type { Ask } from '../contracts/requests.ts';
+
+const SAID_MS = 5 * 60_000; // A partner that was forgotten meanwhile is known again within five minutes.
+const SAID_MAX = 1000; // Busy partners of a thread; beyond it all are told once more.
+
+/** What was announced last for each address, and until when it need not be said again. */
+const said = new Map<string, { what: string; untilMs: number }>();
+
+export async function announce(ask: Ask, announced: Announced): Promise<void> {
+  const { address } = announced;
+  const what = summaryOf(announced);
+  const before = said.get(address);
+  const nowMs = performance.now();
+  if (before?.what === what && nowMs < before.untilMs) return;
+  if (said.size >= SAID_MAX) said.clear();
+  said.set(address, { what, untilMs: nowMs + SAID_MS });
+  await ask('announced', announced);
+}
+
+function summaryOf({ capabilities, certificate, forAnswers }: Announced): string {
+  const octets = (parameters: Uint8Array | null): string =>
+    parameters === null ? '' : Buffer.from(parameters).toString('hex');
+  const reads = capabilities?.map(({ oid, parameters }) => `${oid}=${octets(parameters)}`) ?? [];
+  const answers = forAnswers
+    ? createHash('sha256').update(forAnswers.certificate).digest('hex')
+    : 'no certificate';
+  return `${certificate} ${answers} ${reads}`;
+}
+
+/**
+ * Which of the certificates that came with a signed mail answers are encrypted to (RFC 8551 §2.5.3.1).
+ *
+ * The one that the signer names, else the signer's own, else another one of the same subject: people whose CA gives them
+ * two, one to sign and one to encrypt, do not always have a program that names the second.
+ * `sent`: DER. Whether it is trusted is not judged here.
+ */
+export function certificateForAnswers(
+  signer: Pick<SignerReport, 'certificate' | 'encryptionCertificate'>,
+  sent: readonly Uint8Array[],
+  address: string,
+): Announced['forAnswers'] {
+  const { certificate: own, encryptionCertificate: named } = signer;
+  if (own === null) return null;
+  const serves = (certificate: X509Certificate): boolean =>
+    !isCa(certificate) && allowsMailUsage(certificate, 'encrypt') && bindsAddress(certificate, address);
+  const chosen = [named, own].find((one) => one !== null && serves(one));
+  const found =
+    chosen ??
+    sent
+      .flatMap(readable)
+      .filter((one) => one.subject.key === own.subject.key && serves(one))
+      .reduce<X509Certificate | null>((a, b) => (a !== null && a.notAfterMs >= b.notAfterMs ? a : b), null);
+  return found ? { certificate: found.der, others: sent } : null;
+}
+
+function readable(der: Uint8Array): X509Certificate[] {
+  try {
+    return [rememberedCertificate(der)];
+  } catch (error) {
+    if (error instanceof X509Error) return [];
+    throw error;
+  }
+}

@@ -1,0 +1,196 @@
+/**
+ * S/MIME layers of an incoming mail: encrypted, opaque-signed, compressed, clear-signed.
+ *
+ * What comes out of decryption goes to a scratch that nobody can read until the outcome is known.
+ */
+
+import { inspect, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
+import { windowOf } from '#domain/formats/mime/octets.ts';
+import { decodedBody, decodedFront } from '#domain/formats/mime/transfer.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/verdict.ts';
+import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
+import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
+import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-signed.ts';
+import type { SeenRecipients } from '#node/formats/crypto/cms/seen-recipients.ts';
+import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import type { OpeningMail } from '../content/content.ts';
+import { isMessageName } from '../content/protected-part.ts';
+import { keptBody, type LayerEnd, type OpenContext } from './layer.ts';
+import { insideOf, payloadOf, signedPart, unwrapped } from './payload.ts';
+import { announce, certificateForAnswers } from './report-signer.ts';
+import { domainOf, signedBySender, withoutRevocationCheck } from './signer-address.ts';
+import { judgedSigner, timeStampOf } from './signer-validation.ts';
+
+export async function openCms(mail: OpeningMail, context: OpenContext): Promise<LayerEnd> {
+  const cms = (): Iterable<Uint8Array> => decodedBody(mail.octets, mail.entity);
+  switch (cmsTypeOf(decodedFront(mail.octets, mail.entity))) {
+    case 'signed':
+      return openOpaque(mail, cms, context);
+    case 'compressed':
+      return openCompressed(mail, cms, context);
+    default:
+      return openEncrypted(mail, cms, context); // What is no CMS at all is told as an encryption that failed.
+  }
+}
+
+type Source = () => Iterable<Uint8Array>;
+
+/** An entity is opened once for each recipient of the mail. */
+const seenIn = new WeakMap<MimeEntity, SeenRecipients>();
+
+async function openEncrypted(mail: OpeningMail, cms: Source, context: OpenContext): Promise<LayerEnd> {
+  const scratch = sealedScratch(context.ports.settings.layout.scratch);
+  const seen = seenIn.get(mail.entity) ?? {};
+  seenIn.set(mail.entity, seen);
+  const kept = keptBody(mail);
+  const report = await openEnvelope({
+    cms: kept ? () => [kept] : cms,
+    seen,
+    keys: context.recipient.decryptCertificates.map((own) => ({
+      keyId: own.keyId,
+      certificate: rememberedCertificate(own.certificate),
+    })),
+    port: context.ports.keys,
+    onContent: (piece) => scratch.write(piece),
+    weakCiphers: context.weakCiphers,
+  });
+  const layer = (outcome: 'opened' | 'no-key' | 'failed', reason: string | null): LayerReport => ({
+    kind: 'encrypted',
+    technology: 'smime',
+    algorithms: report.algorithms,
+    weak: report.weak,
+    authenticated: report.authenticated,
+    outcome,
+    ...(reason ? { reason } : {}),
+    ...(report.unknownMethod ? { unknownMethod: report.unknownMethod } : {}),
+  });
+  const closed = (outcome: 'no-key' | 'failed', reason: string | null): LayerEnd => {
+    scratch.close();
+    return { layers: [layer(outcome, reason)], inside: null, unwraps: false };
+  };
+  if (report.outcome !== 'opened') return closed(report.outcome, report.reason);
+  const payload = payloadOf(scratch.octets(), {
+    ...insideOf(mail, context),
+    unproven: !report.authenticated,
+  });
+  if (payload === null) return closed('failed', null);
+  return { layers: [layer('opened', null)], inside: payload.mail, unwraps: true };
+}
+
+async function openOpaque(mail: OpeningMail, cms: Source, context: OpenContext): Promise<LayerEnd> {
+  const scratch = sealedScratch(context.ports.settings.layout.scratch);
+  const report = readSigned({
+    cms: cms(),
+    onContent: (piece) => scratch.write(piece),
+    readCertificate: rememberedCertificate,
+  });
+  if (report.complete && !report.embedded && report.signers.length === 0) {
+    scratch.close();
+    return { layers: [], inside: null, unwraps: false }; // Certificates only (RFC 8551 §3.8): not a signature.
+  }
+  const isRead = report.complete && report.embedded;
+  const payload = isRead ? payloadOf(scratch.octets(), insideOf(mail, context)) : null;
+  if (!payload) scratch.close();
+  // `invoice.p7m` with anything but a MIME entity in it is a signed document.
+  if (payload?.made && !isMessageName(mail.entity))
+    return { layers: [], inside: null, unwraps: false, left: [{ what: 'signed', why: 'form' }] };
+  return unwrapped(mail, await signatureLayer(report, context), payload);
+}
+
+/**
+ * RFC 8551 §3.5.3. The first part exactly as it stands is what was signed, or its canonical form (§3.1.1): inside an
+ * encryption some programs keep it with LF alone.
+ */
+export async function verifyCmsSigned(mail: OpeningMail, context: OpenContext): Promise<LayerEnd> {
+  const [content, signature] = mail.entity.children;
+  if (!content || !signature) throw new Error('two children were checked');
+  const octets = windowOf(mail.octets, content.start, content.end);
+  const verified = (detached: Iterable<Uint8Array>): SignedReport =>
+    readSigned({
+      cms: decodedBody(mail.octets, signature),
+      detached,
+      readCertificate: rememberedCertificate,
+    });
+  let report = verified(octets.chunks());
+  if (report.problem === 'bytes-altered' && inspect(octets.chunks()).hasBareLineEnd) {
+    report = verified(lineEndsToCrlf(octets.chunks()));
+  }
+  return signedPart(mail, await signatureLayer(report, context), octets, context);
+}
+
+/** Mathematically right, trusted now, and of the one From address: only then valid. */
+async function signatureLayer(report: SignedReport, context: OpenContext): Promise<LayerReport> {
+  const [signer] = report.signers;
+  let problem: SignatureProblem | null = report.problem;
+  let identity: SignerIdentity | null = null;
+  let isUnchecked = false;
+  const timeStamp = signer ? await timeStampOf(signer, context) : null;
+  if (signer?.certificate) {
+    const question = {
+      certificate: signer.certificate.der,
+      others: report.certificates,
+      ...(timeStamp?.outcome === 'valid'
+        ? ({ atMs: timeStamp.atMs, isProven: true } as const)
+        : { atMs: context.atMs }),
+    };
+    const answer = await judgedSigner(context.ports.ask, question, context.knowledge);
+    const gatewayOf = context.from === null ? null : domainOf(context.from);
+    const isIn = (domains: readonly string[] = []): boolean =>
+      gatewayOf !== null && domains.includes(gatewayOf);
+    const isGateway = isIn(answer.gatewayOf) || isIn(answer.uncheckedGatewayOf);
+    isUnchecked = isGateway ? !isIn(answer.gatewayOf) : answer.problem === 'revocation-unknown';
+    identity = {
+      ...answer.identity,
+      claimedAtMs: signer.signingTimeMs,
+      ...(isGateway && gatewayOf !== null && { gatewayOf }),
+    };
+    problem ??= isGateway || isUnchecked ? null : answer.problem;
+    problem ??= signer.weak.some(isWeakDigest) ? 'weak-algorithm' : null;
+  } else problem ??= 'signer-certificate-missing'; // Nobody's signature is never a valid one.
+  const layer = signedBySender(
+    {
+      kind: 'signed',
+      technology: 'smime',
+      algorithms: signer?.algorithms ?? [],
+      weak: signer?.weak ?? [],
+      outcome: problem === null ? 'valid' : 'not-verified',
+      ...(problem ? { problem } : {}),
+      signer: identity,
+      whole: true,
+      ...(timeStamp && { timeStamp }),
+    },
+    context,
+  );
+  if (layer.outcome === 'valid' && signer && context.from !== null) {
+    await announce(context.ports.ask, {
+      address: context.from,
+      capabilities: isUnchecked ? null : signer.capabilities,
+      certificate: identity?.fingerprint ?? '',
+      signedAtMs: signer.signingTimeMs,
+      forAnswers: certificateForAnswers(signer, report.certificates, context.from),
+      mail: context.mail,
+    });
+  }
+  return isUnchecked ? withoutRevocationCheck(layer) : layer;
+}
+
+/** A signature over SHA-1 is never valid. */
+const isWeakDigest = (name: string): boolean => name === 'SHA-1';
+
+async function openCompressed(mail: OpeningMail, cms: Source, context: OpenContext): Promise<LayerEnd> {
+  const scratch = sealedScratch(context.ports.settings.layout.scratch);
+  const { budget } = context;
+  const report = await readCompressed({
+    cms: cms(),
+    onContent: (piece) => scratch.write(piece),
+    bytesMax: budget.remainingBytes,
+  });
+  budget.remainingBytes -= report.contentBytes;
+  const payload = report.outcome === 'opened' ? payloadOf(scratch.octets(), insideOf(mail, context)) : null;
+  if (!payload) scratch.close();
+  const layers: LayerReport[] = [{ kind: 'compressed', technology: 'smime' }];
+  return { layers, inside: payload?.mail ?? null, unwraps: payload !== null };
+}

@@ -1,0 +1,92 @@
+/** The report by which a mail goes back to its sender. */
+import { createHash } from 'node:crypto';
+import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import { enhancedCode } from '#domain/kernel/outcome.ts';
+import { buildDsn } from '#domain/mail/dsn.ts';
+import { FAILURE_TEXTS } from '#domain/mail/failure-texts.ts';
+import { ownerOf, reportDomain } from '#domain/mail/report-domain.ts';
+import { reportLanguages } from '#domain/mail/report-texts.ts';
+import type { ProtectedMail } from '#domain/mail/stages.ts';
+import { writtenIn } from '#domain/mail/written-in.ts';
+import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
+import type { LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
+import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+import { asKnown, queueHeader } from './queue-header.ts';
+
+/** What a report to the sender is made of. */
+export interface ReturnedMail
+  extends Pick<
+    ProtectedMail,
+    | 'header'
+    | 'entity'
+    | 'returned'
+    | 'senderLanguage'
+    | 'senderNotices'
+    | 'stranger'
+    | 'visible'
+    | 'outgoing'
+    | 'domainOwners'
+  > {
+  readonly facts: Pick<ProtectedMail['facts'], 'author'>;
+  /** Nothing of the mail is to be quoted but its id and date. */
+  readonly isSecret?: boolean;
+}
+
+/** One report to the sender for all recipients that the mail could not go to (RFC 3464); quotes nothing but headers. */
+export function returnReport(mail: ReturnedMail, ports: Pick<LinePorts, 'settings'>): LeavingCopy | null {
+  const { smtpUtf8, dsn } = mail.header.envelope;
+  const sender = mail.header.envelope.sender ?? mail.facts.author;
+  const returned = mail.returned.filter((r) => !r.recipient.notify?.includes('NEVER'));
+  if (returned.length === 0 || sender === null) return null;
+  const about = returned.map((r) => r.recipient.address);
+  // With its recipients: parts of a mail are returned one by one, and mail servers drop a second mail of the same id.
+  const id = createHash('sha256')
+    .update(['dsn', mail.header.spoolId, ...about].join('|'))
+    .digest('hex')
+    .slice(0, 32);
+  const pieces = buildDsn({
+    kind: 'failed',
+    languages: reportLanguages(mail.senderLanguage),
+    reportingMta: ports.settings.hostname,
+    fromDomain: reportDomain(sender, ports.settings.hostname, ownerOf(sender, mail.domainOwners)),
+    sender,
+    envid: dsn.envid ?? null,
+    arrivalMs: mail.header.session.receivedAtMs,
+    nowMs: mail.header.session.receivedAtMs,
+    messageId: `<${id}@${ports.settings.hostname}>`,
+    boundary: `dsn-${id}`,
+    original: mail.entity.header,
+    // RFC 8689 §5; and what a partner wrote behind a sign-in is not quoted in her open mailbox.
+    opened: mail.isSecret || mail.header.envelope.requireTls || writtenIn(mail.header.session) !== null,
+    own: mail.senderNotices && returnedWords(mail.senderNotices),
+    recipients: returned.map((r) => ({
+      address: asKnown(r.recipient, mail, ports).knownAs ?? r.recipient.address,
+      orcpt: r.recipient.orcpt ?? null,
+      status: enhancedCode(r.failure),
+      text: r.text || FAILURE_TEXTS[r.failure],
+    })),
+  });
+  // With its recipients: a second run may return the mail for more of them, and that report must not pass for this one.
+  const queueId = queueIdOf(mail.header.spoolId, mail.outgoing.length, [sender, 'dsn', ...about]);
+  const to: EnvelopeRecipient = { address: sender, notify: ['NEVER'] };
+  const envelope = {
+    ...mail.header.envelope,
+    sender: null,
+    recipients: [to],
+    smtpUtf8,
+    requireTls: false,
+    body: '7BIT' as const,
+    dsn: {},
+  };
+  const reported = queueHeader(mail, queueId, envelope, mail.header.session.zone, 'dsn');
+  return { header: reported, pieces, writtenBy: 'gateway' };
+}
+
+const returnedWords = ({ en, de, nl, fr }: NoticeTemplate): Record<Language, NoticeText> => ({
+  en: en.returned,
+  de: de.returned,
+  nl: nl.returned,
+  fr: fr.returned,
+});

@@ -1,0 +1,257 @@
+/**
+ * Stage `relay`: queues what leaves, returns what cannot be protected, holds what waits; durable when it resolves.
+ */
+
+import { firstValue, type Header } from '#domain/formats/mime/header.ts';
+import type { Envelope, EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import type { MailboxCopy, OutgoingNotice, ProtectedMail } from '#domain/mail/stages.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { onHoldIn } from '#node/cluster/shadow/progress.ts';
+import type { LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
+import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { dropStaleHolds } from '#node/storage/spool/hold-folder.ts';
+import { withBounceTerms } from '../contracts/bounce-policy.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+import { type Fate, fatesIn } from '../contracts/recipient-outcomes.ts';
+import type { RecipientReport } from '../contracts/report.ts';
+import { returnReport } from './bounce-report.ts';
+import { markCopies } from './cloud-marks.ts';
+import { type HoldReason, holdMail } from './quarantine.ts';
+import { asKnown, queueHeader, withWay } from './queue-header.ts';
+
+const BYTES_MAX = 1024 * 1024; // Each attempt to send the other one reads it.
+
+export interface Relayed {
+  readonly recipients: readonly RecipientReport[];
+  /** Queue ids of what goes back to the sender. */
+  readonly reports: readonly string[];
+}
+
+/** `again`: an earlier try of this mail may have held what is not held any more. */
+export async function relayMail(mail: ProtectedMail, again: boolean, ports: LinePorts): Promise<Relayed> {
+  const { header } = mail;
+  const copies: LeavingCopy[] = [];
+  const following = new Map<number, LeavingCopy>();
+  const byRecipient = new Map<string, RecipientReport['copies'][number][]>();
+  const plans = new Map(mail.plans.map((plan) => [plan.recipient, plan]));
+  const onHold = onHoldIn(ports.left);
+  for (const outgoing of mail.outgoing) {
+    const addresses = outgoing.recipients.map((r) => r.address);
+    const queueId = queueIdOf(header.spoolId, outgoing.index, addresses);
+    const envelope = {
+      ...header.envelope,
+      recipients: outgoing.recipients.map((recipient) => ({
+        ...withWay(asKnown(recipient, mail, ports), mail, outgoing.plannedFor[0]),
+        // Its sender knows nothing of such a copy, and later servers would tell him where it went (RFC 3461 §4.1).
+        ...(outgoing.beside && { notify: ['NEVER'] as const }),
+      })),
+      body: outgoing.sevenBit ? ('7BIT' as const) : header.envelope.body,
+      // What was opened here must not be quoted in a bounce of a later server (RFC 3461 §4.3).
+      dsn:
+        mail.facts.zone === 'outside'
+          ? { ...header.envelope.dsn, ret: 'HDRS' as const }
+          : header.envelope.dsn,
+    };
+    const queued = queueHeader(mail, queueId, envelope, outgoing.zone, outgoing.beside ? 'copy' : 'mail');
+    const copy: LeavingCopy = {
+      header: {
+        ...withBounceTerms(queued, mail, outgoing),
+        ...(needsNoTls(mail.entity.header, envelope) && { ignoresTlsDemands: true }),
+        ...(addresses.some((address) => onHold.has(address)) && { onHold: true }),
+      },
+      pieces: outgoing.pieces,
+      untouched: outgoing.copy.untouched,
+      ...(mail.facts.zone === 'inside' ? { writtenBy: writerOf(mail) } : { checked: mail.checked ?? null }),
+    };
+    const next = outgoing.follows === undefined ? null : smallCopy(copy);
+    if (outgoing.mailbox)
+      copies.push(...mailboxCopies(copy, outgoing.mailbox, mail, following.get(outgoing.index)));
+    else if (next?.isSmall && outgoing.follows !== undefined) following.set(outgoing.follows, next.copy);
+    else copies.push(next?.copy ?? copy);
+    const served = new Set(addresses);
+    for (const planned of outgoing.plannedFor) {
+      // `outgoing.copy` is that of the group's first recipient.
+      const own = plans
+        .get(planned)
+        ?.copies.find(
+          ({ deliverTo }) => served.has(deliverTo) && !(outgoing.beside && deliverTo === planned),
+        );
+      const { deliverTo } = own ?? outgoing.copy;
+      const list = byRecipient.get(planned) ?? [];
+      byRecipient.set(planned, list);
+      list.push({ queueId, deliverTo, protection: protectionWord(outgoing.copy) });
+    }
+  }
+  // A subject that the rule hides from outsiders stands in no notice either.
+  const isSecret = mail.plans.some(({ asks }) => asks?.hidesSubject);
+  const report = returnReport({ ...mail, isSecret }, ports);
+  const notices = mail.notices.map((notice, i) => noticeCopy(mail, notice, i));
+  if (report) notices.push(report);
+  copies.push(...notices);
+  // First what can be done twice without anyone noticing: a copy that is queued is soon gone, and would leave again.
+  const { layout } = ports.settings;
+  const kept = new Set<string>();
+  for (const { recipients, ...why } of heldByReason(mail)) {
+    kept.add((await holdMail(layout, withTold(mail), mail.octets, recipients, why)).holdId);
+  }
+  if (again) {
+    const all = header.envelope.recipients.map((r) => r.address);
+    dropStaleHolds(layout, header.spoolId, all, kept);
+  }
+  // Of an adopted mail some copies have left already, from the gateway that is gone.
+  const leaving = stillToLeave(copies, ports.left);
+  await ports.queue.write(await markCopies(leaving, mail.cloud, ports.keys));
+  const fateOf = fatesIn(mail);
+  return {
+    recipients: mail.plans.map((plan) =>
+      recipientReport(plan, fateOf(plan.recipient), byRecipient.get(plan.recipient) ?? []),
+    ),
+    reports: notices.map(({ header: { queueId } }) => queueId),
+  };
+}
+
+/**
+ * One for each webmail server, each followed by the word to its owner, which leaves once. The mail of the first is the sender's:
+ * when another server does not take its copy, an operator is told.
+ */
+function mailboxCopies(
+  { header, pieces }: LeavingCopy,
+  { servers, delivery, headerBytes, announcement }: MailboxCopy,
+  mail: ProtectedMail,
+  next: LeavingCopy | undefined,
+): LeavingCopy[] {
+  const told = announcement ? [noticeCopy(mail, announcement, mail.notices.length)] : [];
+  const followedBy = next ? [...told, next] : told;
+  const ids = servers.map((server, i) => (i > 0 ? `${header.queueId}.${server}` : header.queueId));
+  return servers.map((server, i) => ({
+    header: {
+      ...header,
+      ...(i > 0 && { queueId: ids[i] as string, kind: 'copy' as const }),
+      webmail: { server, delivery, headerBytes, beside: ids.filter((_, other) => other !== i) },
+    },
+    pieces,
+    ...(followedBy.length > 0 && { followedBy }),
+  }));
+}
+
+/**
+ * The mail domain that may sign it: of From, when one of ours has written the mail. What came in from outside and is passed
+ * on has no author here, whatever its From says (domain/mail/author.ts).
+ */
+function writerOf({ from, facts: { author } }: ProtectedMail): LeavingCopy['writtenBy'] {
+  if (!from || !author) return null;
+  const domain = domainOf(from);
+  return domain === domainOf(author) ? { domain } : null;
+}
+
+const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
+
+/** With what people are told now, so that they are not told it again when the mail goes on. */
+function withTold({ header, notices }: ProtectedMail): SpoolHeader {
+  const told = new Set([...(header.told ?? []), ...notices.flatMap(({ tells }) => tells ?? [])]);
+  return told.size === 0 ? header : { ...header, told: [...told] };
+}
+
+/** Those who wait for the same thing share one file: a large mail to many is not written once for each. */
+function heldByReason(mail: ProtectedMail): (HoldReason & { recipients: EnvelopeRecipient[] })[] {
+  const groups = new Map<string, HoldReason & { recipients: EnvelopeRecipient[] }>();
+  for (const { recipient, ...why } of mail.held) {
+    // What one organisation does with its part is no business of another.
+    const organisation = mail.recipientFacts.get(recipient.address)?.organisation;
+    const key = JSON.stringify([why, organisation]);
+    const group = groups.get(key) ?? { ...why, organisation, recipients: [] as EnvelopeRecipient[] };
+    groups.set(key, group);
+    group.recipients.push(recipient);
+  }
+  return [...groups.values()];
+}
+
+function protectionWord(copy: ProtectedMail['outgoing'][number]['copy']): string {
+  const { sign, encrypt } = copy.protection;
+  if (copy.untouched) return 'untouched';
+  if (encrypt === 'pdf') return sign ? `pdf, carrier signed with ${sign}` : 'pdf';
+  if (encrypt === 'webmail') return 'webmail';
+  if (encrypt) return sign ? `${encrypt} signed and encrypted` : `${encrypt} encrypted`;
+  return sign ? `${sign} signed` : 'clear';
+}
+
+/** Behind the copies in number, so that no name meets another. */
+function noticeCopy(mail: ProtectedMail, notice: OutgoingNotice, index: number): LeavingCopy {
+  const { key, kind, sender, to, zone, pieces } = notice;
+  const queueId = queueIdOf(mail.header.spoolId, mail.outgoing.length + 1 + index, [to, key]);
+  const recipient: EnvelopeRecipient =
+    kind === 'notice' ? { address: to, notify: ['NEVER'] } : withWay({ address: to }, mail, to);
+  const envelope = {
+    ...mail.header.envelope,
+    sender,
+    recipients: [recipient],
+    body: '7BIT' as const,
+    dsn: {},
+  };
+  const isOurs = kind === 'notice' || mail.facts.zone === 'inside';
+  return {
+    header: queueHeader(mail, queueId, envelope, zone, kind),
+    pieces,
+    ...(isOurs && { writtenBy: 'gateway' }),
+  };
+}
+
+/** What was not quite as it was asked for, once each. */
+function notesOn(copies: Fate['copies']): Set<string> {
+  return new Set(copies.flatMap(({ note }) => (note === undefined ? [] : [note])));
+}
+
+function recipientReport(
+  plan: RecipientPlan,
+  { held, returned, copies: planned }: Fate,
+  copies: RecipientReport['copies'],
+): RecipientReport {
+  const { recipient, rule } = plan;
+  const reasons = [...plan.reasons, ...notesOn(planned)];
+  if (held) return { recipient, rule, reasons, end: 'hold', why: held.reason, copies };
+  if (returned) return { recipient, rule, reasons, end: 'back-to-sender', why: returned.failure, copies };
+  const end = plan.end.kind === 'deleted' ? 'deleted' : 'delivered';
+  return { recipient, rule, reasons, end, why: '', copies };
+}
+
+/**
+ * `TLS-Required: No` (RFC 8689 §4.1, §5): its sender wants a mail to arrive also where the recipient's domain has a fault in its TLS.
+ * The field counts for nothing in a mail that came with REQUIRETLS.
+ */
+function needsNoTls(header: Header, { requireTls }: Pick<Envelope, 'requireTls'>): boolean {
+  return !requireTls && firstValue(header, 'tls-required')?.trim().toLowerCase() === 'no';
+}
+
+/** Whether a copy is small enough to wait in the header of another one in the queue; it can be read once more either way. */
+function smallCopy(copy: LeavingCopy): { readonly isSmall: boolean; readonly copy: LeavingCopy } {
+  const pieces = copy.pieces[Symbol.iterator]();
+  const held: Uint8Array[] = [];
+  for (let bytes = 0; bytes <= BYTES_MAX; ) {
+    const next = pieces.next();
+    if (next.done) return { isSmall: true, copy: { ...copy, pieces: held } };
+    held.push(Uint8Array.prototype.slice.call(next.value));
+    bytes += next.value.length;
+  }
+  return { isSmall: false, copy: { ...copy, pieces: allOf(held, pieces) } };
+}
+
+function* allOf(held: readonly Uint8Array[], rest: Iterator<Uint8Array>): Generator<Uint8Array> {
+  yield* held;
+  for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
+}
+
+/**
+ * Of an adopted mail some copies have left already, from the gateway that is gone. What was to follow one of them may not have: then it
+ * leaves by itself.
+ */
+export function stillToLeave(copies: readonly LeavingCopy[], left: ReadonlySet<string>): LeavingCopy[] {
+  if (left.size === 0) return [...copies];
+  const leaving = new Map<string, LeavingCopy>();
+  for (const copy of copies) {
+    const { followedBy, ...alone } = copy;
+    const next = (followedBy ?? []).filter(({ header }) => !left.has(header.queueId));
+    if (left.has(copy.header.queueId)) for (const one of next) leaving.set(one.header.queueId, one);
+    else leaving.set(copy.header.queueId, next.length > 0 ? { ...alone, followedBy: next } : alone);
+  }
+  return [...leaving.values()];
+}

@@ -1,0 +1,102 @@
+/**
+ * Returns a held mail to its sender, as an operator wants it (SpoolHeader.sendBack).
+ *
+ * Only its header is read: a mail that no stage survives can be returned, too. The report quotes nothing but id and date.
+ * Who has no address, or wants no reports (RFC 3461 §4.1), cannot be told: such a mail is held again, not lost.
+ */
+
+import { firstValue, HEADER_BYTES_MAX } from '#domain/formats/mime/header.ts';
+import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
+import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { claimOf } from '#domain/mail/author-claim.ts';
+import { visibleRecipients } from '#domain/mail/classify.ts';
+import type { ReceivedMail } from '#domain/mail/stages.ts';
+import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+import type { MailReport, RecipientReport } from '../contracts/report.ts';
+import { returnReport } from './bounce-report.ts';
+import { holdMail } from './quarantine.ts';
+
+const FAILURE = 'returned-by-hand';
+const NO_SENDER = 'it cannot be returned: it has no sender';
+const NOT_WANTED = 'it cannot be returned: its sender wants no reports';
+
+type Ports = Pick<LinePorts, 'settings' | 'ask' | 'queue' | 'left'>;
+
+export async function sendBackMail(
+  { header, octets }: ReceivedMail,
+  { text }: NonNullable<SpoolHeader['sendBack']>,
+  ports: Ports,
+): Promise<MailReport> {
+  const { envelope, session, spoolId } = header;
+  const started = performance.now();
+  const entity = headerOf(octets);
+  const { sender, recipients } = envelope;
+  const facts = await ports.ask('facts', {
+    sender,
+    claim: claimOf(entity, envelope),
+    zone: session.zone,
+    receivedAtMs: session.receivedAtMs,
+    recipients: [],
+    ruleBooks: [],
+  });
+  const told = sender === null ? [] : recipients.filter(({ notify }) => !notify?.includes('NEVER'));
+  const report = returnReport(
+    {
+      header,
+      entity,
+      facts: { author: null },
+      returned: told.map((recipient) => ({ recipient, failure: FAILURE, text })),
+      senderLanguage: facts.senderLanguage ?? undefined,
+      senderNotices: facts.senderNotices,
+      stranger: facts.stranger,
+      visible: visibleRecipients(entity.header),
+      outgoing: [],
+      domainOwners: facts.domainOwners,
+      isSecret: true,
+    },
+    ports,
+  );
+  const named = new Set(told);
+  const others = recipients.filter((recipient) => !named.has(recipient));
+  const why = sender === null ? NO_SENDER : NOT_WANTED;
+  // First what can be done twice without anyone noticing.
+  if (others.length > 0) {
+    const { sendBack: _, ...rest } = header;
+    await holdMail(ports.settings.layout, rest, octets, others, { reason: why, waitsFor: [] });
+  }
+  if (report && !ports.left.has(report.header.queueId)) await ports.queue.write([report]);
+  return {
+    spoolId,
+    messageId: firstValue(entity.header, 'message-id') ?? '',
+    sender,
+    sizeBytes: octets.sizeBytes,
+    position: facts.position,
+    ruleBookPosition: facts.ruleBook.position,
+    verdict: NO_PROTECTION,
+    recipients: recipients.map((recipient) => reported(recipient, named.has(recipient) ? null : why)),
+    ...(report && { reports: [report.header.queueId] }),
+    stages: [{ stage: 'relay', us: Math.round((performance.now() - started) * 1000) }],
+  };
+}
+
+function reported({ address }: EnvelopeRecipient, heldBecause: string | null): RecipientReport {
+  const known = { recipient: address, rule: null, copies: [] };
+  if (heldBecause !== null) return { ...known, reasons: [heldBecause], end: 'hold', why: heldBecause };
+  return { ...known, reasons: ['returned by an operator'], end: 'back-to-sender', why: FAILURE };
+}
+
+/** The mail as if it had no body; without any field when its header is beyond the limits. */
+function headerOf(octets: Octets): MimeEntity {
+  const start = Buffer.from(octets.slice(0, Math.min(octets.sizeBytes, HEADER_BYTES_MAX)));
+  const ends = ['\r\n\r\n', '\n\n'].map((end) => start.indexOf(end)).filter((at) => at !== -1);
+  for (const bytes of [
+    start.subarray(0, ends.length > 0 ? Math.min(...ends) + 2 : start.length),
+    Buffer.alloc(0),
+  ]) {
+    const parsing = parseMime(octetsOf(bytes));
+    if (parsing.kind === 'continue') return parsing.mail;
+  }
+  throw new Error('an empty header cannot be read');
+}

@@ -1,0 +1,103 @@
+/**
+ * Mail from a mail server in a cloud that no rule is asked about, and that goes on as it is: what has been through the rules
+ * and comes round again, and reports, automatic replies and journal reports, which have no sender to answer to.
+ *
+ * A mail from outside is only taken for one of ours as long as nothing in it looks like a status that we have not given.
+ */
+
+import { firstValue } from '#domain/formats/mime/header.ts';
+import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
+import { type CloudPlace, type CloudWays, placeOf } from '#domain/mail/cloud/cloud-ways.ts';
+import { isMark } from '#domain/mail/cloud/round-mark.ts';
+import { stripForged } from '#domain/mail/forged-status.ts';
+import { isAutomatic } from '#domain/mail/notice.ts';
+import type { ClassifiedMail } from '#domain/mail/stages.ts';
+import { hasOurStatus } from '#domain/mail/status.ts';
+import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+import type { MailReport } from '../contracts/report.ts';
+import type { FactsAnswer } from '../contracts/requests.ts';
+import { markCopies } from './cloud-marks.ts';
+
+const NO_WAYS: CloudWays = { in: {}, out: null };
+
+/** Null: it takes its way through the rules. */
+export async function passUnchanged(
+  mail: ClassifiedMail,
+  facts: FactsAnswer,
+  ports: Pick<LinePorts, 'keys' | 'queue' | 'left'>,
+): Promise<MailReport | null> {
+  const { header, octets } = mail;
+  const reason = await whyUnchanged(mail, facts.cloud ?? NO_WAYS, ports);
+  if (reason === null) return null;
+  const { spoolId, session, envelope } = header;
+  const { recipients, sender } = envelope;
+  const queueId = queueIdOf(
+    spoolId,
+    0,
+    recipients.map(({ address }) => address),
+  );
+  const queued = {
+    v: 1,
+    queueId,
+    spoolId,
+    envelope,
+    createdAtMs: session.receivedAtMs,
+    zone: session.zone === 'inside' ? 'outside' : 'inside',
+    kind: 'mail',
+    traceId: spoolId,
+  } as const;
+  const copies = await markCopies([{ header: queued, pieces: octets.chunks() }], facts.cloud, ports.keys);
+  if (!ports.left.has(queueId)) await ports.queue.write(copies);
+  return {
+    spoolId,
+    messageId: firstValue(mail.entity.header, 'message-id') ?? '',
+    sender,
+    sizeBytes: octets.sizeBytes,
+    position: facts.position,
+    ruleBookPosition: facts.ruleBook.position,
+    verdict: NO_PROTECTION,
+    recipients: recipients.map(({ address }) => ({
+      recipient: address,
+      rule: null,
+      reasons: [reason],
+      end: 'delivered' as const,
+      why: '',
+      copies: [{ queueId, deliverTo: address, protection: 'untouched' }],
+    })),
+    stages: [],
+  };
+}
+
+async function whyUnchanged(
+  { header, entity, facts }: ClassifiedMail,
+  ways: CloudWays,
+  { keys }: Pick<LinePorts, 'keys'>,
+): Promise<string | null> {
+  const { session, envelope } = header;
+  const { cloud } = session;
+  if (!cloud) return null;
+  const fields = entity.header;
+  if (envelope.sender === null && session.zone === 'inside') {
+    const isJournal = firstValue(fields, 'x-ms-journal-report') !== null;
+    if (isJournal) return 'a journal report';
+    // One that quotes a whole mail may show what was opened here: the rules say what becomes of it.
+    const quotes = entity.children.some(({ contentType }) => contentType.value === 'message/rfc822');
+    if (facts.isBounce) return quotes ? null : 'a report of a mail system';
+    if (isAutomatic(fields)) return 'an automatic reply';
+  }
+  const mac = (data: Uint8Array): Promise<Uint8Array> => keys.mac({ purpose: 'status-header', data });
+  const markAt = (place: CloudPlace): string | undefined =>
+    place.startsWith('in/') ? cloud.inMark : cloud.outMark;
+  const isPassed = async ({ address }: EnvelopeRecipient): Promise<boolean> => {
+    const place = placeOf(address, ways);
+    // What A gives to B is a pass of its own.
+    if (place === null || place.slice(place.indexOf('/') + 1) !== cloud.server) return false;
+    return isMark(markAt(place), place, fields, Date.now(), mac);
+  };
+  for (const recipient of envelope.recipients) if (!(await isPassed(recipient))) return null;
+  if (session.zone === 'outside' && stripForged(entity, await hasOurStatus(fields, mac)).length > 0)
+    return null;
+  return 'it has been here before';
+}

@@ -1,0 +1,83 @@
+/** The header under which a copy, a notice or a report about a mail stands in the queue. */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import { ownerOf, reportDomain } from '#domain/mail/report-domain.ts';
+import { reportLanguages } from '#domain/mail/report-texts.ts';
+import type { ProtectedMail } from '#domain/mail/stages.ts';
+import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
+import type { QueueHeader, ReportWords } from '#node/storage/queue/queue-header.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+
+export function queueHeader(
+  mail: Pick<ProtectedMail, 'header' | 'senderLanguage' | 'senderNotices' | 'domainOwners'>,
+  queueId: string,
+  envelope: QueueHeader['envelope'],
+  zone: QueueHeader['zone'],
+  kind: QueueHeader['kind'],
+): QueueHeader {
+  const { spoolId, session, releasedAtMs } = mail.header;
+  return {
+    v: 1,
+    queueId,
+    spoolId,
+    envelope,
+    createdAtMs: releasedAtMs ?? session.receivedAtMs,
+    zone,
+    kind,
+    traceId: spoolId,
+    ...(mail.senderLanguage && { language: mail.senderLanguage }),
+    ...reportsFrom(mail),
+    ...(kind === 'mail' &&
+      mail.senderNotices && { reports: reportWords(mail.senderNotices, mail.senderLanguage) }),
+  };
+}
+
+/** In the languages that reports to this sender have; what is built in is not carried along. */
+function reportWords(own: NoticeTemplate, language: Language | undefined): ReportWords {
+  const isOwn = ([, { subject, text }]: [string, NoticeText]): boolean => subject !== '' || text !== '';
+  return Object.fromEntries(
+    reportLanguages(language).map((each) => {
+      const { failed, delayed, relayed } = own[each];
+      return [each, Object.fromEntries(Object.entries({ failed, delayed, relayed }).filter(isOwn))];
+    }),
+  );
+}
+
+/** Null sender: nobody gets a report. */
+function reportsFrom({ header, domainOwners }: Pick<ProtectedMail, 'header' | 'domainOwners'>) {
+  const { sender } = header.envelope;
+  const owner = sender === null ? null : ownerOf(sender, domainOwners);
+  return sender !== null && owner !== null && owner !== FIRST_ORGANISATION
+    ? { reportsFrom: reportDomain(sender, '', owner) }
+    : {};
+}
+
+/**
+ * A recipient in the envelope that leaves: under which address reports name him, and whether his mail comes in again.
+ * Whoever wrote to one of ours, who passes the mail on, does not learn from a report where to.
+ */
+export function asKnown(
+  recipient: EnvelopeRecipient,
+  mail: Pick<ProtectedMail, 'stranger' | 'visible'>,
+  ports: Pick<LinePorts, 'settings'>,
+): EnvelopeRecipient {
+  if (!mail.stranger || mail.visible.has(addressKey(recipient.address))) return recipient;
+  const { hostname } = ports.settings;
+  return { ...recipient, knownAs: mail.stranger.wroteTo ?? `undisclosed-recipient@${hostname}` };
+}
+
+/** What the rules of one organisation let go to an address of another comes in again, and is decided by the rules there. */
+export function withWay(
+  recipient: EnvelopeRecipient,
+  mail: ProtectedMail,
+  decidedFor = '',
+): EnvelopeRecipient {
+  const { domainOwners, recipientFacts } = mail;
+  const { address } = recipient;
+  const owner = ownerOf(address, domainOwners);
+  const isOther = owner !== null && owner !== recipientFacts.get(decidedFor)?.organisation;
+  return isOther ? { ...recipient, comesBack: true } : recipient;
+}

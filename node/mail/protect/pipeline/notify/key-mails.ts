@@ -1,0 +1,82 @@
+/**
+ * The author's keys in a mail of their own, for recipients whose copy must not be changed or does not leave yet. It is signed:
+ * most programs keep the certificate of a signed mail by themselves, and an answer to it can be encrypted.
+ */
+import { createHash } from 'node:crypto';
+import { withFiles } from '#domain/formats/mime/attach-files.ts';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { KEY_MAIL_TEXTS } from '#domain/mail/key-mail-texts.ts';
+import { buildNotice } from '#domain/mail/notice.ts';
+import { reportLanguages } from '#domain/mail/report-texts.ts';
+import type { OutgoingNotice } from '#domain/mail/stages.ts';
+import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import type { SignMethod } from '#domain/policy/facts.ts';
+import type { Copy } from '#domain/policy/plan.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { entityOf } from '../content/content.ts';
+import { filesOfKinds } from '../content/key-files.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+import type { FactsAnswer } from '../contracts/requests.ts';
+import type { Protector, StampedMail } from '../contracts/rewritten-mail.ts';
+
+export async function keyMails(
+  mail: StampedMail,
+  { senderLanguage }: FactsAnswer,
+  signers: Readonly<Record<SignMethod, Protector>>,
+  { settings }: LinePorts,
+): Promise<OutgoingNotice[]> {
+  const owner = mail.facts.author;
+  const mails: OutgoingNotice[] = [];
+  for (const { recipient, keysApart } of mail.plans) {
+    const files = filesOfKinds(mail.keyFiles, keysApart);
+    if (owner === null || files.length === 0) continue;
+    const key = `keys ${recipient}`;
+    const id = createHash('sha256').update(`${mail.header.spoolId}|${key}`).digest('hex').slice(0, 32);
+    const languages = reportLanguages(senderLanguage ?? 'en');
+    const text = buildNotice({
+      from: owner,
+      to: recipient,
+      subject: KEY_MAIL_TEXTS[languages[0] ?? 'en'].subject(owner),
+      text: languages.map((language) => KEY_MAIL_TEXTS[language].text(owner)).join('\n\n--\n\n'),
+      nowMs: mail.header.session.receivedAtMs,
+      messageId: `<${id}@${settings.hostname}>`, // The same on a second run.
+      kind: 'auto-generated',
+    });
+    const written = entityOf(octetsOf(gather(text)));
+    const whole = written && entityOf(withFiles(written.octets, written.entity, files, newBoundary));
+    if (!whole) throw new Error('a mail with keys that cannot be read');
+    const sign = mail.keyFiles.smime.length > 0 && keysApart?.includes('smime') ? 'smime' : 'openpgp';
+    const version = { ...whole, verdict: NO_PROTECTION, opened: false };
+    const copy = signedCopy(recipient, sign);
+    const to = [recipient];
+    const group = {
+      index: 0,
+      copy,
+      version,
+      recipients: [{ address: recipient }],
+      encryptTo: to,
+      plannedFor: to,
+    };
+    const signed = await signers[sign](version, group, []);
+    const pieces = 'pieces' in signed ? signed.pieces : whole.octets.chunks();
+    mails.push({
+      key,
+      kind: 'mail',
+      sender: owner,
+      to: recipient,
+      zone: 'outside',
+      pieces: [gather(pieces)],
+    });
+  }
+  return mails;
+}
+
+const signedCopy = (deliverTo: string, sign: SignMethod): Copy => ({
+  deliverTo,
+  untouched: false,
+  decrypt: false,
+  verify: null,
+  protection: { sign, signForm: 'clear', encrypt: null, headers: 'copied' },
+  headerEdits: [],
+});

@@ -1,0 +1,73 @@
+/** The invitations of partners who have to choose a password before they get a PDF. */
+
+import type { Language } from '#domain/kernel/language.ts';
+import { answerableFor } from '#domain/mail/answerable.ts';
+import { buildNotice } from '#domain/mail/notice.ts';
+import type { OutgoingNotice, ProtectedMail } from '#domain/mail/stages.ts';
+import { INVITATION_TEXTS } from '#domain/partners/pdf/carrier-texts.ts';
+import { dayInWords } from '#domain/partners/pdf/date-words.ts';
+import { type LinePorts, noticeId } from '../contracts/ports.ts';
+import type { PdfPassed } from '../contracts/rewritten-mail.ts';
+
+type Unnoticed = Omit<ProtectedMail, 'notices'>;
+
+export function pdfInvitations(
+  mail: Unnoticed,
+  passed: ReadonlyMap<string, PdfPassed>,
+  ports: LinePorts,
+): OutgoingNotice[] {
+  const sender = answerableFor(mail);
+  if (sender === null) return [];
+  return [...passed].flatMap(([recipient, { answer }]) =>
+    answer.kind !== 'waits' || answer.invitationLink === null
+      ? []
+      : [invitation(mail, { sender, recipient, answer, link: answer.invitationLink }, ports)],
+  );
+}
+
+interface Inviting {
+  readonly sender: string;
+  readonly recipient: string;
+  readonly answer: { readonly partnerLanguage: Language; readonly untilMs: number };
+  readonly link: string;
+}
+
+function invitation(mail: Unnoticed, inviting: Inviting, ports: LinePorts): OutgoingNotice {
+  const { sender, recipient, answer, link } = inviting;
+  const key = `pdf-invitation ${recipient}`;
+  const pieces = invitationMail({
+    sender,
+    recipient,
+    language: answer.partnerLanguage,
+    link,
+    untilMs: answer.untilMs,
+    reminder: false,
+    nowMs: Date.now(),
+    messageId: noticeId(mail, key, recipient, ports),
+  });
+  return { key, kind: 'mail', sender, to: recipient, zone: 'outside', pieces };
+}
+
+/** From the sender, since a partner knows nobody else here; a bounce of it goes there, too. */
+export function invitationMail(facts: {
+  readonly sender: string;
+  readonly recipient: string;
+  readonly language: Language;
+  readonly link: string;
+  readonly untilMs: number;
+  readonly reminder: boolean;
+  readonly nowMs: number;
+  readonly messageId: string;
+}): Uint8Array[] {
+  const texts = INVITATION_TEXTS[facts.language];
+  const until = dayInWords(facts.untilMs, facts.language);
+  return buildNotice({
+    from: facts.sender,
+    to: facts.recipient,
+    subject: (facts.reminder ? texts.reminder : texts.subject)(facts.sender),
+    text: texts.text(facts.sender, facts.link, until),
+    nowMs: facts.nowMs,
+    messageId: facts.messageId,
+    kind: 'auto-generated',
+  });
+}

@@ -1,0 +1,86 @@
+/**
+ * Notices to those whom a rule alerts: one for each address, whatever becomes of the mail.
+ *
+ * RFC 3834: they end with themselves. An alert about a program's mail goes to our own people only, so two gateways cannot alert
+ * each other about their alerts. One about an alert of this gateway, which a mailbox passed on, is never sent; its mark proves
+ * whose it is, so nobody gets past a rule by looking like one.
+ */
+import { Buffer } from 'node:buffer';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { utf8Bytes } from '#domain/formats/mime/text.ts';
+import type { RuleNotice } from '#domain/formats/smtp/envelope.ts';
+import { buildNotice, isAutomatic, NOTICE_MARK } from '#domain/mail/notice.ts';
+import { ownerOf, reportDomain } from '#domain/mail/report-domain.ts';
+import type { ClassifiedMail, OutgoingNotice } from '#domain/mail/stages.ts';
+import { alertText } from '#domain/partners/notices/alert.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { type LinePorts, noticeId } from '../contracts/ports.ts';
+import type { FactsAnswer } from '../contracts/requests.ts';
+
+type Planned = ClassifiedMail & { readonly plans: readonly RecipientPlan[] };
+
+export async function ruleAlerts(
+  mail: Planned,
+  facts: FactsAnswer,
+  ports: LinePorts,
+): Promise<OutgoingNotice[]> {
+  const { envelope, session, spoolId, told = [] } = mail.header;
+  // A mail that was held may be decided by another rule now, whose people know nothing of it yet.
+  const untold = mail.plans.filter((plan) => !told.includes(noticeOf(plan)));
+  const wanted = new Set(untold.flatMap(({ asks }) => asks?.alertTo ?? []));
+  if (wanted.size === 0 || (await isOwnAlert(mail, ports))) return [];
+  const byProgram = envelope.sender === null || isAutomatic(mail.entity.header);
+  const known = new Map(facts.recipients.map((one) => [one.address, one]));
+  const notices: OutgoingNotice[] = [];
+  for (const to of wanted) {
+    const { isOurs = false, language = 'en', notices: own } = known.get(to) ?? {};
+    if (byProgram && (!isOurs || isFrom(mail, to))) continue;
+    const about = untold.filter(({ asks }) => asks?.alertTo.includes(to));
+    const tells = [...new Set(about.map(noticeOf))];
+    const turn = await ports.ask('alertTurn', { to, rules: tells.join('\n') });
+    if (turn.kind === 'silent') continue;
+    const key = told.length === 0 ? 'alert' : tells.join(' ');
+    const { subject, text } = alertText({
+      language,
+      sender: envelope.sender,
+      recipients: about.map(({ recipient, rule }) => ({ address: recipient, rule: rule ?? '' })),
+      receivedAtMs: session.receivedAtMs,
+      traceId: spoolId,
+      own: own?.alert,
+      pause: turn.kind === 'pause' ? turn : null,
+    });
+    const messageId = noticeId(mail, key, to, ports);
+    const pieces = buildNotice({
+      from: `MAILER-DAEMON@${reportDomain(to, ports.settings.hostname, ownerOf(to, facts.domainOwners))}`,
+      to,
+      subject,
+      text,
+      nowMs: Date.now(),
+      messageId,
+      kind: 'auto-generated',
+      mark: await markOf(messageId, ports),
+    });
+    const zone = isOurs ? 'inside' : 'outside';
+    notices.push({ key, kind: 'notice', sender: null, to, zone, pieces, tells });
+  }
+  return notices;
+}
+
+const noticeOf = ({ rule }: RecipientPlan): RuleNotice => `alert ${rule ?? ''}`;
+
+/** A mailbox may write anew what it passes on. */
+const isFrom = ({ facts, from }: Planned, address: string): boolean =>
+  [facts.author, facts.sender, from].some((one) => one !== null && addressKey(one) === addressKey(address));
+
+async function isOwnAlert({ entity: { header } }: Planned, ports: LinePorts): Promise<boolean> {
+  const mark = firstValue(header, NOTICE_MARK.toLowerCase());
+  const messageId = firstValue(header, 'message-id');
+  return mark !== null && messageId !== null && mark === (await markOf(messageId, ports));
+}
+
+/** Another text than the status has, under the same key. */
+async function markOf(messageId: string, { keys }: LinePorts): Promise<string> {
+  const data = utf8Bytes(`sealgate-notice 1\n${messageId}\n`);
+  return Buffer.from(await keys.mac({ purpose: 'status-header', data })).toString('base64');
+}

@@ -1,0 +1,26 @@
+/** Stage `parse`: reads the header and the MIME tree as offsets into the original bytes. */
+
+import { parseMime } from '#domain/formats/mime/tree.ts';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { type Outcome, proceed } from '#domain/kernel/outcome.ts';
+import { type MailOutline, outlineOf } from '#domain/mail/mail-outline.ts';
+import type { ParsedMail, ReceivedMail } from '#domain/mail/stages.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+
+export function parseMail(mail: ReceivedMail): Outcome<ParsedMail> {
+  const parsing = parseMime(mail.octets);
+  return parsing.kind === 'failed' ? parsing : proceed({ ...mail, entity: parsing.mail });
+}
+
+/** Opens a held mail for its outline alone. */
+export async function lookAt(path: string, keys: Pick<KeysPort, 'openSealedKey'>): Promise<MailOutline> {
+  const file = await openSealedFile<SpoolHeader>(path, (box) => keys.openSealedKey({ box }));
+  try {
+    const parsing = parseMime(file.octets);
+    if (parsing.kind === 'failed') throw new Error(parsing.detail);
+    return outlineOf(file.octets, parsing.mail);
+  } finally {
+    file.close();
+  }
+}

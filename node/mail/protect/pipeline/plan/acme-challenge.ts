@@ -1,0 +1,156 @@
+/**
+ * Answers the mail by which an authority finds out whether an address is ours to have a certificate for (RFC 8823 §3.1), in the
+ * place of the person, who gets neither that mail nor the answer.
+ *
+ * Only when an order waits for it, and when its sender has proven to be the authority. Else it is a mail as any other.
+ */
+
+import { createHash } from 'node:crypto';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { parseAddressList } from '#domain/formats/address/address-list.ts';
+import { firstValue, type Header, parseHeader } from '#domain/formats/mime/header.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { challengeResponse, challengeToken } from '#domain/mail/acme-challenge.ts';
+import { restoreHeader } from '#domain/mail/header-restoration.ts';
+import type { OpenedMail, OutgoingNotice, Version } from '#domain/mail/stages.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { fetchClient } from '#node/platform/fetch/client.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+
+const TXT = 16;
+const DNS_MS = 10_000;
+
+const COVERED = new Set(
+  `from sender reply-to to cc subject date in-reply-to references message-id auto-submitted content-type
+  content-transfer-encoding`.split(/\s+/),
+);
+
+const SIZE_MAX = 256 * 1024; // A few words for people.
+
+interface Answered {
+  readonly plans: readonly RecipientPlan[];
+  readonly notices: readonly OutgoingNotice[];
+}
+
+export async function answerChallenge(
+  mail: OpenedMail,
+  plans: readonly RecipientPlan[],
+  ports: LinePorts,
+): Promise<Answered> {
+  const nothing = { plans, notices: [] };
+  if (mail.facts.zone !== 'outside' || mail.from === null || mail.octets.sizeBytes > SIZE_MAX) return nothing;
+  const plan = planOfOnlyOne(mail, plans);
+  const token = plan ? challengeToken(headerFor(mail, plan.recipient)) : null;
+  if (!plan || token === null) return nothing;
+  const challenge = { address: plan.recipient, from: mail.from };
+  if (!(await ports.ask('challengeExpected', challenge))) return nothing;
+  const problem = signedHeader(mail, plan.recipient) ? null : await dkimProblemOf(mail, mail.from, ports);
+  const { spoolId } = mail.header;
+  const { response } = await ports.ask('challengeResponse', { ...challenge, token, spoolId, problem });
+  const changed = (change: Partial<RecipientPlan>, reason: string): readonly RecipientPlan[] =>
+    plans.map((one) => (one === plan ? { ...one, ...change, reasons: [...one.reasons, reason] } : one));
+  if (problem !== null) {
+    return { ...nothing, plans: changed({}, `challenge of an authority, not answered: ${problem}`) };
+  }
+  const notices = response === null ? [] : [responseTo(mail, plan.recipient, response, ports)];
+  const reason =
+    response === null ? 'challenge of an authority, answered before' : 'challenge of an authority';
+  return { plans: changed({ copies: [], end: { kind: 'deleted' } }, reason), notices };
+}
+
+/** Of whom alone the mail is for by its own word. Recipients share what was opened: each header is looked at once. */
+function planOfOnlyOne(mail: OpenedMail, plans: readonly RecipientPlan[]): RecipientPlan | undefined {
+  const onlyOne = new Map<Version | undefined, string | null>();
+  return plans.find(({ recipient }) => {
+    const version = mail.versions.get(recipient);
+    if (!onlyOne.has(version))
+      onlyOne.set(version, onlyAddress(firstValue(headerFor(mail, recipient), 'to')));
+    return addressKey(recipient) === onlyOne.get(version);
+  });
+}
+
+/** What the sender has signed by S/MIME, header and all; null: nothing of the kind. */
+function signedHeader(mail: OpenedMail, recipient: string): Header | null {
+  const version = mail.versions.get(recipient);
+  if (version?.verdict.signature !== 'valid') return null;
+  const { entity, verdict } = version;
+  if (version.opened) return version.coversHeader ? entity.header : null;
+  const [content] = entity.children; // A signature that anybody can read past stays in the mail.
+  if (entity.contentType.value !== 'multipart/signed' || !content) return null;
+  const { scheme, fields } = restoreHeader(mail.entity.header, content, verdict.signer?.addresses ?? []);
+  return scheme === 'hp' || scheme === 'wrapped' ? parseHeader(fields, 0) : null;
+}
+
+const headerFor = (mail: OpenedMail, recipient: string): Header =>
+  signedHeader(mail, recipient) ?? mail.entity.header;
+
+function onlyAddress(value: string | null): string | null {
+  const list = parseAddressList(value ?? '');
+  return list.ok && list.mailboxes.length === 1 ? addressKey(list.mailboxes[0]!.address.text) : null;
+}
+
+async function dkimProblemOf(
+  mail: OpenedMail,
+  from: string,
+  { settings }: LinePorts,
+): Promise<string | null> {
+  const fetch = fetchClient(settings.layout);
+  try {
+    return await dkimProblem(Buffer.concat([...mail.octets.chunks()]), mail.entity, from, fetch);
+  } finally {
+    fetch.close();
+  }
+}
+
+/** RFC 8823 §3.2 */
+function responseTo(mail: OpenedMail, person: string, response: string, ports: LinePorts): OutgoingNotice {
+  const header = headerFor(mail, person);
+  const to = onlyAddress(firstValue(header, 'reply-to')) ?? mail.from!;
+  const id = createHash('sha256').update(`${mail.header.spoolId}|${response}`).digest('hex').slice(0, 32);
+  const pieces = challengeResponse({
+    original: header,
+    from: person,
+    to,
+    response,
+    nowMs: mail.header.session.receivedAtMs,
+    messageId: `<${id}@${ports.settings.hostname}>`,
+  });
+  return { key: 'challenge', kind: 'notice', sender: person, to, zone: 'outside', pieces };
+}
+
+/**
+ * Whether a mail is what the domain of its sender signed (RFC 6376), as RFC 8823 §3.1 (6.) wants it of a challenge: by the very
+ * domain of From, and with every field that somebody might act on.
+ * Null: it is. Else why not, for operators.
+ */
+async function dkimProblem(
+  mail: Uint8Array,
+  { header }: MimeEntity,
+  from: string,
+  fetch: Pick<FetchPort, 'askDns'>,
+): Promise<string | null> {
+  // A field that the mail has not is as good as signed: whoever adds one adds an unsigned one.
+  const wanted = header.fields.map(({ key }) => key).filter((key) => COVERED.has(key));
+  if (new Set(wanted).size !== wanted.length) return 'it has a field twice';
+  const { dkimVerify } = await import('mailauth/lib/dkim/verify.js'); // Large, and few gateways need it.
+  const { results } = await dkimVerify(Buffer.from(mail), {
+    strict: true,
+    resolver: async (name) => {
+      const end = await fetch.askDns({ name, type: TXT, timeoutMs: DNS_MS });
+      if (end.kind === 'ok') return end.records.map((text) => [Buffer.from(text).toString('latin1')]);
+      throw new Error(end.detail);
+    },
+  });
+  const domain = from.slice(from.lastIndexOf('@') + 1).toLowerCase();
+  const own = results.filter(({ signingDomain }) => signingDomain?.toLowerCase() === domain);
+  if (own.length === 0) return `it has no DKIM signature of ${domain}`;
+  const good = own.filter(({ status }) => status.result === 'pass');
+  if (good.length === 0)
+    return `its DKIM signature is not good: ${own[0]?.status.comment ?? 'it does not fit'}`;
+  const isWhole = good.some(({ signingHeaders }) => {
+    const signed = new Set((signingHeaders?.keys ?? '').toLowerCase().split(/:\s*/));
+    return wanted.every((key) => signed.has(key));
+  });
+  return isWhole ? null : 'its DKIM signature leaves out fields';
+}

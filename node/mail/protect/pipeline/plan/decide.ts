@@ -1,0 +1,105 @@
+/**
+ * Stage `plan`, and the record of what it saw, for a replay of the decision and for drafts that are tried on old mail
+ * (node/storage/decisions/). The record leaves the worker beside the report of the mail, never in it.
+ */
+
+import { sensitivityOf } from '#domain/mail/properties.ts';
+import { protectionOf } from '#domain/mail/protection-kind.ts';
+import type { ClassifiedMail, OpenedMail, Version } from '#domain/mail/stages.ts';
+import { wholeEncryptionOf } from '#domain/mail/whole-encryption.ts';
+import { type BookOf, type DecisionView, decide } from '#domain/policy/decide.ts';
+import { type DecisionRecord, decideWatched, decisionText } from '#domain/policy/decision-record.ts';
+import type { RecipientFacts } from '#domain/policy/facts.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { isPersonal } from '#domain/policy/plan-deputies.ts';
+import { RULE_BOOK_SCHEMA } from '#domain/policy/rule-book-record.ts';
+import type { OpeningMail } from '../content/content.ts';
+import { type Known, type PolicySnapshot, ruleBookOf } from '../contracts/requests.ts';
+
+const RECORD_CHARS_MAX = 2 * 1024 * 1024; // A mail to a thousand recipients has half of it.
+
+interface DecidedMail {
+  readonly plans: readonly RecipientPlan[];
+  /** Null: none is kept, or it cannot be made. */
+  readonly record: string | null;
+}
+
+export function decideMail(
+  mail: MaybeOpened,
+  { facts, policyOf }: Known<PolicySnapshot>,
+  records: boolean,
+): DecidedMail {
+  const bookOf = (recipient: string): PolicySnapshot['book'] => policyOf(recipient).book;
+  if (!records) return { plans: planMail(mail, bookOf), record: null };
+  const view = viewOf(mail);
+  const deciding = new Set(view.recipients.map(({ address }) => policyOf(address)));
+  const fields = [...deciding].flatMap((policy) => [...policy.fields]);
+  const decided = decideWatched(bookOf, view, [...fields, ...facts.draftFields]);
+  const record = textOf({
+    spoolId: mail.header.spoolId,
+    atMs: Date.now(),
+    position: facts.position,
+    words: RULE_BOOK_SCHEMA,
+    ruleBooks: view.recipients.map(({ address }) => ruleBookOf(facts, address)),
+    ...decided,
+  });
+  return { plans: decided.plans, record };
+}
+
+/** No mail waits or fails for its record. */
+function textOf(record: DecisionRecord): string | null {
+  try {
+    const text = decisionText(record);
+    return text.length > RECORD_CHARS_MAX ? null : text;
+  } catch {
+    return null;
+  }
+}
+
+/** A mail of which nothing was opened, as in a dry run, has no `versions`. */
+export type MaybeOpened = ClassifiedMail & Partial<Pick<OpenedMail, 'versions'>>;
+
+/** One plan for each recipient of the envelope. */
+export const planMail = (mail: MaybeOpened, bookOf: BookOf): RecipientPlan[] => decide(bookOf, viewOf(mail));
+
+export function viewOf(mail: MaybeOpened): DecisionView {
+  const { header, facts, wordsGiven, recipientFacts, versions } = mail;
+  const closedOf = closedness(mail);
+  const recipients = header.envelope.recipients.map(({ address }) => {
+    const recipient = recipientFacts.get(address);
+    if (!recipient) throw new Error('no facts for a recipient');
+    const version = versions?.get(address);
+    if (!version) return recipient;
+    const isPrivate = isPersonal(sensitivityOf(version.entity.header));
+    const closed = closedOf(version);
+    const isPartlyEncrypted = facts.zone === 'outside' && facts.isEncrypted && !closed.asItCame;
+    return {
+      ...recipient,
+      closed,
+      ...(isPartlyEncrypted && { isPartlyEncrypted }),
+      ...(isPrivate && { isPrivate }),
+    };
+  });
+  const { pastRules: past = [], portalCopy } = header;
+  const own = new Set(recipients.map(({ address }) => address));
+  const others = [...recipientFacts.values()].filter(({ address }) => !own.has(address));
+  return { mail: facts, recipients, others, past, isPortalCopy: portalCopy !== undefined, wordsGiven };
+}
+
+/** Whether a whole mail is encrypted, before and after it was opened. Recipients share versions: each is looked at once. */
+function closedness(mail: ClassifiedMail): (version: Version) => NonNullable<RecipientFacts['closed']> {
+  const known = new Map<OpeningMail, boolean>();
+  const isClosed = (one: OpeningMail): boolean => {
+    if (!mail.facts.isEncrypted) return false;
+    const found = known.get(one) ?? wholeEncryptionOf(one.octets, one.entity) !== null;
+    known.set(one, found);
+    return found;
+  };
+  // Decrypting an incoming message is proof enough, and saves reading it once more.
+  const isProven = ({ verdict: { layers } }: Version): boolean =>
+    mail.facts.zone === 'outside' &&
+    layers[0]?.kind === 'encrypted' &&
+    layers[0].outcome === 'opened' &&
+    protectionOf(mail.octets, mail.entity)?.kind === 'encrypted';
+  return (version) => ({ asItCame: isProven(version) || isClosed(mail), opened: isClosed(version) });
+}

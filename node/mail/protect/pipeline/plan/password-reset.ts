@@ -1,0 +1,53 @@
+/**
+ * Whose password a reset command in the subject replaces: that of the only address in To. Other recipients keep theirs, because a
+ * reset signs them out and locks them out until somebody tells them the new one.
+ */
+import { addressKey } from '#domain/formats/address/address.ts';
+import { parseAddressList } from '#domain/formats/address/address-list.ts';
+import { wordsInBraces } from '#domain/formats/mime/subject.ts';
+import type { OpenedMail } from '#domain/mail/stages.ts';
+import { pdfCommandsOf } from '#domain/partners/pdf/subject-commands.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { FactsAnswer } from '../contracts/requests.ts';
+
+type Addressed = Pick<OpenedMail, 'entity' | 'facts'>;
+
+/** The header counts, not the envelope: a mail server may submit one message in several transactions. */
+function onlyAddressee({ entity }: Addressed): string | null {
+  const to = entity.header.fields.flatMap(({ key, value }) => (key === 'to' ? [value] : []));
+  const list = parseAddressList(to.join(', '));
+  const [only, other] = list.ok ? new Set(list.mailboxes.map(({ address }) => addressKey(address.text))) : [];
+  return only !== undefined && other === undefined ? only : null;
+}
+
+export const isOnlyAddressee = (mail: Addressed, recipient: string): boolean =>
+  onlyAddressee(mail) === addressKey(recipient);
+
+/** Commands are obeyed from inside only. */
+export const asksWebmailReset = ({ facts }: Addressed, command: string | undefined): boolean =>
+  command !== undefined && facts.author !== null && wordsInBraces(facts.subject).includes(command);
+
+/** Without a single addressee, the message bounces for those whose password the command could mean. */
+export function bounceAmbiguousReset(
+  mail: Addressed,
+  plans: readonly RecipientPlan[],
+  { webmailReset, pdfPolicy }: Pick<FactsAnswer, 'webmailReset' | 'pdfPolicy'>,
+): readonly RecipientPlan[] {
+  const webmail = asksWebmailReset(mail, webmailReset);
+  const pdf = mail.facts.author !== null && pdfCommandsOf(mail.facts.subject, pdfPolicy.commands).reset;
+  if ((!webmail && !pdf) || onlyAddressee(mail) !== null) return plans;
+  return plans.map((plan) => {
+    const isMeant = plan.copies.some(
+      ({ protection: { encrypt }, linksFiles }) =>
+        (webmail && (encrypt === 'webmail' || linksFiles)) || (pdf && encrypt === 'pdf'),
+    );
+    if (!isMeant) return plan;
+    const end = { kind: 'back-to-sender', failure: 'reset-ambiguous', text: '' } as const;
+    return {
+      ...plan,
+      copies: [],
+      end,
+      reasons: [...plan.reasons, 'a password reset needs a single address in To'],
+    };
+  });
+}

@@ -1,0 +1,70 @@
+/**
+ * A message waits in the spool while its plan depends on a key or revocation lookup that failed. The wait counts from its
+ * arrival or its release past a rule, so a restart does not extend it.
+ *
+ * Other recipients do not wait: the affected ones are split off into a hold, which node/mail/protect/quarantine/release-watcher.ts returns to the spool at once.
+ */
+import type { ClassifiedMail } from '#domain/mail/stages.ts';
+import type { FailedLookup } from '#domain/policy/facts.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+
+/** The mail waits (node/mail/protect/workers/fault.ts). */
+class PersonUnknownYet extends Error {
+  readonly code = 'person-unknown-yet';
+}
+
+/** The reason of a hold that only separates waiting recipients from the others. */
+export const LOOKUP_PENDING = 'lookup-pending';
+
+/** The message is retried (node/mail/protect/workers/fault.ts). */
+class LookupPending extends Error {
+  readonly code = LOOKUP_PENDING;
+}
+
+/** Adds failed key searches (by address) and the administrator's choice to what the rules see. */
+export function withFailedLookups(
+  mail: ClassifiedMail,
+  searches: ReadonlyMap<string, FailedLookup>,
+  allowsUnencrypted: boolean,
+): ClassifiedMail {
+  if (searches.size === 0 && !allowsUnencrypted) return mail;
+  const recipientFacts = new Map(mail.recipientFacts);
+  for (const [address, facts] of mail.recipientFacts) {
+    const search = searches.get(address);
+    const failed = [...(facts.failedLookups ?? []), ...(search ? [search] : [])];
+    const failedLookups = failed.map((one) => (allowsUnencrypted ? { ...one, allowsUnencrypted } : one));
+    if (failed.length > 0) recipientFacts.set(address, { ...facts, failedLookups });
+  }
+  return { ...mail, recipientFacts };
+}
+
+/** Returns the plans to carry out now. Throws if every recipient has to wait. */
+export function waitForLookups(
+  plans: readonly RecipientPlan[],
+  waitedMs: number,
+  waitMs: number,
+): readonly RecipientPlan[] {
+  // A clock that was set back must not extend the wait.
+  if (Math.abs(waitedMs) >= waitMs) return plans;
+  if (plans.length > 0 && plans.every(({ awaitsLookup }) => awaitsLookup))
+    throw new LookupPending(plans[0]?.awaitsLookup);
+  return plans.map((plan) => {
+    const { recipient, rule, awaitsLookup } = plan;
+    if (!awaitsLookup) return plan;
+    return {
+      recipient,
+      rule,
+      copies: [],
+      end: { kind: 'hold', reason: LOOKUP_PENDING },
+      reasons: [awaitsLookup],
+    };
+  });
+}
+
+/** A mail waits in the spool while a directory does not say what its rule asks about somebody, but not for ever. */
+export function waitForPeople(plans: readonly RecipientPlan[], receivedAtMs: number, nowMs: number): void {
+  // A clock that was set back must not make it wait for as long.
+  const waitedMs = Math.abs(nowMs - receivedAtMs);
+  for (const { inDoubt } of plans)
+    if (inDoubt && waitedMs < inDoubt.waitMs) throw new PersonUnknownYet(inDoubt.why);
+}

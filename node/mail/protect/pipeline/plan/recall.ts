@@ -1,0 +1,109 @@
+/**
+ * The sender of a letter takes it back by an answer to the notice that told how it left. The Message-ID of that notice names the
+ * letters, with a MAC over them and their sender: it counts from him alone, from inside, and from a person. Other mail from
+ * inside to the gateway's own address is bounced with an explanation, so that nobody believes that it had an effect.
+ */
+import { timingSafeEqual } from 'node:crypto';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import type { FailureName } from '#domain/kernel/outcome.ts';
+import { mayBeAnswered } from '#domain/mail/notice.ts';
+import type { OpenedMail, OutgoingMail } from '#domain/mail/stages.ts';
+import { isHtml, shownTexts, textOfPart } from '#domain/mail/text-parts.ts';
+import { asksToTakeBack } from '#domain/partners/pdf/take-back-words.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+
+const LETTERS_MAX = 5; // More would make the id longer than some mail programs keep it.
+const MAILBOX_CHARS = 12;
+const MAC_CHARS = 22;
+/** take-back.<spool id>.<number>-<mailbox>_….<MAC> */
+const NOTICE_ID = /<take-back\.([a-z0-9-]+\.\d+\.[0-9A-Z]{26})\.((?:\d+-[0-9a-f]{12}_?)+)\.([\w-]{22})@/;
+
+/** Of the notice to `sender`; null: there is no letter that could be taken back. */
+export async function takeBackId(
+  spoolId: string,
+  sender: string,
+  outgoing: readonly OutgoingMail[],
+  { keys, settings }: Pick<LinePorts, 'keys' | 'settings'>,
+): Promise<string | null> {
+  const letters = outgoing.flatMap(({ mailbox }) => {
+    const { item, record } = (mailbox?.delivery ?? {}) as Partial<Delivery>;
+    const [, number] = /\.(\d+)$/.exec(item?.name ?? '') ?? [];
+    return record && number ? [`${number}-${record.mailbox.slice(0, MAILBOX_CHARS)}`] : [];
+  });
+  if (letters.length === 0 || letters.length > LETTERS_MAX) return null;
+  const named = letters.join('_');
+  return `<take-back.${spoolId}.${named}.${await macOf(keys, spoolId, named, sender)}@${settings.hostname}>`;
+}
+
+/** Handles the recipients that are the gateway itself; the others keep their plans. */
+export async function answerTakeBack(
+  mail: OpenedMail,
+  plans: readonly RecipientPlan[],
+  ports: Pick<LinePorts, 'keys' | 'ask' | 'settings'>,
+): Promise<readonly RecipientPlan[]> {
+  const { zone, author } = mail.facts;
+  if (zone !== 'inside') return plans;
+  const { header } = mail.entity;
+  const notice = NOTICE_ID.exec(firstValue(header, 'in-reply-to') ?? '');
+  const ownDomain = `@${ports.settings.hostname.toLowerCase()}`;
+  const isGateway = ({ recipient, copies }: RecipientPlan): boolean => {
+    const isDaemon = /^mailer-daemon@/i.test(recipient);
+    if (isDaemon && notice) return true;
+    if (!recipient.toLowerCase().endsWith(ownDomain) || mail.recipientFacts.get(recipient)?.isOurs)
+      return false;
+    // Other addresses at this host may be routed somewhere, but they never get an account or a password.
+    return (
+      isDaemon ||
+      copies.some(
+        ({ protection: { encrypt }, linksFiles }) => linksFiles || encrypt === 'webmail' || encrypt === 'pdf',
+      )
+    );
+  };
+  const own = new Set(plans.filter(isGateway));
+  if (own.size === 0) return plans;
+  const ending = (end: RecipientPlan['end'], reason: string): RecipientPlan[] =>
+    plans.map((plan) =>
+      own.has(plan) ? { ...plan, copies: [], end, reasons: [...plan.reasons, reason] } : plan,
+    );
+  if (author === null || !mayBeAnswered(mail.header.envelope.sender, header))
+    return ending({ kind: 'deleted' }, 'an automatic message to the address of the gateway');
+  if (notice && (await isRecalled(mail, author, notice, ports)))
+    return ending({ kind: 'deleted' }, 'its sender takes back a letter in webmail');
+  const failure: FailureName = notice ? 'not-recalled' : 'gateway-address';
+  return ending(
+    { kind: 'back-to-sender', failure, text: '' },
+    'addressed to the gateway, and no valid recall',
+  );
+}
+
+async function isRecalled(
+  mail: OpenedMail,
+  author: string,
+  [, spoolId = '', named = '', mac = '']: RegExpExecArray,
+  { keys, ask }: Pick<LinePorts, 'keys' | 'ask'>,
+): Promise<boolean> {
+  const [first] = shownTexts(mail.entity);
+  const text = first && textOfPart(mail.octets, first);
+  if (!first || !text || !asksToTakeBack(text, isHtml(first))) return false;
+  const expected = Buffer.from(await macOf(keys, spoolId, named, author));
+  if (!timingSafeEqual(expected, Buffer.from(mac))) return false;
+  const letters = named.split('_').map((letter) => {
+    const [number = '', mailbox = ''] = letter.split('-');
+    return { item: `m.${spoolId}.${number}`, mailbox };
+  });
+  return ask('takeBack', { spoolId: mail.header.spoolId, sender: author, letters });
+}
+
+async function macOf(
+  keys: LinePorts['keys'],
+  spoolId: string,
+  named: string,
+  sender: string,
+): Promise<string> {
+  const data = Buffer.from(`take back a letter|${spoolId}|${named}|${addressKey(sender)}`);
+  const mac = await keys.mac({ purpose: 'status-header', data });
+  return Buffer.from(mac).toString('base64url').slice(0, MAC_CHARS);
+}

@@ -1,0 +1,54 @@
+/**
+ * Takes the files out of a copy whose rule sends them by webmail. The recipient's mailbox gets the whole mail, so that nothing is only
+ * in one place; the copy itself has the link to it.
+ */
+
+import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import type { CopyGroup } from '#domain/mail/groups.ts';
+import { fileBytes, separateFiles, withWordInstead } from '#domain/mail/separate-files.ts';
+import { linkedFilesWord } from '#domain/partners/webmail/linked-files.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { itemOfMail } from '#node/partners/webmail/protocol/delivery.ts';
+import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { entityOf } from '../content/content.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+import type { StampedMail } from '../contracts/rewritten-mail.ts';
+
+interface Separated {
+  /** What goes its way, without the files. */
+  readonly rest: CopyGroup;
+  /** What goes into the mailbox. */
+  readonly letter: CopyGroup;
+}
+
+/** Null: it goes as it is. */
+export function linkFiles(mail: StampedMail, group: CopyGroup, ports: LinePorts): Separated | null {
+  const { copy, version } = group;
+  const [reader = ''] = group.encryptTo;
+  const answer = mail.mailboxes.get(reader)?.answer;
+  if (!copy.linksFiles || answer?.kind !== 'ready') return null;
+  // Keys are for the partner's mail program, which takes them from the mail.
+  const ownKeys = new Set(Object.values(mail.keyFiles).flatMap((files) => files.map(({ name }) => name)));
+  const files = separateFiles(version.entity).filter((file) => !ownKeys.has(fileNameOf(file)));
+  if (files.length === 0) return null;
+  const index = mail.groups.length + group.index;
+  const link = `${answer.url.replace(/\/+$/, '')}/letters/${itemOfMail(mail.header.spoolId, index)}`;
+  const text = linkedFilesWord(answer.partnerLanguage, {
+    files: files.map((file) => ({ name: fileNameOf(file), sizeBytes: fileBytes(file) })),
+    link,
+    untilMs: mail.header.session.receivedAtMs + answer.keepDays * DAY_MS,
+    address: reader,
+    sender: answer.isChosen ? null : answer.toldBy,
+  });
+  const scratch = sealedScratch(ports.settings.layout.scratch);
+  const word = { text, link };
+  for (const piece of withWordInstead(version.octets, version.entity, new Set(files), word, newBoundary))
+    scratch.write(piece);
+  const small = entityOf(scratch.octets());
+  if (!small) throw new Error('a mail that was readable is not any more');
+  return {
+    rest: { ...group, version: { ...version, ...small } },
+    letter: { ...group, index },
+  };
+}

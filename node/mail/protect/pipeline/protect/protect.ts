@@ -1,0 +1,263 @@
+/**
+ * Stage `protect`: one mail for each group of recipients with the same outcome, signed and encrypted as planned.
+ *
+ * A signature is made once for all groups that sign the same octets with the same key. What cannot be signed or
+ * encrypted after all (a key withdrawn meanwhile) goes back or waits, never out.
+ */
+
+import { withAddress } from '#domain/formats/address/with-address.ts';
+import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
+import type { FailureName } from '#domain/kernel/outcome.ts';
+import { answerableFor } from '#domain/mail/answerable.ts';
+import { type CloudWays, placeOf } from '#domain/mail/cloud/cloud-ways.ts';
+import type { CopyGroup } from '#domain/mail/groups.ts';
+import type {
+  HeldRecipient,
+  OutgoingMail,
+  PdfWait,
+  PlannedMail,
+  ProtectedMail,
+  ReturnedRecipient,
+  Version,
+} from '#domain/mail/stages.ts';
+import type { Method } from '#domain/policy/facts.ts';
+import type { Copy } from '#domain/policy/plan.ts';
+import { withoutBackscatter } from '../contracts/bounce-policy.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+import { type FactsAnswer, keysByAddress, type RecipientKeys } from '../contracts/requests.ts';
+import type { Protected, Protector, StampedMail } from '../contracts/rewritten-mail.ts';
+import { keyMails } from '../notify/key-mails.ts';
+import { pdfInvitations } from '../notify/pdf-invitations.ts';
+import { ruleAlerts } from '../notify/rule-alerts.ts';
+import { senderNotices } from '../notify/sender-notice.ts';
+import { linkFiles } from './link-files.ts';
+import { openPgpProtector } from './openpgp.ts';
+import { pdfProtector } from './pdf.ts';
+import { smimeProtector } from './smime.ts';
+import { webmailProtector } from './webmail.ts';
+
+const TAKEN_BYTES_MAX = 112 * 1024 * 1024; // Of Exchange Online, for mail that comes in from elsewhere; others take less.
+const GROWTH = 1.37; // Base64 with its line ends (RFC 2045 §6.8).
+
+const WAIT_TEXTS = {
+  registration: 'the partner was asked to choose a password',
+  quorum: 'the log takes no new password now',
+  messenger: 'the messenger has not taken the password yet',
+} as const;
+
+export async function protectMail(
+  mail: StampedMail,
+  facts: FactsAnswer,
+  commands: ReadonlySet<string>,
+  ports: LinePorts,
+): Promise<ProtectedMail> {
+  const keysOf = keysByAddress(facts);
+  const signers = { smime: smimeProtector(mail, ports), openpgp: openPgpProtector(mail, ports) };
+  const protectors = {
+    smime: withinClouds(signers.smime, facts.cloud),
+    openpgp: withinClouds(signers.openpgp, facts.cloud),
+    pdf: withinClouds(pdfProtector(mail, facts, ports, signers), facts.cloud),
+    webmail: webmailProtector(mail, ports),
+  };
+  const { outgoing, returned, held } = await protectCopies(mail, protectors, keysOf, ports);
+  for (const [recipient, { answer }] of mail.passwords) {
+    if (answer.kind === 'waits') held.push(waiting(mail, recipient, 'PDF', answer.why));
+  }
+  for (const [recipient, { answer }] of mail.mailboxes) {
+    if (answer.kind === 'waits') held.push(waiting(mail, recipient, 'mailbox', answer.why));
+  }
+  for (const plan of mail.plans) {
+    const recipient = recipientOf(mail, plan.recipient);
+    if (plan.end.kind === 'hold') {
+      const { reason, waitsFor = [], byRule } = plan.end;
+      held.push({ recipient, reason, waitsFor, ...(byRule && plan.rule !== null && { rule: plan.rule }) });
+    }
+    if (plan.end.kind === 'back-to-sender') {
+      returned.push({ recipient, failure: plan.end.failure, text: plan.end.text });
+    }
+  }
+  const { senderLanguage, senderNotices: own, stranger, domainOwners } = facts;
+  const done = {
+    ...mail,
+    outgoing,
+    ...withoutBackscatter(mail, { returned, held }),
+    senderLanguage: senderLanguage ?? undefined,
+    senderNotices: own,
+    stranger,
+    domainOwners,
+    cloud: facts.cloud,
+  };
+  const notices = [
+    ...pdfInvitations(done, mail.passwords, ports),
+    ...(await senderNotices(done, mail, commands, ports)),
+    ...(await ruleAlerts(mail, facts, ports)),
+    ...(await keyMails(mail, facts, signers, ports)),
+  ];
+  return { ...done, notices };
+}
+
+interface Copies {
+  readonly outgoing: OutgoingMail[];
+  readonly returned: ReturnedRecipient[];
+  readonly held: HeldRecipient[];
+}
+
+/** `waits`: for whom nothing leaves, and why. */
+async function protectCopies(
+  mail: StampedMail,
+  protectors: Readonly<Record<Method, Protector>>,
+  keysOf: ReadonlyMap<string, RecipientKeys>,
+  ports: LinePorts,
+  waits: ReadonlyMap<string, string> = new Map(),
+): Promise<Copies> {
+  const outgoing: OutgoingMail[] = [];
+  const returned: ReturnedRecipient[] = [];
+  const held = [...waits].map(([address, reason]): HeldRecipient => {
+    return { recipient: recipientOf(mail, address), reason, waitsFor: [] };
+  });
+  // As the plan does: the first pass that cannot be done ends the rule for its recipient.
+  const ended = new Set(waits.keys());
+  for (const planned of mail.groups) {
+    const whole = withoutEnded(planned, ended);
+    if (whole === null) continue;
+    const files = linkFiles(mail, whole, ports);
+    const group = files?.rest ?? whole;
+    const recipients = group.encryptTo.map((address) => keysOf.get(address)).filter((k) => k !== undefined);
+    const { sign, encrypt, toClient } = group.copy.protection;
+    const method = encrypt ?? sign;
+    const done: Protected = method
+      ? await protectors[method](group.version, group, toClient ? recipients.map(asClient) : recipients)
+      : { pieces: group.version.octets.chunks(), sevenBit: false };
+    if ('pieces' in done) {
+      const zone = recipients.every((r) => r.isOurs) ? 'inside' : 'outside';
+      const { online, ...made } = done;
+      const note = noteOf(group.version, method === null, made.note);
+      const follows = files && { follows: files.letter.index };
+      outgoing.push({ ...leaving(group), zone, ...made, ...note, ...follows });
+      if (online)
+        outgoing.push({ ...leaving(group), ...online, copy: inMailbox(group.copy), beside: true, zone });
+      if (files) outgoing.push(await fileLetter(files.letter, protectors.webmail));
+    } else if (group.copy.protectFor !== undefined) {
+      // The recipient's own copy is made already: it waits as well, or its sender would be told that it did not arrive.
+      const why = `cannot be forwarded to ${group.copy.deliverTo} as the rule says: ${done.detail}`;
+      const more = group.plannedFor.map((address) => [address, why] as const);
+      return protectCopies(mail, protectors, keysOf, ports, new Map([...waits, ...more]));
+    } else if (!isBesideOwn(mail, group)) {
+      for (const address of group.plannedFor) {
+        ended.add(address);
+        giveBack(mail, address, done, returned, held);
+      }
+    }
+  }
+  return { outgoing, returned, held };
+}
+
+const leaving = ({ index, recipients, plannedFor, beside, copy }: CopyGroup) => ({
+  ...{ index, recipients, plannedFor, copy },
+  ...(beside && { beside }),
+});
+
+const inMailbox = (copy: Copy): Copy => ({
+  ...copy,
+  protection: { sign: null, signForm: 'clear', encrypt: 'webmail', headers: 'copied' },
+});
+
+/** The mail itself tells of it. */
+async function fileLetter(letter: CopyGroup, protect: Protector): Promise<OutgoingMail> {
+  const made = await protect(letter.version, letter, []);
+  if (!('mailbox' in made) || !made.mailbox) throw new Error('a letter without a mailbox');
+  return { ...leaving(letter), copy: inMailbox(letter.copy), zone: 'outside', ...made };
+}
+
+/** Null when nobody is left. Whoever gets a copy at an address of his own is left out of it; others share theirs. */
+function withoutEnded(group: CopyGroup, ended: ReadonlySet<string>): CopyGroup | null {
+  const goesOn = (address: string): boolean => !ended.has(address);
+  const plannedFor = group.plannedFor.filter(goesOn);
+  if (plannedFor.length === group.plannedFor.length) return group;
+  if (plannedFor.length === 0) return null;
+  const planned = new Set(group.plannedFor);
+  const isOwn = group.recipients.every(({ address }) => planned.has(address));
+  const recipients = isOwn ? group.recipients.filter(({ address }) => goesOn(address)) : group.recipients;
+  const encryptTo = group.copy.protectFor === undefined ? group.encryptTo.filter(goesOn) : group.encryptTo;
+  return { ...group, plannedFor, recipients, encryptTo };
+}
+
+function noteOf(version: Version, isClear: boolean, made = ''): { readonly note?: string } {
+  const { takenOut, notes = [], disarmed, signatureRemoved } = version;
+  const converted = [
+    ...(disarmed ? ['HTML disarmed: the message may have been altered in transit'] : []),
+    ...(signatureRemoved ? ['signed content converted: the original is attached'] : []),
+  ];
+  const taken = takenOut && isClear ? [`kept, and taken out of the mail: ${takenOut.join(', ')}`] : [];
+  const all = [...taken, ...notes, ...converted, ...(made === '' ? [] : [made])];
+  return all.length === 0 ? {} : { note: all.join('; ') };
+}
+
+/** A deputy's copy that cannot be made after all: the absent one has the mail. */
+const isBesideOwn = ({ plans }: PlannedMail, { copy: { deputyFor } }: CopyGroup): boolean =>
+  deputyFor !== undefined &&
+  plans.some(
+    ({ recipient, copies }) => recipient === deputyFor && copies.some((c) => c.deliverTo === recipient),
+  );
+
+/** With the keys of the recipient's own mail program in place of those that the gateway holds. */
+const asClient = (recipient: RecipientKeys): RecipientKeys => ({
+  ...recipient,
+  certificate: recipient.client?.certificate ?? null,
+  openPgpKey: recipient.client?.openPgpKey ?? null,
+});
+
+/** Named in the reason, so that it is held apart from the others and goes on alone. */
+function waiting(
+  mail: PlannedMail,
+  recipient: string,
+  what: 'PDF' | 'mailbox',
+  why: PdfWait['why'],
+): HeldRecipient {
+  const plan = mail.plans.find((one) => one.recipient === recipient);
+  return {
+    recipient: recipientOf(mail, recipient),
+    reason: `${what} for ${recipient} waits: ${WAIT_TEXTS[why]}`,
+    waitsFor: [...new Set(plan?.copies.flatMap((copy) => copy.protection.preferred ?? []))],
+    pdfWait: {
+      why,
+      sender: answerableFor(mail) ?? '',
+      recipient,
+      ...(what === 'mailbox' && { isMailbox: true }),
+    },
+  };
+}
+
+function giveBack(
+  mail: PlannedMail,
+  address: string,
+  failed: { failure: FailureName; detail: string },
+  returned: ReturnedRecipient[],
+  held: HeldRecipient[],
+): void {
+  const recipient = recipientOf(mail, address);
+  if (answerableFor(mail) === null) {
+    held.push({ recipient, reason: `${failed.failure}: ${failed.detail}`, waitsFor: [] });
+  } else {
+    returned.push({ recipient, failure: failed.failure, text: '' });
+  }
+}
+
+function recipientOf(mail: PlannedMail, address: string): EnvelopeRecipient {
+  return withAddress(mail.header.envelope.recipients, address) ?? { address };
+}
+
+/**
+ * Encryption makes a mail a third larger: what a cloud would refuse for its size then is refused before it is encrypted, so that
+ * its sender learns at once.
+ */
+export function withinClouds(protector: Protector, ways: CloudWays | undefined): Protector {
+  if (!ways) return protector;
+  return async (version, group, recipients) => {
+    const passesCloud = group.recipients.some(({ address }) => placeOf(address, ways) !== null);
+    const sizeBytes = version.octets.sizeBytes * (group.copy.protection.encrypt ? GROWTH : 1);
+    if (passesCloud && sizeBytes > TAKEN_BYTES_MAX)
+      return { failure: 'message-too-large', detail: 'larger than the cloud takes it when it is encrypted' };
+    return protector(version, group, recipients);
+  };
+}

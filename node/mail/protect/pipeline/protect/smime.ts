@@ -1,0 +1,198 @@
+/**
+ * S/MIME for the mail line: signed (clear or opaque), then encrypted, streamed; the signature is made once per mail.
+ */
+
+import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
+import type { PlannedMail, Version } from '#domain/mail/stages.ts';
+import type { DomainSigns, TimeStampDemand } from '#domain/policy/plan.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { chooseScheme, chooseSending, readPostQuantum } from '#node/formats/crypto/cms/choose-algorithms.ts';
+import { type Content, measuredContent } from '#node/formats/crypto/cms/content.ts';
+import { isAuthenticated } from '#node/formats/crypto/cms/content-cipher.ts';
+import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { RecipientKeyError } from '#node/formats/crypto/cms/recipient-info.ts';
+import { micalgOf, type SignRequest, signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
+import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+import type { RecipientKeys } from '../contracts/requests.ts';
+import type { Protected, Protector } from '../contracts/rewritten-mail.ts';
+import { type InnerEntity, innerEntity } from './inner-entity.ts';
+
+/** The mail waits (node/mail/protect/workers/fault.ts). */
+class NoTimeStampYet extends Error {
+  readonly code = 'no-time-stamp-yet';
+}
+
+/**
+ * The time stamp of a signature that is being made. Where the rule demands one and none can be had, the mail waits in the
+ * spool, and goes back to its sender when that takes too long.
+ * It has waited long enough.
+ */
+class NoTimeStamp extends Error {}
+
+const NO_FIELDS = new Uint8Array(0);
+
+/** All but the scheme, which depends on who is to read the signature. */
+type Signer = Omit<SignRequest, 'scheme'>;
+
+export function smimeProtector(mail: PlannedMail, ports: LinePorts): Protector {
+  const keysOf = new Map<DomainSigns | undefined, Promise<SigningKeys>>();
+  const signed = new Map<string, Promise<Content>>();
+  const versions: Version[] = [];
+  const stampers = new Map<TimeStampDemand | undefined, SignatureStamper | null>();
+
+  async function findSigner(
+    signAs: DomainSigns | undefined,
+    recipients: readonly RecipientKeys[],
+  ): Promise<Signer | null> {
+    const { author } = mail.facts;
+    if (author === null) return null;
+    const asked =
+      keysOf.get(signAs) ?? ports.ask('signingKeys', { address: author, method: 'smime', signAs });
+    keysOf.set(signAs, asked);
+    const keys = await asked;
+    const smime = (readPostQuantum(capabilitiesOf(recipients)) && keys.postQuantum) || keys.smime;
+    if (!smime) return null;
+    return {
+      certificate: rememberedCertificate(smime.certificate),
+      sign: (chosen, tbs) => ports.keys.sign({ keyId: smime.keyId, scheme: chosen, tbs }),
+      signingTimeMs: mail.header.session.receivedAtMs,
+      otherCertificates: [
+        ...smime.chain,
+        ...(smime.encryptionCertificate ? [smime.encryptionCertificate] : []),
+      ],
+      encryptionCertificate: smime.encryptionCertificate
+        ? rememberedCertificate(smime.encryptionCertificate)
+        : null,
+    };
+  }
+
+  /** The signed entity without outer fields; the same for every group that signs the same octets. */
+  function signedOnce(
+    version: Version,
+    inner: InnerEntity,
+    opaque: boolean,
+    request: SignRequest,
+    variant: string,
+  ): Promise<Content> {
+    if (!versions.includes(version)) versions.push(version);
+    const by = `${request.certificate.sha256}|${request.encryptionCertificate?.sha256}|${request.scheme.scheme}`;
+    const key = `${versions.indexOf(version)}|${opaque}|${by}|${variant}`;
+    const made = signed.get(key) ?? (opaque ? signedOpaque(inner, request) : signedClear(inner, request));
+    signed.set(key, made);
+    return made;
+  }
+
+  /** One for each demand: the signatures of a mail are few, and go without for the same reason. */
+  function stamperFor(demand: TimeStampDemand | undefined): SignatureStamper | null {
+    const known = stampers.get(demand) ?? (demand ? signatureStamper(mail, demand, ports) : null);
+    stampers.set(demand, known);
+    return known;
+  }
+
+  return async (version, group, recipients): Promise<Protected> => {
+    const { protection } = group.copy;
+    const stamper = protection.sign ? stamperFor(protection.timeStamp) : null;
+    const inner = innerEntity(version, 'smime', protection.encrypt !== null, protection.headers);
+    let content: Content | null = null;
+    if (protection.sign) {
+      const signer = await findSigner(protection.signAs, recipients);
+      const scheme = signer && chooseScheme(signer.certificate, capabilitiesOf(recipients));
+      if (!scheme) return { failure: 'sender-key-missing', detail: 'no certificate of the sender' };
+      const exact = recipients.find((one) => one.exactProfile)?.exactProfile;
+      if (exact && scheme.scheme !== 'rsa-pss')
+        return {
+          failure: 'sender-key-missing',
+          detail: `the profile ${exact} needs an RSA key of the sender`,
+        };
+      const request: SignRequest = { ...signer, scheme, ...(stamper && { stamp: stamper.stamp }) };
+      try {
+        content = await signedOnce(
+          version,
+          inner,
+          protection.signForm === 'opaque',
+          request,
+          `${protection.encrypt !== null}|${protection.headers}|${protection.timeStamp}|${protection.signAs}`,
+        );
+      } catch (error) {
+        if (!(error instanceof NoTimeStamp)) throw error;
+        return { failure: 'time-stamp-missing', detail: error.message };
+      }
+    }
+    const note = stamper?.note();
+    if (!protection.encrypt) {
+      if (!content) throw new Error('neither signed nor encrypted');
+      const pieces = withOuterFields(inner.outerFields, content.chunks());
+      return { pieces, sevenBit: inner.sevenBit, ...note };
+    }
+    const abilities = recipients.flatMap(({ certificate, capabilities }) =>
+      certificate ? [{ certificate: rememberedCertificate(certificate), capabilities }] : [],
+    );
+    if (abilities.length !== recipients.length) {
+      return { failure: 'recipient-key-missing', detail: 'a certificate was withdrawn meanwhile' };
+    }
+    try {
+      const sending = chooseSending(abilities);
+      const enveloped = envelop(content ?? contentOf(inner), sending);
+      const type = isAuthenticated(sending.algorithm) ? 'authEnveloped-data' : 'enveloped-data';
+      return { pieces: pkcs7Mime(inner.outerFields, type, enveloped.chunks()), sevenBit: true, ...note };
+    } catch (error) {
+      if (!(error instanceof RecipientKeyError)) throw error;
+      return { failure: 'recipient-key-missing', detail: error.message };
+    }
+  };
+}
+
+const capabilitiesOf = (recipients: readonly RecipientKeys[]) => recipients.map((r) => r.capabilities);
+
+const contentOf = (inner: InnerEntity): Content => measuredContent(() => inner.pieces());
+
+async function signedClear(inner: InnerEntity, request: SignRequest): Promise<Content> {
+  const signature = await signDetached(inner.pieces(), request);
+  const parameters = {
+    protocol: 'application/pkcs7-signature',
+    micalg: micalgOf(request.scheme),
+    boundary: newBoundary(),
+  };
+  return measuredContent(() =>
+    multipartSigned(NO_FIELDS, parameters, inner.pieces(), pkcs7SignaturePart([signature])),
+  );
+}
+
+async function signedOpaque(inner: InnerEntity, request: SignRequest): Promise<Content> {
+  const der = await signOpaque(contentOf(inner), request);
+  return measuredContent(() => pkcs7Mime(NO_FIELDS, 'signed-data', der.chunks()));
+}
+
+function* withOuterFields(fields: Uint8Array, entity: Iterable<Uint8Array>): Iterable<Uint8Array> {
+  yield fields;
+  yield* entity;
+}
+
+interface SignatureStamper {
+  readonly stamp: NonNullable<SignRequest['stamp']>;
+  /** For the trace, once a signature is made: why it went without. */
+  readonly note: () => { readonly note?: string };
+}
+
+function signatureStamper(
+  mail: PlannedMail,
+  demand: TimeStampDemand,
+  ports: Pick<LinePorts, 'ask'>,
+): SignatureStamper {
+  let without: string | null = null;
+  return {
+    async stamp(signature) {
+      const { receivedAtMs } = mail.header.session;
+      const answer = await ports.ask('timeStamp', { signature, receivedAtMs });
+      if (answer.token !== null) return answer.token;
+      if (demand === 'required') {
+        throw new (answer.isLate ? NoTimeStamp : NoTimeStampYet)(`no time stamp yet: ${answer.why}`);
+      }
+      without = answer.why;
+      return null;
+    },
+    note: () => (without === null ? {} : { note: `signed without a time stamp: ${without}` }),
+  };
+}

@@ -1,0 +1,145 @@
+/**
+ * Webmail for the mail line: the mail sealed to the key of its mailbox, which no gateway and no webmail server has. In front of it
+ * stand, for reports to the sender, the fields that name the mail; `send` keeps them back.
+ */
+
+import { readFileSync } from 'node:fs';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { parseAddressList } from '#domain/formats/address/address-list.ts';
+import { withAddress } from '#domain/formats/address/with-address.ts';
+import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { answerableFor } from '#domain/mail/answerable.ts';
+import { buildNotice, mayBeAnswered } from '#domain/mail/notice.ts';
+import type { OutgoingNotice, Version } from '#domain/mail/stages.ts';
+import { mailContent } from '#domain/partners/pdf/mail-content.ts';
+import { announcement } from '#domain/partners/webmail/announcement.ts';
+import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
+import { type AboutLetter, sealAbout } from '#node/partners/webmail/protocol/about-letter.ts';
+import { type Delivery, itemOfMail } from '#node/partners/webmail/protocol/delivery.ts';
+import { Sealer } from '#node/storage/spool/sealed-file.ts';
+import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { type LinePorts, noticeId } from '../contracts/ports.ts';
+import type { MailboxAnswer } from '../contracts/requests.ts';
+import type { Protector, StampedMail } from '../contracts/rewritten-mail.ts';
+
+/** Of attachments that can be searched for: a list of letters holds all of them in memory. */
+const FILE_NAMES_MAX = 50;
+const NAME_CHARS_MAX = 200;
+/** Not the subject: it stands in the mailbox only, as the text. */
+const NAMING = ['from', 'to', 'date', 'message-id'];
+
+type Ready = Extract<MailboxAnswer, { kind: 'ready' }>;
+
+export function webmailProtector(mail: StampedMail, ports: LinePorts): Protector {
+  const { spoolId, session } = mail.header;
+  const writer = answerableFor(mail) ?? ''; // The plan fills no mailbox for a mail without one.
+
+  return async (version, { encryptTo, index, copy }) => {
+    const [reader = ''] = encryptTo;
+    const passed = mail.mailboxes.get(reader);
+    if (passed?.answer.kind !== 'ready') throw new Error('a mail for a mailbox that nobody knows');
+    const { record, servers, keepDays, announceAtMs } = passed.answer;
+    const { spoolPublicKey, scratch } = ports.settings.layout;
+    const isToldByMail = copy.linksFiles === true; // See link-files.ts.
+    const { receivedAtMs: atMs } = session;
+    const header = letterHeader(version, writer, atMs);
+    const name = itemOfMail(spoolId, index);
+    const about = sealAbout(aboutLetter(mail, header, name, reader), readFileSync(spoolPublicKey));
+    const item = {
+      ...{ name, about, atMs, expiresAtMs: atMs + keepDays * DAY_MS },
+      ...(announceAtMs !== null && !isToldByMail && { announceAtMs }),
+    };
+    const letter = sealedLetter(version, header, { record, item }, scratch);
+    const isAnnounced = announceAtMs === null && !isToldByMail;
+    const announcement = isAnnounced ? announced(reader, passed.answer, name) : null;
+    return { ...letter, mailbox: { ...letter.mailbox, servers, announcement } };
+  };
+
+  /** From the sender, since a partner knows nobody else here. */
+  function announced(
+    reader: string,
+    { url, partnerLanguage, isChosen, toldBy }: Ready,
+    name: string,
+  ): OutgoingNotice {
+    const key = `webmail ${addressKey(reader)}`;
+    const link = `${url.replace(/\/+$/, '')}/letters/${name}`;
+    const unknown = toldBy === null ? ('separately' as const) : { toldBy };
+    const facts = { sender: writer, link, address: reader, password: isChosen ? ('own' as const) : unknown };
+    const pieces = buildNotice({
+      from: writer,
+      to: reader,
+      ...announcement(partnerLanguage, facts),
+      nowMs: Date.now(),
+      messageId: noticeId(mail, key, reader, ports),
+      kind: 'auto-generated',
+    });
+    return { key, kind: 'mail', sender: writer, to: reader, zone: 'outside', pieces };
+  }
+}
+
+/** For the mailbox of `record`; `scratch`: where it lies meanwhile. */
+export function sealedLetter(
+  version: Version,
+  header: LetterHeader,
+  { record, item }: Pick<Delivery, 'record' | 'item'>,
+  scratch: string,
+) {
+  const front = namingFields(version);
+  const kept = sealedScratch(scratch);
+  const write = (pieces: Iterable<Uint8Array>): void => {
+    for (const piece of pieces) kept.write(piece);
+  };
+  const sealer = new Sealer(fromBase64Url(record.publicKey));
+  write([front]);
+  write(sealer.begin(header));
+  for (const piece of version.octets.chunks()) write(sealer.push(piece));
+  write(sealer.end());
+  const sealed = kept.octets();
+  const delivery: Delivery = { v: 1, record, item };
+  return {
+    pieces: { [Symbol.iterator]: () => sealed.chunks()[Symbol.iterator]() },
+    sevenBit: true,
+    mailbox: { delivery, headerBytes: front.length },
+  };
+}
+
+function namingFields({ entity: { header } }: Version): Buffer {
+  const fields = NAMING.flatMap((name) => fieldsNamed(header, name).slice(0, 1));
+  return Buffer.concat([...fields.map(({ raw }) => raw), Buffer.from('\r\n')]);
+}
+
+export function letterHeader({ entity, octets }: Version, writer: string, atMs: number): LetterHeader {
+  const { heading, attachments } = mailContent(entity);
+  const { from, to, cc, subject } = heading;
+  const messageId = firstValue(entity.header, 'message-id') ?? '';
+  const { sizeBytes } = octets;
+  const fileNames = attachments.slice(0, FILE_NAMES_MAX).map(({ name }) => name.slice(0, NAME_CHARS_MAX));
+  const files = attachments.length;
+  return { v: 1, from, to, cc, subject, atMs, sizeBytes, files, fileNames, writer, messageId };
+}
+
+/** What the gateways will want to know of a letter when its webmail server has something to say: who wrote it, and whether he wants to know. */
+function aboutLetter(
+  mail: StampedMail,
+  { writer, subject, messageId, atMs }: LetterHeader,
+  item: string,
+  reader: string,
+): AboutLetter {
+  const isHidden = mail.plans.some(({ asks }) => asks?.hidesSubject);
+  const receipt = receiptFor(mail, writer, reader);
+  return { v: 1, item, sender: writer, subject: isHidden ? '' : subject, messageId, atMs, receipt };
+}
+
+function receiptFor(mail: StampedMail, writer: string, reader: string): AboutLetter['receipt'] {
+  const { header } = mail.entity;
+  const recipient = withAddress(mail.header.envelope.recipients, reader);
+  // RFC 3834 §2: programs and lists are told nothing. RFC 3461 §4.1: NEVER.
+  if (!mayBeAnswered(writer, header) || recipient?.notify?.includes('NEVER')) return 'never';
+  // RFC 8098 §2.1: to nobody but who wrote it.
+  const asked = parseAddressList(firstValue(header, 'disposition-notification-to') ?? '');
+  const isAsked =
+    asked.ok && asked.mailboxes.some(({ address }) => addressKey(address.text) === addressKey(writer));
+  return isAsked ? 'asked' : 'by-policy';
+}

@@ -1,0 +1,68 @@
+/** The report about a mail's protection in its text: what strangers wrote in its likeness goes, ours comes. */
+
+import { withFiles } from '#domain/formats/mime/attach-files.ts';
+import { utf8Bytes } from '#domain/formats/mime/text.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import { bodyNotice, textsWithNotice, withBodyNotice } from '#domain/mail/body-notice.ts';
+import { conversionNotices } from '#domain/mail/conversions.ts';
+import { noticePhrases, withoutForgedNotice } from '#domain/mail/forged-notice.ts';
+import type { Version } from '#domain/mail/stages.ts';
+import { statusReport } from '#domain/mail/status.ts';
+import { octetsWithReplaced } from '#domain/mail/text-parts.ts';
+import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { entityOf } from '../content/content.ts';
+
+interface BodyStatus {
+  readonly place: 'top' | 'bottom';
+  readonly language: Language;
+  /** Of the reader's mail domain; absent: built in. */
+  readonly own?: NoticeText | undefined;
+  readonly isFromOutside: boolean;
+  /** Where a changed mail lies meanwhile. */
+  readonly scratch: string;
+}
+
+/** Signatures within each other that a stranger may have put around his text. */
+const ROUNDS_MAX = 20;
+
+export function withStatusInBody(
+  version: Version,
+  { place, language, own, isFromOutside, scratch }: BodyStatus,
+): Version {
+  const written = (pieces: Iterable<Uint8Array>): Version => {
+    const kept = sealedScratch(scratch);
+    for (const piece of pieces) kept.write(piece);
+    const made = entityOf(kept.octets());
+    if (!made) throw new Error('a mail that was readable is not any more');
+    return { ...version, ...made };
+  };
+  const phrases = noticePhrases(own ? [own.text] : []);
+  let clean = version;
+  for (let round = 0; isFromOutside && round < ROUNDS_MAX; round += 1) {
+    const pieces = withoutForgedNotice(clean.octets, clean.entity, phrases);
+    if (pieces === null) break;
+    clean = written(pieces);
+  }
+  const status = statusReport(clean.verdict, clean.entity.header, clean.takenOut ?? [], language);
+  if (status === '') return clean;
+  const notice = { text: bodyNotice(status, language, own) };
+  const pieces = withBodyNotice(clean.octets, clean.entity, notice, place);
+  return pieces === null ? clean : written(pieces);
+}
+
+/** Tells the reader, in the text of the message, what a conversion could not carry over. */
+export function withConversionNotice(version: Version, language: Language): Version {
+  const text = conversionNotices(version, language).join('\n');
+  if (text === '') return version;
+  const { octets, entity } = version;
+  const texts = textsWithNotice(octets, entity, { text }, 'top');
+  // A message without a text that can be changed gets the notice as a file.
+  const file = { name: 'notice.txt', mediaType: 'text/plain', charset: 'utf-8', octets: utf8Bytes(text) };
+  const made =
+    texts.length === 0
+      ? withFiles(octets, entity, [file], newBoundary)
+      : octetsWithReplaced(octets, entity, texts);
+  return { ...version, ...entityOf(made) };
+}

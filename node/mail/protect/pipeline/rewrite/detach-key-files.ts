@@ -1,0 +1,68 @@
+/**
+ * Takes key files out of a mail for one of our people, when the rule book says so: only those whose whole content is in the
+ * store of keys, and only where no signature of the mail covers them. The status names what was taken out.
+ */
+import { addressKey } from '#domain/formats/address/address.ts';
+import { fileWord } from '#domain/formats/mime/attachment.ts';
+import { looseFiles, withoutFiles } from '#domain/formats/mime/loose-files.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { Version } from '#domain/mail/stages.ts';
+import { readKeyFile } from '#node/formats/crypto/key-file.ts';
+import { importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
+import { bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import { entityOf } from '../content/content.ts';
+import type { Ask } from '../contracts/requests.ts';
+import { certificateFile, isCertificateFile } from '../decrypt/attached-certificates.ts';
+import { isOpenPgpKeyFile, newsIn } from '../decrypt/attached-openpgp-keys.ts';
+
+const FILES_MAX = 8; // As many as are taken to be kept.
+const PART_BYTES_MAX = 512 * 1024; // Encoded; no larger one is kept.
+
+/** `from`: the one address in From. The same version when nothing is taken out. */
+export async function detachKeyFiles(version: Version, from: string, ask: Ask): Promise<Version> {
+  const files = new Set<MimeEntity>();
+  const candidates = looseFiles(version.entity)
+    .filter((part) => isOpenPgpKeyFile(part) || isCertificateFile(part))
+    .filter((part) => part.end - part.bodyStart <= PART_BYTES_MAX);
+  for (const part of candidates.slice(0, FILES_MAX)) {
+    const file = gather(decodedBody(version.octets, part));
+    const isKept = isOpenPgpKeyFile(part) ? keepsOpenPgp : keepsCertificates;
+    if (holdsKeysAlone(file) && (await isKept(file, from, ask))) files.add(part);
+  }
+  if (files.size === 0) return version;
+  const { octets, taken } = withoutFiles(version.octets, version.entity, files);
+  const made = entityOf(octets);
+  if (!made) throw new Error('a mail that was readable is not any more');
+  return { ...version, ...made, takenOut: taken.map(fileWord) };
+}
+
+const BLOCKS = /-----BEGIN (CERTIFICATE|PKCS7|PGP PUBLIC KEY BLOCK)-----[\s\S]*?-----END \1-----/g;
+
+/** Readers of keys pass over what people write around them; with the file it would be lost. */
+function holdsKeysAlone(file: Uint8Array): boolean {
+  const text = Buffer.from(file).toString('latin1');
+  if (text.includes('-----BEGIN ')) return text.replace(BLOCKS, '').trim() === '';
+  const sizes = readKeyFile(file).map((part) => ('octets' in part ? part.octets.length : 0));
+  return sizes.reduce((sum, size) => sum + size, 0) === file.length;
+}
+
+/** The sender's own and those of authorities; nothing else is in the file. */
+async function keepsCertificates(file: Uint8Array, from: string, ask: Ask): Promise<boolean> {
+  const { certificates, hasMore } = certificateFile(file);
+  const areHis = certificates.every((one) => isCa(one) || bindsAddress(one, from));
+  if (hasMore || certificates.length === 0 || !areHis) return false;
+  return ask('areKept', { ids: certificates.map(({ sha256 }) => sha256) });
+}
+
+async function keepsOpenPgp(file: Uint8Array, from: string, ask: Ask): Promise<boolean> {
+  const atMs = Date.now();
+  const { keys, refused } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
+  const areHis = keys.every(({ addresses }) => addresses.some((one) => addressKey(one) === addressKey(from)));
+  if (refused.length > 0 || keys.length === 0 || !areHis) return false;
+  if (!(await ask('areKept', { ids: keys.map(({ fingerprint }) => fingerprint) }))) return false;
+  // A copy that says more than the one in the store is still of use.
+  const sent = keys.map((key) => ({ ...key, origin: 'mail' as const }));
+  return (await newsIn(sent, from, { ports: { ask }, atMs })).length === 0;
+}

@@ -1,0 +1,276 @@
+/**
+ * Stage `stamp`: the header as it leaves. Forged status of strangers goes, ours comes, commands, old tags and Bcc vanish, rules
+ * add and delete fields, keys are attached. Comes before signing, since what is signed must carry what stands outside
+ * (RFC 9788).
+ *
+ * Texts and files stay octet by octet; a mail without an edit keeps its octets altogether.
+ */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import { type SmallFile, withFiles } from '#domain/formats/mime/attach-files.ts';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { fieldsNamed, textField } from '#domain/formats/mime/header.ts';
+import { joinOctets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { cleanLine, withoutCommands } from '#domain/formats/mime/subject.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import { autocryptField } from '#domain/mail/autocrypt.ts';
+import { deputyMark } from '#domain/mail/deputy-mark.ts';
+import { stripForged } from '#domain/mail/forged-status.ts';
+import { type CopyGroup, groupCopies, type RecipientTraits } from '#domain/mail/groups.ts';
+import { withoutOwnTags } from '#domain/mail/own-tags.ts';
+import { applyEdits, deleteNamed, type HeaderEdit, replaceNamed } from '#domain/mail/rewrite.ts';
+import type { PlannedMail, Version } from '#domain/mail/stages.ts';
+import { hasOurStatus, statusEdits } from '#domain/mail/status.ts';
+import type { Verdict } from '#domain/mail/verdict.ts';
+import { keysAskedFor } from '#domain/policy/key-commands.ts';
+import type { Copy } from '#domain/policy/plan.ts';
+import { planWithoutKeys } from '#domain/policy/plan-keys.ts';
+import type { UnpackWinmail } from '#domain/policy/rule-book.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { sendingClass } from '#node/formats/crypto/cms/choose-algorithms.ts';
+import { minimalKey } from '#node/formats/crypto/openpgp/minimal-key.ts';
+import { entityOf, wellFormed } from '../content/content.ts';
+import { filesOfKinds, keyFilesFor } from '../content/key-files.ts';
+import { unpackedCopy } from '../content/winmail.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+import { type FactsAnswer, keysByAddress, type RecipientKeys } from '../contracts/requests.ts';
+import type { StampedMail } from '../contracts/rewritten-mail.ts';
+import { withConversionNotice, withStatusInBody } from './body-notices.ts';
+import { detachKeyFiles } from './detach-key-files.ts';
+
+const BLIND = ['bcc', 'resent-bcc'];
+
+/** What the rule book says about all mails. */
+export interface StampPolicy {
+  /** What senders write in braces, lower case; by the rules of a recipient. */
+  commands(recipient: string): ReadonlySet<string>;
+  /** The author's OpenPGP key goes into the header. */
+  readonly autocrypt: boolean;
+  /** Key files that came with a mail are taken out of it. */
+  detachKeys(recipient: string): boolean;
+  unpackWinmail(recipient: string): UnpackWinmail | undefined;
+}
+
+export async function stampMail(
+  planned: PlannedMail,
+  { passwords, mailboxes }: Pick<StampedMail, 'passwords' | 'mailboxes'>,
+  facts: FactsAnswer,
+  policy: StampPolicy,
+  ports: LinePorts,
+): Promise<StampedMail> {
+  const known = keysByAddress(facts);
+  const languageOf = (address = ''): Language => known.get(address)?.language ?? 'en';
+  const traits: RecipientTraits = {
+    abilities: (address) => {
+      const { capabilities = null, exactProfile = '' } = known.get(address) ?? {};
+      return `${sendingClass(capabilities)} ${exactProfile}`;
+    },
+    // A mail domain may tell it in words of its own.
+    language: (address) =>
+      known.get(address)?.notices
+        ? `${languageOf(address)} ${address.split('@').at(-1)}`
+        : languageOf(address),
+    organisation: (address) => known.get(address)?.ruleBook.organisation ?? '',
+  };
+  const keyFiles = await keyFilesFor(planned, ports);
+  const hasKeys = Object.values(keyFiles).some((files) => files.length > 0);
+  const mail = hasKeys ? planned : { ...planned, plans: planned.plans.map(planWithoutKeys) };
+  const plans = mail.plans.map((plan) =>
+    [passwords, mailboxes].some((asked) => asked.get(plan.recipient)?.answer.kind === 'waits')
+      ? { ...plan, copies: [] }
+      : plan,
+  );
+  const autocrypt = policy.autocrypt ? await ownAutocrypt(mail, facts) : null;
+  const groups: CopyGroup[] = [];
+  for (const group of groupCopies({ ...mail, plans }, traits)) {
+    // A PDF has them beside it, where the partner's program finds them.
+    const isPdf = group.copy.protection.encrypt === 'pdf';
+    const files = isPdf ? [] : filesOfKinds(keyFiles, group.copy.keys);
+    const toOurs = group.encryptTo.every((address) => known.get(address)?.isOurs);
+    const detachKeys = toOurs && group.plannedFor.every((address) => policy.detachKeys(address));
+    const [first = ''] = group.plannedFor; // All of a group are of one organisation.
+    const [reader = ''] = group.encryptTo;
+    const commands = policy.commands(first);
+    const unpackWinmail = policy.unpackWinmail(first);
+    const isForOwnProgram = group.encryptTo.every((address) => hasOwnKey(known.get(address)));
+    const given = { commands, autocrypt, detachKeys, toOurs, isForOwnProgram, unpackWinmail };
+    const language = (known.get(reader)?.isOurs ? null : facts.senderLanguage) ?? languageOf(reader);
+    const settings = { ...given, language, files };
+    const version = await stampVersion(group, mail, settings, ports);
+    const place = group.copy.verify?.inBody;
+    const told = place && {
+      place,
+      language: settings.language,
+      own: known.get(reader)?.notices?.body,
+      isFromOutside: mail.facts.zone === 'outside' || isResent(mail, group),
+      scratch: ports.settings.layout.scratch,
+    };
+    groups.push({ ...group, version: told ? withStatusInBody(version, told) : version });
+  }
+  return { ...mail, passwords, mailboxes, groups, keyFiles };
+}
+
+type StampPorts = Pick<LinePorts, 'ask'> & {
+  readonly keys: Pick<LinePorts['keys'], 'mac'>;
+  /** Absent in a dry run, which no gateway has told anything. */
+  readonly settings?: Pick<LinePorts['settings'], 'afterGateway'>;
+};
+
+interface StampSettings {
+  /** What senders write in braces, lower case. */
+  readonly commands: ReadonlySet<string>;
+  /** The field of the author's key; null: none. */
+  readonly autocrypt: Uint8Array | null;
+  /** Only where the status is told: its reader has to know. */
+  readonly detachKeys: boolean;
+  /** The reader's mail program has a key of its own: what is closed for us is no problem there. */
+  readonly isForOwnProgram?: boolean;
+  /** To our own people only. */
+  readonly toOurs?: boolean;
+  readonly unpackWinmail?: UnpackWinmail | undefined;
+  /** Of the status. */
+  readonly language: Language;
+  /** To be attached. */
+  readonly files: readonly SmallFile[];
+}
+
+export async function stampVersion(
+  group: CopyGroup,
+  mail: PlannedMail,
+  {
+    commands,
+    autocrypt,
+    detachKeys,
+    toOurs = false,
+    isForOwnProgram,
+    unpackWinmail,
+    language,
+    files,
+  }: StampSettings,
+  ports: StampPorts,
+): Promise<Version> {
+  const { copy } = group;
+  const outside = mail.facts.zone === 'outside';
+  const isRetry = isResent(mail, group);
+  // Repairing decrypted content could reveal HTML that was not disarmed.
+  const mended = wellFormed(group.version, !outside && !isRetry && !copy.untouched);
+  const converted = unpackedCopy(mended, { copy, outside, toOurs, setting: unpackWinmail });
+  const version = withConversionNotice(converted, language);
+  const { header } = version.entity;
+  // RFC 5322 §3.6.3, §3.6.6: nobody but the blind recipient may see it; as Postfix does, whatever the rules say.
+  const isTold = outside && (await isToldBefore(version, mail, ports));
+  const cleaned = outside
+    ? stripForged(version.entity, isTold)
+    : BLIND.flatMap((name) => deleteNamed(header, name));
+  let stamped = withEdits(version, cleaned);
+  // It still has the status of the first attempt.
+  if (isRetry) stamped = withEdits(stamped, stripForged(stamped.entity));
+  const sendsKeys = !outside && keysAskedFor(mail.facts.commands).length > 0;
+  // A colleague who passes it on to a partner gives the command again. From outside it would be one of a stranger's.
+  const isKept = copy.untouched && !outside && toOurs && !sendsKeys;
+  if (!outside && !toOurs) stamped = withSubject(stamped, withoutOwnTags);
+  if (!isKept) stamped = withSubject(stamped, (subject) => withoutCommands(subject, commands));
+  // One that the author's own program wrote stands: there must not be two.
+  if (autocrypt && !copy.untouched && fieldsNamed(stamped.entity.header, 'autocrypt').length === 0) {
+    stamped = withEdits(stamped, [{ kind: 'append', bytes: autocrypt }]);
+  }
+  // What the gateway in front of the scanner says stays, unless this one has opened more.
+  if (copy.verify && !(isTold && !version.opened)) {
+    if (isTold) stamped = withEdits(stamped, stripForged(stamped.entity));
+    if (detachKeys && outside && mail.from !== null)
+      stamped = await detachKeyFiles(stamped, mail.from, ports.ask);
+    const edits = await statusEdits({
+      entity: stamped.entity,
+      verdict: version.verdict,
+      takenOut: stamped.takenOut ?? [],
+      conversions: version,
+      tagSubject: isForOwnProgram ? tagForOwnProgram(copy.verify, version.verdict) : copy.verify.tagSubject,
+      spoolId: mail.header.spoolId,
+      language,
+      mac: (data) => ports.keys.mac({ purpose: 'status-header', data }),
+    });
+    stamped = withEdits(stamped, edits);
+  }
+  if (copy.deputyFor !== undefined)
+    stamped = withEdits(stamped, deputyMark(stamped.entity, copy.deputyFor, language));
+  for (const edit of copy.headerEdits) {
+    const { header: current } = stamped.entity;
+    stamped = withEdits(
+      stamped,
+      edit.kind === 'delete'
+        ? deleteNamed(current, edit.name.toLowerCase())
+        : [{ kind: 'append', bytes: textField(edit.name, edit.value) }],
+    );
+  }
+  if (files.length === 0) return stamped;
+  const made = entityOf(withFiles(stamped.octets, stamped.entity, files, newBoundary));
+  if (!made) throw new Error('a mail that was readable is not any more');
+  return { ...stamped, ...made };
+}
+
+/** Its recipient has sent it again for decryption: it comes from inside, but its content is a stranger's. */
+const isResent = ({ facts }: PlannedMail, { version, copy }: CopyGroup): boolean =>
+  facts.zone === 'inside' && (version.opened || (copy.verify !== null && version.verdict.layers.length > 0));
+
+const hasOwnKey = (reader?: RecipientKeys): boolean =>
+  Boolean(reader?.client?.certificate ?? reader?.client?.openPgpKey);
+
+/** What we have no key for is no problem where the reader's own program has one. */
+function tagForOwnProgram(
+  { tagSubject }: NonNullable<Copy['verify']>,
+  { layers, left }: Verdict,
+): boolean | 'problems' {
+  const closed = layers.filter((layer) => layer.kind === 'encrypted' && layer.outcome !== 'opened');
+  const isForOthers =
+    closed.length > 0 && closed.every((layer) => 'outcome' in layer && layer.outcome === 'no-key');
+  return tagSubject === 'problems' && !left && isForOthers ? false : tagSubject;
+}
+
+/** By the gateway that a listener of ours is behind (docs/guides/hybrid.md). Anywhere else a status is a stranger's. */
+async function isToldBefore(
+  version: Version,
+  { header }: PlannedMail,
+  { settings, keys }: StampPorts,
+): Promise<boolean> {
+  if (!settings?.afterGateway.includes(header.session.listener)) return false;
+  return hasOurStatus(version.entity.header, (data) => keys.mac({ purpose: 'status-header', data }));
+}
+
+/** Only where From is the author: the field is for that address alone. */
+async function ownAutocrypt(
+  { from, facts: { author } }: PlannedMail,
+  facts: FactsAnswer,
+): Promise<Uint8Array | null> {
+  if (author === null || from === null || facts.authorKey === null) return null;
+  if (addressKey(from) !== addressKey(author)) return null;
+  const key = await minimalKey(facts.authorKey, from, Date.now());
+  return key && autocryptField(from, key);
+}
+
+/** Outlook writes the subject a second time. */
+const SUBJECTS = ['Subject', 'Thread-Topic'];
+
+/** A subject that `edit` leaves unchanged keeps its bytes. */
+function withSubject(version: Version, edit: (subject: string) => string): Version {
+  const { header } = version.entity;
+  const edits = SUBJECTS.flatMap((name) => {
+    const key = name.toLowerCase();
+    const texts = fieldsNamed(header, key).map(({ value }) => cleanLine(decodeEncodedWords(value)));
+    const [first = ''] = texts;
+    if (texts.every((text) => edit(text) === text)) return [];
+    return replaceNamed(header, key, textField(name, edit(first)));
+  });
+  return withEdits(version, edits);
+}
+
+/** The version with another header; the same object when there is nothing to edit. */
+function withEdits(version: Version, edits: readonly HeaderEdit[]): Version {
+  if (edits.length === 0) return version;
+  const { octets, entity } = version;
+  const header = gather(applyEdits(windowOf(octets, 0, entity.header.end), entity.header, edits));
+  const rest = windowOf(octets, entity.header.end, octets.sizeBytes);
+  const made = entityOf(joinOctets([octetsOf(header), rest]));
+  if (!made) throw new Error('a mail that was readable is not any more');
+  return { ...version, ...made };
+}

@@ -1,0 +1,23 @@
+/** How `web` asks `protect` about held and spooled messages. Rejects with IpcError: the codes of quarantine-server.ts, `disconnected`. */
+import type { MailOutline } from '#domain/mail/mail-outline.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { ipcClient } from '#node/platform/ipc/client.ts';
+import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import type { SpoolCalls } from '../spool/spool-commands.ts';
+import type { LookCalls } from './quarantine-server.ts';
+
+export interface HeldLooks extends SpoolCalls {
+  outline(holdId: string): Promise<MailOutline>;
+}
+
+export function heldLooksClient(layout: Layout): HeldLooks & { close(): void } {
+  const ipc = ipcClient(layout.heldSocket, tokenFileOf(layout.heldSocket));
+  return {
+    outline: (holdId) => ipc.call('outline', { holdId } satisfies LookCalls['outline']),
+    waits: () => ipc.call('waits', {}),
+    envelopes: (request) => ipc.call('envelopes', request),
+    retry: (request) => ipc.call('retry', request),
+    withdraw: (request) => ipc.call('withdraw', request),
+    close: () => ipc.close(),
+  };
+}

@@ -1,0 +1,156 @@
+/**
+ * Gives held mails back to the line: when somebody asks for it, and by itself when the key that a mail waits for is here.
+ *
+ * What can have brought a key is an event, so a mail that waits is looked at when the log went on, and now and then
+ * besides: a certificate becomes valid and a CRL reachable without an event. A mail without a sidecar lost it in a crash
+ * in the middle of its release.
+ */
+
+import { plainClaim } from '#domain/mail/author.ts';
+import { CLIENT_KEY_MISSING } from '#domain/policy/encryption.ts';
+import { isSignMethod, type Method, type SignMethod } from '#domain/policy/facts.ts';
+import { PERSON_UNKNOWN } from '#domain/policy/plan-in-doubt.ts';
+import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import {
+  askedReleases,
+  BEING_RETURNED,
+  cancelRelease,
+  type HeldMail,
+  heldMail,
+  heldMails,
+  type ReleaseWish,
+  releaseHeld,
+  releaseWish,
+} from '#node/storage/spool/hold-folder.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { FactsAnswer, FactsQuestion } from '../pipeline/contracts/requests.ts';
+
+const POLL_MS = 500; // An operator who asks for a mail sees it move.
+const RECHECK_MS = 5 * 60_000;
+
+export interface HeldWatchPorts {
+  readonly layout: Layout;
+  /** Grows with the log, and when recipients are split off to wait for a lookup. */
+  readonly position: () => bigint;
+  /** By which methods this recipient of it can be written to now; `toClient`: so that the own mail program opens it. */
+  readonly possible: (
+    address: string,
+    toClient: boolean,
+    held: Pick<HeldMail, 'sender' | 'heldAtMs'>,
+  ) => Promise<readonly Method[]>;
+  /** Key servers that are to be asked again have something for this recipient. */
+  readonly hasNews: (address: string, methods: readonly SignMethod[]) => Promise<boolean>;
+  /** Directories have said what they know of all of these. */
+  readonly areKnown: (addresses: readonly string[]) => Promise<boolean>;
+  /** Writes into the held mail which rule is not to hold it again, or that it goes back. */
+  readonly writeWish: (holdId: string, wish: ReleaseWish) => Promise<void>;
+  readonly nowMs: () => number;
+  readonly log: Log;
+}
+
+/** Gives the function that stops it; resolves when the last look is over. */
+export function watchHeld(ports: HeldWatchPorts): () => Promise<void> {
+  let seen: bigint | null = null;
+  let lookedMs = 0;
+  let running: Promise<void> = Promise.resolve();
+  let busy = false;
+
+  async function look(): Promise<void> {
+    for (const holdId of askedReleases(ports.layout)) {
+      if (await isReady(ports, holdId)) release(ports, holdId, 'asked for');
+    }
+    const position = ports.position();
+    if (position === seen && ports.nowMs() - lookedMs < RECHECK_MS) return;
+    lookedMs = ports.nowMs();
+    let allDone = true;
+    for (const { holdId, held } of heldMails(ports.layout)) {
+      const why = held ? await mayGoOn(ports, held) : 'half released before';
+      if (why !== null && !release(ports, holdId, why)) allDone = false;
+    }
+    seen = allDone ? position : null; // What is busy has its turn at the next look.
+  }
+
+  const timer = setInterval(() => {
+    if (busy) return;
+    busy = true;
+    running = look()
+      .catch((error: Error) => ports.log.error({ error: error.message }, 'held mails not looked at'))
+      .finally(() => {
+        busy = false;
+      });
+  }, POLL_MS);
+  return async () => {
+    clearInterval(timer);
+    await running;
+  };
+}
+
+/** False: not now, or never. */
+async function isReady({ layout, writeWish, log }: HeldWatchPorts, holdId: string): Promise<boolean> {
+  const wish = releaseWish(layout, holdId);
+  const isToReturn = heldMail(layout, holdId)?.held?.reason === BEING_RETURNED;
+  if (wish.pastRule === null && !wish.sendBack && !isToReturn) return true;
+  try {
+    await writeWish(holdId, wish);
+    return true;
+  } catch (error) {
+    const { code, message } = error as Error & { code?: string };
+    log.error({ holdId, error: message }, 'what an operator wants of a held mail cannot be done');
+    if (code !== 'disconnected' && code !== 'unavailable') cancelRelease(layout, holdId);
+    return false;
+  }
+}
+
+/** Null: what it waits for is not here. */
+async function mayGoOn(
+  { possible, hasNews, areKnown }: HeldWatchPorts,
+  held: HeldMail,
+): Promise<string | null> {
+  const { waitsFor = [], sender, recipients } = held;
+  if (held.reason === LOOKUP_PENDING) return 'it waits for a lookup in the spool';
+  if (held.reason.startsWith(PERSON_UNKNOWN))
+    return (await areKnown([...(sender ? [sender] : []), ...recipients])) ? 'the directory answers' : null;
+  if (waitsFor.length === 0) return null;
+  for (const address of held.recipients) {
+    const methods = await possible(address, held.reason.startsWith(CLIENT_KEY_MISSING), held);
+    if (waitsFor.some((method) => methods.includes(method))) return 'its key is here';
+    const keys = waitsFor.filter(isSignMethod);
+    if (keys.length > 0 && (await hasNews(address, keys))) return 'a key server has something now';
+  }
+  return null;
+}
+
+/** False: it is to be tried again. */
+function release({ layout, log }: HeldWatchPorts, holdId: string, why: string): boolean {
+  const end = releaseHeld(layout, holdId);
+  if (end === 'released') log.info({ holdId, why }, 'held mail released');
+  return end !== 'busy';
+}
+
+/** By which methods a recipient of a held mail can be written to now, asked as the mail line asks it. */
+export const nowPossible =
+  (
+    { webmail }: Pick<ReadModels, 'webmail'>,
+    answer: (question: string, params: unknown) => Promise<unknown>,
+  ): HeldWatchPorts['possible'] =>
+  async (address, toClient, { sender: writer, heldAtMs: receivedAtMs }): Promise<readonly Method[]> => {
+    const sender = webmail.hasServers() ? writer : null;
+    const base = { sender, claim: plainClaim(null), zone: 'inside', receivedAtMs } as const;
+    const question: FactsQuestion = { ...base, recipients: [address], ruleBooks: [] };
+    // Where nobody says whether a certificate is revoked, the mail goes on waiting.
+    const facts = (await answer('facts', question).catch(nothingWhenUnavailable)) as FactsAnswer | null;
+    const [known] = facts?.recipients ?? [];
+    const keys = toClient ? known?.client : known;
+    return [
+      ...(keys?.certificate ? ['smime' as const] : []),
+      ...(keys?.openPgpKey ? ['openpgp' as const] : []),
+      ...(!toClient && known?.webmail?.whyNot === '' ? ['webmail' as const] : []),
+    ];
+  };
+
+function nothingWhenUnavailable(error: Error & { readonly code?: unknown }): null {
+  if (error.code === 'unavailable') return null;
+  throw error;
+}

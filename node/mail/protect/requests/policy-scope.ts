@@ -1,0 +1,86 @@
+/**
+ * Whose rules decide about a mail, where several organisations share the gateway.
+ *
+ * Mail from inside: the rules of the organisation that it is by, for all recipients; those of another organisation are
+ * strangers to it. Mail from outside: for each recipient the rules of his own organisation.
+ */
+import { organisationOfMail } from '#domain/mail/organisation-of-mail.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
+import type {
+  DecidingBook,
+  FactsAnswer,
+  FactsQuestion,
+  SentRuleBook,
+} from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+/** The organisation that a listener is bound to by the settings; null: it is for all. */
+export const listenersOf =
+  ({ receive }: Pick<Settings, 'receive'>) =>
+  (name: string): string | null =>
+    receive.listeners.find((listener) => listener.name === name)?.organisation ?? null;
+
+export interface Ruling {
+  /** Of the mail as a whole. */
+  readonly ruleBook: DecidingBook;
+  readonly newRuleBooks: readonly SentRuleBook[];
+  of(recipient: string): DecidingBook;
+  /** The address is in a mail domain of the organisation whose mail it is; from outside, of any of them. */
+  isOurs(address: string): boolean;
+  readonly owners: Pick<FactsAnswer, 'domainOwners' | 'ownersEdition'>;
+  /** Mail for this recipient comes in again. */
+  comesBack(recipient: string): boolean;
+  /** The sender is of another organisation than this recipient. */
+  isOther(recipient: string): boolean;
+}
+
+const editions = new WeakMap<object, number>();
+let lastEdition = 0;
+
+/** A data centre has thousands of mail domains: they go to a worker when they change, not with each mail. */
+function ownersFor({ organisations, people }: ReadModels, question: FactsQuestion): Ruling['owners'] {
+  if (!organisations.areSeveral()) return { domainOwners: {} };
+  const owners = people.domainOwners();
+  const ownersEdition = editions.get(owners) ?? ++lastEdition;
+  editions.set(owners, ownersEdition);
+  return { domainOwners: ownersEdition === question.ownersEdition ? {} : owners, ownersEdition };
+}
+
+/** `boundTo`: the organisation whose mail server alone uses the listener; null: the mail itself tells. */
+export function rulingOf(models: ReadModels, question: FactsQuestion, boundTo: string | null): Ruling {
+  const { sender, claim, zone, recipients } = question;
+  const organisationOf = (address: string): string | null => models.people.organisationOf(address);
+  const inside = zone === 'inside';
+  const writer = inside
+    ? (boundTo ?? organisationOfMail(claim, sender, organisationOf) ?? FIRST_ORGANISATION)
+    : null;
+  const used = new Map<string, SentRuleBook>();
+  const bookFor = (organisation: string): DecidingBook => {
+    const book = models.policy.inForce(organisation);
+    if (!book) throw Object.assign(new Error('no rule book yet'), { code: 'unavailable' });
+    const position = book.position.toString();
+    used.set(position, { owner: book.owner, position, book: book.book });
+    return { organisation, position };
+  };
+  const decides = (recipient: string): string => writer ?? organisationOf(recipient) ?? FIRST_ORGANISATION;
+  const deciding = new Map(recipients.map((address) => [address, bookFor(decides(address))]));
+  const [first] = deciding.values();
+  const ruleBook = writer === null ? (first ?? bookFor(FIRST_ORGANISATION)) : bookFor(writer);
+  const from = sender === null ? null : organisationOf(sender);
+  return {
+    ruleBook,
+    newRuleBooks: [...used.values()].filter(({ position }) => !question.ruleBooks.includes(position)),
+    of: (recipient) => deciding.get(recipient) ?? ruleBook,
+    isOurs: (address) => {
+      const owner = organisationOf(address);
+      return writer === null ? owner !== null : owner === writer;
+    },
+    owners: ownersFor(models, question),
+    comesBack: (recipient) => {
+      const owner = organisationOf(recipient);
+      return writer !== null && owner !== null && owner !== writer;
+    },
+    isOther: (recipient) => !inside && from !== null && from !== organisationOf(recipient),
+  };
+}

@@ -1,0 +1,207 @@
+/** All that is known of one recipient: how mail to it can be protected, and how it is spoken to. */
+
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import { isRewrittenSender } from '#domain/mail/author.ts';
+import { type PdfFacts, pdfFactsOf } from '#domain/partners/pdf/pdf-facts.ts';
+import { webmailFactsOf } from '#domain/partners/webmail/webmail-facts.ts';
+import { capabilitiesInUse, exactProfile, type ProfileName } from '#domain/pki/partners/partner.ts';
+import { UNLISTED } from '#domain/policy/facts.ts';
+import { type DeputyState, readersFor } from '#domain/users/deputy.ts';
+import { entryKey } from '#domain/users/list-entry.ts';
+import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
+import { keyStrength } from '#node/formats/crypto/cms/key-strength.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
+import { clientKeysOf } from '#node/pki/keyring/client-keys.ts';
+import { certificateFor, type Found, type Judge, openPgpKeyFor } from '#node/pki/keyring/encryption-keys.ts';
+import { decryptCertificates, decryptOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { PeopleDirectory } from '../directory/user-directory.ts';
+import type { FactsQuestion, RecipientKeys } from '../pipeline/contracts/requests.ts';
+import type { Ruling } from './policy-scope.ts';
+
+interface RecipientPorts {
+  readonly models: ReadModels;
+  readonly judge: Judge;
+  readonly directory: PeopleDirectory;
+  readonly search: Pick<PartnerKeySearch, 'saidOf'>;
+  readonly nowMs: () => number;
+}
+
+/** To encrypt to. */
+export const partnerKeysOf = async (
+  { models, judge }: Pick<RecipientPorts, 'models' | 'judge'>,
+  address: string,
+  nowMs: number,
+): Promise<{ certificate: Found; openPgp: Found }> => ({
+  certificate: await certificateFor(models, address, judge, nowMs),
+  openPgp: await openPgpKeyFor(models, address, nowMs),
+});
+
+export async function recipientKeys(
+  ports: RecipientPorts,
+  question: FactsQuestion,
+  ruling: Ruling,
+  address: string,
+): Promise<RecipientKeys> {
+  const { models } = ports;
+  const nowMs = ports.nowMs();
+  const names = models.reach.namesOf(address);
+  const exact = names.map((name) => exactProfile(models.partners.inForce(name))).find((one) => one !== null);
+  const found = await partnerKeysOf(ports, address, nowMs);
+  const { certificate, openPgp } = exact ? asDemanded(found, exact) : found;
+  const isOurs = ruling.isOurs(address);
+  return {
+    address,
+    language: languageOf(models, address),
+    notices: models.notices.templateFor(address, models.people.organisationOf(address))?.[
+      languageOf(models, address)
+    ],
+    ruleBook: ruling.of(address),
+    isOurs,
+    enrolled: isOurs && models.people.person(address) !== null,
+    senderIsOther: ruling.isOther(address),
+    person: ruling.comesBack(address) ? UNLISTED : ports.directory.about(address),
+    comesBack: ruling.comesBack(address),
+    certificate: certificate.found,
+    whyNoCertificate: certificate.why,
+    ...(certificate.unchecked && { failedLookup: certificate.unchecked }),
+    capabilities: names.map((name) => capabilitiesOf(models, name)).find((known) => known !== null) ?? null,
+    form: names.map((name) => models.partners.inForce(name).form).find((known) => known !== undefined),
+    openPgpKey: openPgp.found,
+    whyNoOpenPgpKey: openPgp.why,
+    ...(isOurs && { client: await clientKeysOf(models, address, ports.judge, nowMs) }),
+    keySearch: ports.search.saidOf(address),
+    // `name+tag@` is the same person: only the keys of others must not open a mail.
+    decryptCertificates: names.flatMap((name) => decryptCertificates(models, name)),
+    decryptOpenPgp: names.flatMap((name) => decryptOpenPgpKeys(models, name)),
+    pdf: pdfFacts(models, question, ruling, address, nowMs),
+    ...webmailFacts(models, question, ruling, address),
+    ...(exact && { exactProfile: exact }),
+  };
+}
+
+function capabilitiesOf(models: ReadModels, address: string): AlgorithmIdentifier[] | null {
+  const known = capabilitiesInUse(models.partners.inForce(address));
+  return (
+    known?.map(({ oid, parameters }) => ({
+      oid,
+      parameters: parameters === null ? null : fromBase64Url(parameters),
+    })) ?? null
+  );
+}
+
+export const languageOf = (models: ReadModels, address: string): Language =>
+  models.people.domainOf(address)?.settings.language ?? 'en';
+
+/** Never somebody outside whose mail is passed on. */
+const isToldPasswords = (sender: string | null, ruling: Ruling): boolean =>
+  sender !== null && !isRewrittenSender(sender) && ruling.isOurs(sender);
+
+function webmailFacts(
+  { webmail }: ReadModels,
+  { sender, zone, receivedAtMs: receivedAt }: FactsQuestion,
+  ruling: Ruling,
+  recipient: string,
+): Pick<RecipientKeys, 'webmail'> {
+  if (!webmail.hasServers()) return {};
+  const servers = webmail.servers().length;
+  const senderIsOurs = isToldPasswords(sender, ruling);
+  const account = webmail.account(recipient);
+  return {
+    webmail: webmailFactsOf({
+      ...{ sender, senderIsOurs, zone, receivedAt, account, servers },
+      policy: webmail.policy,
+    }),
+  };
+}
+
+function pdfFacts(
+  models: ReadModels,
+  question: FactsQuestion,
+  ruling: Ruling,
+  recipient: string,
+  nowMs: number,
+): PdfFacts {
+  const { sender, zone, receivedAtMs } = question;
+  const pairSender = models.pdf.senderOfPair(sender ?? '', models.people.organisationOf(sender ?? ''));
+  return pdfFactsOf({
+    sender,
+    senderIsOurs: isToldPasswords(sender, ruling),
+    zone,
+    pair: models.pdf.pair(pairSender, recipient),
+    invitation: models.pdf.invitation(pairSender, recipient),
+    receivedAt: receivedAtMs,
+    at: nowMs,
+  });
+}
+
+interface Ways {
+  readonly certificate: Found;
+  readonly openPgp: Found;
+}
+
+/**
+ * What is left of the ways to write to a partner whose profile names the only algorithms that may be used.
+ * S/MIME alone, with an RSA key that is long enough.
+ */
+function asDemanded({ certificate }: Ways, profile: ProfileName): Ways {
+  const none = (why: string): Found => ({ found: null, why: `the profile ${profile} ${why}` });
+  const openPgp = none('allows S/MIME only');
+  if (!certificate.found) return { certificate, openPgp };
+  const key = readCertificate(certificate.found).publicKey;
+  const isRight = key?.asymmetricKeyType === 'rsa' && keyStrength(key).strength === 'fine';
+  return { certificate: isRight ? certificate : none('needs a certificate with an RSA key'), openPgp };
+}
+
+/**
+ * Who reads the mail of an absent colleague, with the keys that it can be protected for.
+ * Undefined for whoever is there.
+ */
+export async function absenceOf(
+  models: ReadModels,
+  address: string,
+  { receivedAtMs }: FactsQuestion,
+  { isOurs }: Ruling,
+  keys: (of: string) => Promise<RecipientKeys>,
+): Promise<RecipientKeys['absent']> {
+  if (!isOurs(address)) return undefined;
+  const { people } = models;
+  const { readers, alone } = readersFor(address, receivedAtMs, (absent) =>
+    deputyOf(models, absent, receivedAtMs),
+  );
+  // A mail domain may have been removed since, or have gone to another organisation.
+  const organisation = people.organisationOf(address);
+  const here = readers.filter((reader) => people.organisationOf(reader.address) === organisation);
+  if (here.length === 0) return undefined;
+  return {
+    alone,
+    readers: await Promise.all(here.map(async (reader) => ({ ...(await keys(reader.address)), ...reader }))),
+  };
+}
+
+/** Whichever address of the absent one the deputy was appointed for: a mail may come to an older one, or one with a tag. */
+function deputyOf(models: ReadModels, absent: string, atMs: number): DeputyState {
+  const { deputies, directory, reach } = models;
+  const found = reach
+    .namesOf(absent)
+    .flatMap((name) => addressesOfOwner(models, name))
+    // Named before the address went to somebody else: for who had it then.
+    .filter((address) => deputies.namedAtMs(address) >= directory.takenAtMs(address))
+    .map((address) => deputies.of(address));
+  return found.find((one) => one !== null && one.from <= atMs && atMs < one.until) ?? null;
+}
+
+/** Also those from before a rename, and those of somebody who has left. */
+function addressesOfOwner(
+  { directory, people }: Pick<ReadModels, 'directory' | 'people'>,
+  address: string,
+): string[] {
+  const listed = directory.addressesOf(address);
+  const { present, former } = directory.addressesOfAccount(address);
+  // An operator may have given it to somebody whom no list has.
+  const isGiven = (one: string): boolean => people.person(one)?.byOperator === true;
+  if (former.includes(entryKey(address)) && isGiven(address)) return listed;
+  return [...new Set([...listed, ...present, ...former.filter((one) => !isGiven(one))])];
+}

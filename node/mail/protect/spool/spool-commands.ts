@@ -1,0 +1,98 @@
+/**
+ * What `web` may ask about messages that are still in the spool: their envelopes, why they wait, and an operator's commands.
+ * A command never interrupts a worker, so it takes effect completely or not at all.
+ */
+import { existsSync } from 'node:fs';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { readDone } from '#node/cluster/shadow/done-recipients.ts';
+import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { syncFolder } from '#node/platform/files/sync-folder.ts';
+import { dropStaleHolds, STOPPED } from '#node/storage/spool/hold-folder.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import { isSpoolId, spooledFileOf } from '#node/storage/spool/spool-id.ts';
+import type { SpooledJob } from '../pipeline/contracts/ports.ts';
+import type { Dispatcher } from './dispatcher.ts';
+import type { EndMail } from './finish-message.ts';
+import { pendingHeader } from './quarantine-message.ts';
+
+export interface SpooledEnvelope {
+  readonly sender: string | null;
+  readonly recipients: readonly string[];
+  /** False when there is no sender, or the sender has asked for no bounce (RFC 3461 §4.1). */
+  readonly mayBounce: boolean;
+}
+
+export interface SpoolCalls {
+  waits(): Promise<{ isPaused: boolean; waits: { reason: string; spoolIds: string[] }[] }>;
+  /** Null for a message that cannot be opened now. */
+  envelopes(request: { spoolIds: readonly string[] }): Promise<(SpooledEnvelope | null)[]>;
+  /** False while processing is paused. */
+  retry(request: { spoolId: string }): Promise<boolean>;
+  /** Deletes or quarantines the message, durably. False when that could not begin by `untilMs`; nothing has changed then. */
+  withdraw(request: { spoolId: string; act: 'delete' | 'hold'; untilMs: number }): Promise<boolean>;
+}
+
+interface SpoolCommandPorts {
+  readonly layout: Layout;
+  readonly keys: Pick<KeysPort, 'openSealedKey'>;
+  readonly dispatch: Pick<Dispatcher, 'retry' | 'withdraw'>;
+  readonly ending: Pick<EndMail, 'end'>;
+  /** By spool id. */
+  readonly reasons: ReadonlyMap<string, string>;
+  readonly hold: (job: SpooledJob, reason: string) => Promise<void>;
+  readonly isPaused: () => boolean;
+}
+
+export function spoolCommands(ports: SpoolCommandPorts): SpoolCalls {
+  const { layout, keys, dispatch, isPaused } = ports;
+
+  async function headerOf(spoolId: string): Promise<SpoolHeader> {
+    const path = spooledFileOf(layout, spoolId);
+    const file = await openSealedFile<SpoolHeader>(path, (box) => keys.openSealedKey({ box }));
+    file.close();
+    return file.header;
+  }
+
+  async function envelopeOf(spoolId: string): Promise<SpooledEnvelope | null> {
+    if (!isSpoolId(spoolId)) return null;
+    const { sender, recipients } = pendingHeader(layout, await headerOf(spoolId)).envelope;
+    const mayBounce = sender !== null && !recipients.some(({ notify }) => notify?.includes('NEVER'));
+    return { sender, recipients: recipients.map(({ address }) => address), mayBounce };
+  }
+
+  /** The quarantine cannot record that recipients are to be bounced or are done: a release would deliver to them. */
+  function mayHold(header: SpoolHeader): boolean {
+    if (header.sendBack) return false;
+    const done = readDone(layout, header.spoolId);
+    if (done === null) return true;
+    const { open, bounced } = openRecipients(header, done);
+    return open.envelope.recipients.length > 0 && bounced.envelope.recipients.length === 0;
+  }
+
+  return {
+    async waits() {
+      const groups = Map.groupBy(ports.reasons.keys(), (spoolId) => ports.reasons.get(spoolId) ?? '');
+      return { isPaused: isPaused(), waits: [...groups].map(([reason, spoolIds]) => ({ reason, spoolIds })) };
+    },
+    envelopes: ({ spoolIds }) => Promise.all(spoolIds.map((id) => envelopeOf(id).catch(() => null))),
+    async retry({ spoolId }) {
+      if (isPaused()) return false;
+      dispatch.retry(spoolId);
+      return true;
+    },
+    async withdraw({ spoolId, act, untilMs }) {
+      const job = { spoolId, path: spooledFileOf(layout, spoolId), again: true };
+      const isHere = (): boolean => isSpoolId(spoolId) && existsSync(job.path);
+      if (act === 'hold' && isHere() && !mayHold(await headerOf(spoolId))) return false;
+      if (!isHere() || untilMs <= Date.now()) return false;
+      return dispatch.withdraw(job, untilMs - Date.now(), async () => {
+        const recipients = (await headerOf(spoolId)).envelope.recipients.map(({ address }) => address);
+        dropStaleHolds(layout, spoolId, recipients, new Set()); // Of an attempt that failed halfway.
+        await (act === 'hold' ? ports.hold(job, STOPPED) : ports.ending.end(job, { recipients: [] }));
+        syncFolder(layout.spoolReady);
+      });
+    },
+  };
+}

@@ -1,0 +1,188 @@
+/**
+ * What becomes of webmail accounts without a mail: the servers learn of a new password, of a second step that was removed, of an account that was closed, or of one whose
+ * partner is to choose a password; the partner gets a mail about it. Invitations are repeated, and end.
+ *
+ * One gateway does it. A change is written down as told when it is queued: after a crash in between it is told again, which changes
+ * nothing at the servers.
+ */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { buildNotice } from '#domain/mail/notice.ts';
+import {
+  type AccountMail,
+  invitationMail,
+  newPasswordMail,
+  secondRemovedMail,
+} from '#domain/partners/webmail/account-mails.ts';
+import {
+  type WebmailAccount,
+  type WebmailAccountCommand,
+  webmailAccountDecider,
+  webmailAccountStream,
+} from '#domain/partners/webmail/webmail-account.ts';
+import { type FinishOwnMail, type OwnMail, ownMailCopy } from '#node/mail/protect/notices/system-mail.ts';
+import { invitationLink } from '#node/partners/webmail/protocol/invitation-link.ts';
+import { mailboxRecord, queueMailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
+import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
+import { runAll } from '#node/platform/runtime/run-all.ts';
+import { errorCode, execute } from '#node/storage/ledger/execute.ts';
+import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { FollowingMail } from '#node/storage/queue/queue-header.ts';
+import type { HandOverPorts } from './hand-over-password.ts';
+
+const POLL_MS = 1000; // Whoever was told a new password on the telephone signs in at once.
+
+export interface ChangePorts
+  extends Pick<HandOverPorts, 'models' | 'feed' | 'pdfKeys' | 'node' | 'nowMs' | 'log'> {
+  readonly ledger: HandOverPorts['ledger'] & Pick<LedgerPort, 'status'>;
+  readonly layout: Layout;
+  readonly hostname: string;
+  readonly finish: FinishOwnMail;
+  /** Whether it is this gateway's turn. */
+  readonly leads: () => Promise<boolean>;
+}
+
+/** Gives the function that stops it; it resolves when nothing is under way any more. */
+export function watchAccountChanges(ports: ChangePorts): () => Promise<void> {
+  return poll(
+    POLL_MS,
+    () => tellAccountChanges(ports),
+    (error) =>
+      ports.log.warn(
+        { error: error.message, code: errorCode(error) },
+        'changes of webmail accounts not told',
+      ),
+  );
+}
+
+type Due = 'expire' | 'tell' | 'remind';
+
+interface DueAccount {
+  readonly account: WebmailAccount;
+  readonly what: Due;
+}
+
+/** What is due now. */
+export async function tellAccountChanges(ports: ChangePorts): Promise<void> {
+  const { models, ledger, leads } = ports;
+  const { webmail } = models;
+  if (webmail.policy.url === null || webmail.servers().length === 0) return;
+  const due = [...webmail.accounts()].flatMap((account) => {
+    const what = dueOf(ports, account);
+    return what === null ? [] : [{ account, what }];
+  });
+  if (due.length === 0 || !(await ledger.status()).writable || !(await leads())) return;
+  const acts = due.map((one) => () => doDue(ports, one));
+  await runAll(acts, takesNoChanges);
+}
+
+async function doDue(ports: ChangePorts, { account, what }: DueAccount): Promise<void> {
+  const { untold, reminders } = account;
+  if (what === 'expire') await record(ports, account, { type: 'ExpireWebmailInvitation', at: ports.nowMs() });
+  if (what === 'tell' && untold !== null) {
+    await tell(ports, account, false);
+    await record(ports, account, { type: 'RecordWebmailChangeTold', change: untold, at: ports.nowMs() });
+  }
+  if (what === 'remind') {
+    const number = reminders + 1;
+    await tell(ports, account, true);
+    await record(ports, account, { type: 'RemindWebmailPartner', number, at: ports.nowMs() });
+  }
+}
+
+function dueOf({ models, nowMs }: ChangePorts, account: WebmailAccount): Due | null {
+  const { invitedUntil, untold, reminders, openedAt } = account;
+  if (invitedUntil !== null && nowMs() >= invitedUntil) return 'expire';
+  if (untold !== null) return 'tell';
+  const { remindAfterDays } = models.pdf.policy.registration;
+  const days = [...remindAfterDays].sort((a, b) => a - b)[reminders];
+  return invitedUntil !== null && days !== undefined && nowMs() >= openedAt + days * DAY_MS ? 'remind' : null;
+}
+
+async function record(
+  { ledger, feed, node }: ChangePorts,
+  account: WebmailAccount,
+  command: WebmailAccountCommand,
+): Promise<void> {
+  const { address, version } = account;
+  const meta = {
+    requestId: `webmail|${command.type}|${address}|${version}`,
+    actor: `node/${node}`,
+    reason: command.type === 'ExpireWebmailInvitation' ? 'the invitation has ended' : '',
+    atMs: command.at,
+  };
+  await execute(ledger, webmailAccountDecider, webmailAccountStream(address), command, meta);
+  await feed.reached((await ledger.head()).position);
+}
+
+/** The record goes first: a link leads to a mailbox that is there. */
+async function tell(ports: ChangePorts, account: WebmailAccount, isReminder: boolean): Promise<void> {
+  const { models, layout, node } = ports;
+  const language = partnerLanguageOf(models, account, account.sender);
+  const servers = models.webmail.servers().map(({ name }) => name);
+  const mail = await mailFor(ports, account, isReminder);
+  const sending = { servers, node, nowMs: ports.nowMs(), ...(mail && { followedBy: mail }) };
+  await queueMailboxRecord(layout, account, mailboxRecord(account, language), sending);
+}
+
+async function mailFor(
+  ports: ChangePorts,
+  account: WebmailAccount,
+  isReminder: boolean,
+): Promise<FollowingMail | null> {
+  const { address, status, invitedUntil, password, untold, spoolId, reminders } = account;
+  if (status !== 'open') return null;
+  const { people } = ports.models;
+  const isKnown = people.domainOf(account.sender) !== null;
+  const sender = isKnown ? account.sender : `MAILER-DAEMON@${ports.hostname}`;
+  const isInvitation = invitedUntil !== null;
+  const what = isInvitation
+    ? await invitation(ports, account, isReminder)
+    : changeMail(ports, account, sender);
+  const mail: OwnMail = {
+    id: `webmail ${isReminder ? `reminder ${reminders + 1}` : 'change'} ${untold ?? password} ${address}`,
+    spoolId: spoolId === '' ? `${ports.node}.0.webmail-account` : spoolId,
+    // The sender of a mail that waits learns that the partner cannot be reached.
+    ...(isInvitation && isKnown ? { kind: 'mail', sender } : { kind: 'notice', sender: null }),
+    to: address,
+    zone: 'outside',
+    pieces: (messageId) =>
+      buildNotice({
+        ...{ from: sender, to: address, ...what, nowMs: ports.nowMs(), messageId },
+        kind: 'auto-generated',
+      }),
+  };
+  const { header, pieces } = await ownMailCopy(mail, ports);
+  return { header, mail: Buffer.concat([...pieces]).toString('base64') };
+}
+
+async function invitation(
+  { models, pdfKeys }: ChangePorts,
+  account: WebmailAccount,
+  isReminder: boolean,
+): Promise<AccountMail> {
+  const { address, sender, password, invitedUntil } = account;
+  const stream = webmailAccountStream(address);
+  const secret = await pdfKeys.webmailPassword({ stream, version: password });
+  return invitationMail(partnerLanguageOf(models, account, sender), {
+    ...{ sender, address, isReminder, untilMs: invitedUntil ?? 0 },
+    link: invitationLink(models.webmail.policy.url ?? '', address, secret),
+  });
+}
+
+function changeMail({ models }: ChangePorts, account: WebmailAccount, sender: string): AccountMail {
+  const { handedOver, password, told, secondRemoved } = account;
+  const language = partnerLanguageOf(models, account, account.sender);
+  const url = models.webmail.policy.url ?? '';
+  if (password <= told) return secondRemovedMail(language, { sender, url });
+  const isSeparate = handedOver || models.pdf.policy.delivery === 'messenger';
+  return newPasswordMail(language, {
+    sender,
+    url,
+    withoutSecond: secondRemoved > told,
+    password: isSeparate ? 'separately' : { toldBy: sender },
+  });
+}

@@ -1,0 +1,76 @@
+/** What follows from a note of a webmail server: a change of the account, or a line in the trace of the mail that it is about. */
+import {
+  type WebmailAccount,
+  type WebmailAccountCommand,
+  webmailAccountDecider,
+  webmailAccountStream,
+} from '#domain/partners/webmail/webmail-account.ts';
+import { openAbout } from '#node/partners/webmail/protocol/about-letter.ts';
+import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import type { Journal } from '#node/storage/trace/journal.ts';
+import { tellPartner } from './notify-recipient.ts';
+import { answerRecall, RECALL_NEWS, type SenderPorts, tellOfLetter, wantsReceipt } from './notify-sender.ts';
+import { mailCode } from './send-sign-in-code.ts';
+
+export type ObeyNote = (note: Note, account: WebmailAccount) => Promise<void>;
+
+interface Ports extends SenderPorts {
+  readonly journal: Pick<Journal, 'write'>;
+  readonly keys: Pick<KeysPort, 'openSealedKey'>;
+}
+
+/** Rejects as the log does; the same note again changes nothing. */
+export function noteObeyer(ports: Ports): ObeyNote {
+  const { ledger, keys, models } = ports;
+  return async (note, account) => {
+    const { address } = account;
+    const change = async (command: WebmailAccountCommand): Promise<void> => {
+      const requestId = `webmail note|${note.note}|${note.mailbox}|${note.atMs}`;
+      const meta = { requestId, actor: `partner/${address}`, reason: 'in webmail', atMs: note.atMs };
+      await execute(ledger, webmailAccountDecider, webmailAccountStream(address), command, meta);
+    };
+    switch (note.note) {
+      case 'password-chosen':
+        return change({ type: 'NoteWebmailPassword', password: note.series, at: note.atMs });
+      case 'language':
+        return change({ type: 'SetWebmailLanguage', language: note.language, at: note.atMs });
+      case 'code':
+        return mailCode(ports, note, account);
+      case 'closed':
+        return change({ type: 'CloseWebmailAccount', by: 'partner', at: note.atMs });
+    }
+    const about = await openAbout(note, (box) => keys.openSealedKey({ box }));
+    const letter = { item: note.item, recipient: address, atMs: note.atMs, about };
+    switch (note.note) {
+      case 'waiting':
+      case 'ending':
+        return tellPartner(ports, note, account, about);
+      case 'read':
+        if (about && wantsReceipt(about, models)) await tellOfLetter(ports, letter, 'read');
+        return trace(ports, note, address);
+      case 'ended':
+        // Whoever sent it believes that it arrived: as with a bounce, nobody is asked whether he wants to know.
+        await tellOfLetter(ports, letter, 'ended');
+        return trace(ports, note, address);
+      case 'recalled':
+        await answerRecall(ports, letter, note);
+        return trace(ports, note, address);
+      case 'answered':
+        return trace(ports, note, address);
+    }
+  };
+}
+
+function trace(
+  { journal }: Ports,
+  note: Extract<Note, { note: 'read' | 'answered' | 'ended' | 'recalled' }>,
+  recipient: string,
+): void {
+  const spoolId = spoolIdIn(note.item.slice('m.'.length));
+  if (spoolId === null) return;
+  const act = note.note === 'recalled' ? RECALL_NEWS[note.found] : note.note;
+  journal.write({ atMs: note.atMs, event: 'mailbox', act, spoolId, recipient });
+}

@@ -1,0 +1,165 @@
+/**
+ * Keeps the certificate or OpenPGP key that a partner has uploaded in webmail, so that rules which prefer it can use it.
+ *
+ * Trust: who signs in there was told the password by the person who writes to her, which says more than a key that came by mail. So the
+ * key is trusted when it names her address and no other; one that names further people waits for an operator, as do keys from mails.
+ * What an operator distrusts, or what is revoked, stays so. The log says who brought it and how, and she is told in her own mailbox.
+ */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { buildNotice } from '#domain/mail/notice.ts';
+import { ownKeyNotice } from '#domain/partners/webmail/own-key-notice.ts';
+import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import { KEY_FILE_BYTES_MAX, type WrittenHeader } from '#domain/partners/webmail/written.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
+import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { readKeyFile } from '#node/formats/crypto/key-file.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
+import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+const KEYS_MAX = 20; // A person's own, and the authorities above it.
+
+interface Ports {
+  readonly models: ReadModels;
+  readonly keys: Pick<KeysPort, 'openSealedKey'>;
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+  readonly write: WriteOwnMail;
+  readonly node: string;
+  readonly nowMs: () => number;
+}
+
+type MetaOf = (what: string) => CommandMeta;
+
+/** Rejects as the log does; the same `id` again records nothing. */
+export async function takeKey(
+  ports: Ports,
+  account: WebmailAccount,
+  id: string,
+  path: string,
+): Promise<void> {
+  const { address } = account;
+  const file = await openSealedFile<WrittenHeader>(path, (box) => ports.keys.openSealedKey({ box }));
+  try {
+    if (file.octets.sizeBytes > KEY_FILE_BYTES_MAX) throw new Error('too large for a key');
+    const octets = gather(file.octets.chunks());
+    const metaOf: MetaOf = (what) => ({
+      requestId: `webmail key|${id}|${what}`,
+      actor: `partner/${address}`,
+      reason: 'uploaded in webmail',
+      atMs: ports.nowMs(),
+    });
+    if (readKeyFile(octets).some(({ kind }) => kind === 'openpgp'))
+      await keepOpenPgp(ports, octets, address, metaOf);
+    else await keepCertificates(ports, octets, address, metaOf);
+    await tellOwner(ports, account, id, file.header.recipients);
+  } finally {
+    file.close();
+  }
+}
+
+/** In her own mailbox: whoever had her password can have uploaded it. */
+async function tellOwner(
+  { models, write, node, nowMs }: Ports,
+  { address, language }: WebmailAccount,
+  id: string,
+  known: readonly string[],
+): Promise<void> {
+  const contact = known.find((one) => models.people.domainOf(one) !== null);
+  if (contact === undefined) return;
+  const spoken = partnerLanguageOf(models, { language }, contact);
+  await write({
+    id: `webmail key ${id}`,
+    spoolId: `${node}.0.webmail-key`,
+    kind: 'mail',
+    sender: contact,
+    to: address,
+    zone: 'outside',
+    pieces: (messageId) =>
+      buildNotice({
+        from: contact,
+        to: address,
+        ...ownKeyNotice(spoken, { address, contact }),
+        nowMs: nowMs(),
+        messageId,
+        kind: 'auto-generated',
+      }),
+  });
+}
+
+const namesOnly = (addresses: readonly string[], address: string): boolean =>
+  addresses.length > 0 && addresses.every((one) => addressKey(one) === addressKey(address));
+
+async function keepCertificates(
+  { models, ledger }: Ports,
+  octets: Uint8Array,
+  address: string,
+  metaOf: MetaOf,
+): Promise<void> {
+  const certificates = certificatesInFile(octets).slice(0, KEYS_MAX);
+  const facts = certificates.map((certificate) => factsOfCertificate(certificate, null));
+  const isHers = (addresses: readonly string[]): boolean =>
+    addresses.some((one) => addressKey(one) === addressKey(address));
+  // Authorities first, so that the leaf is never without its path.
+  for (const one of facts.toSorted(
+    (a, b) => Number(b.usages.includes('ca')) - Number(a.usages.includes('ca')),
+  )) {
+    const isAuthority = one.usages.includes('ca');
+    if (!isAuthority && !isHers(one.addresses)) continue;
+    const stream = certificateStream(one.sha256);
+    const meta = metaOf(one.sha256);
+    const keyKnownFor = models.certificates.addressesOfKey(one.publicKeySha256);
+    const command = {
+      type: 'ImportCertificate' as const,
+      ...one,
+      origin: 'signed-mail' as const,
+      keyKnownFor,
+      at: meta.atMs,
+    };
+    const done = await execute(ledger, certificateDecider, stream, command, meta);
+    if (done.kind === 'refused' || isAuthority || !namesOnly(one.addresses, address)) continue;
+    if (done.state.status !== 'known' || done.state.trust !== 'by-path') continue;
+    const trust = { type: 'TrustCertificate', at: meta.atMs } as const;
+    await execute(ledger, certificateDecider, stream, trust, metaOf(`${one.sha256}|trust`));
+  }
+}
+
+async function keepOpenPgp(
+  { models, ledger, nowMs }: Ports,
+  octets: Uint8Array,
+  address: string,
+  metaOf: MetaOf,
+): Promise<void> {
+  const [{ importPublicKeys }, { factsOfPartnerKey }] = await Promise.all([
+    import('#node/formats/crypto/openpgp/public-key.ts'),
+    import('#node/formats/crypto/openpgp/partner-key-facts.ts'),
+  ]);
+  const { keys } = await importPublicKeys(octets, { atMs: nowMs(), selfSignaturesOnly: true });
+  for (const key of keys.slice(0, KEYS_MAX)) {
+    const { fingerprint } = key;
+    const isHers = key.addresses.some((one) => addressKey(one) === addressKey(address));
+    if (!isHers || models.ownKeys.ofFingerprint(fingerprint) !== null) continue;
+    const stream = partnerKeyStream(fingerprint);
+    const meta = metaOf(fingerprint);
+    const command = {
+      type: 'ImportPartnerKey' as const,
+      fingerprint,
+      origin: 'mail' as const,
+      ...factsOfPartnerKey(key),
+      revoked: key.status === 'revoked',
+      at: meta.atMs,
+    };
+    const done = await execute(ledger, partnerKeyDecider, stream, command, meta);
+    if (done.kind === 'refused' || done.state.status !== 'untrusted') continue;
+    if (key.status !== 'valid' || !namesOnly(key.addresses, address)) continue;
+    const trust = { type: 'TrustPartnerKey', at: meta.atMs } as const;
+    await execute(ledger, partnerKeyDecider, stream, trust, metaOf(`${fingerprint}|trust`));
+  }
+}

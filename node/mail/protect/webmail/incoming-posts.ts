@@ -1,0 +1,169 @@
+/**
+ * Takes what webmail servers had for the gateways (node/mail/send/webmail/courier.ts): answers of partners go into the mail line as mail
+ * from outside, on a listener of their own; notes change accounts or are told in the trace.
+ *
+ * Nothing that a server says is believed but whose mailbox it was: sender, session and id are made here, and mail goes to our own
+ * domains only. A post that is taken is marked, and removed when its server has removed its own; one that cannot be read is put aside.
+ */
+
+import { mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import { isWrittenBy, readWrittenName, type WrittenHeader } from '#domain/partners/webmail/written.ts';
+import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
+import {
+  partnerEnvelope,
+  partnerSpoolId,
+  spoolPartnerMail,
+} from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
+import { type Note, type NoteHeader, noteSchema } from '#node/partners/webmail/protocol/notes.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { syncFolder } from '#node/platform/files/sync-folder.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
+import { isLogAway } from '#node/storage/ledger/log-away.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { ObeyNote } from './apply-notification.ts';
+import { takeKey } from './import-uploaded-key.ts';
+
+/** Name of the listener that answers come from, for rules and the trace. */
+const WEBMAIL_LISTENER = 'webmail';
+
+const TURN_MS = 500;
+const UNKNOWN_MS = 86_400_000; // A gateway that is cut off from the log knows nothing of an account that another one has opened.
+/** Of the `keys` process, the disk, or the gateways that take a second copy. */
+const PASSING = new Set(['unavailable', 'spool-full', 'spool-broken', 'spool-fault', 'not-copied']);
+/** Notes that are obeyed without the log: a code to sign in with is of no use when the log is back. */
+const WITHOUT_LOG: ReadonlySet<Note['note']> = new Set(['code', 'waiting', 'ending', 'answered']);
+const NOTE = /^n\.[0-9A-HJKMNP-TV-Z]{26}\.sgf$/;
+
+export interface PostPorts {
+  readonly layout: Pick<Layout, 'webmailPosts'>;
+  readonly models: ReadModels;
+  readonly keys: Pick<KeysPort, 'openSealedKey'>;
+  readonly spool: SpoolWriter;
+  readonly secondCopy: Pick<SecondCopy, 'whileSpooling' | 'naming'>;
+  readonly obey: ObeyNote;
+  readonly write: WriteOwnMail;
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+  readonly node: string;
+  readonly hostname: string;
+  readonly nowMs: () => number;
+  readonly log: Log;
+}
+
+/** Gives the function that stops it. */
+export function takePosts(ports: PostPorts): () => Promise<void> {
+  const folder = ports.layout.webmailPosts;
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+  let lastFault = '';
+
+  /** What was seen to need the log while that takes no changes. */
+  const forLog = new Set<string>();
+
+  async function turn(stopped: AbortSignal): Promise<void> {
+    let isAway = false;
+    for (const name of readdirSync(folder).sort()) {
+      if (stopped.aborted) return;
+      const written = readWrittenName(name.replace(/\.sgf$/, ''));
+      if ((!written && !NOTE.test(name)) || (isAway && forLog.has(name))) continue;
+      const path = join(folder, name);
+      let end = 'taken';
+      try {
+        if (written?.kind === 'a') await takeAnswer(ports, written, path);
+        else if (!written) await takeNote(ports, path, isAway);
+        else if (isAway) throw new LogIsAway();
+        else await takeKey(ports, accountOf(ports, written.mailbox, path), written.id, path);
+      } catch (error) {
+        const { code = '', message, syscall } = error as NodeJS.ErrnoException;
+        if (code === 'too-early') continue;
+        // Nothing is wrong with the post: it is tried again.
+        if (isLogAway(error) || PASSING.has(code) || syscall !== undefined) {
+          if (message !== lastFault) ports.log.warn({ name, error: message }, 'what came from webmail waits');
+          lastFault = message;
+          if (isLogAway(error)) {
+            isAway = true;
+            forLog.add(name);
+          } else if (syscall === undefined) return;
+          continue; // Perhaps it is this file alone; and answers need no log.
+        }
+        ports.log.error({ name, error: message }, 'what came from webmail cannot be taken');
+        end = 'refused';
+      }
+      forLog.delete(name);
+      renameSync(path, `${path}.${end}`);
+      syncFolder(folder);
+    }
+  }
+
+  return poll(TURN_MS, turn, (error) => ports.log.error({ error: error.message }, 'posts of webmail'));
+}
+
+/** Throws for a mailbox that no account has; `too-early` as long as another gateway may have opened it just now. */
+function accountOf({ models, nowMs }: PostPorts, mailbox: string, path: string): WebmailAccount {
+  const account = models.webmail.accountNamed(mailbox);
+  if (account) return account;
+  const isYoung = nowMs() - statSync(path).mtimeMs < UNKNOWN_MS;
+  throw Object.assign(new Error('it is of no mailbox that is known'), isYoung && { code: 'too-early' });
+}
+
+class LogIsAway extends Error {
+  readonly code = 'no-quorum';
+  override readonly message = 'the log takes no changes';
+}
+
+async function takeNote(ports: PostPorts, path: string, isAway: boolean): Promise<void> {
+  const file = await openSealedFile<NoteHeader>(path, (box) => ports.keys.openSealedKey({ box }));
+  file.close();
+  const note = noteSchema.parse(file.header.told);
+  if (isAway && !WITHOUT_LOG.has(note.note)) throw new LogIsAway();
+  await ports.obey(note, accountOf(ports, note.mailbox, path));
+}
+
+async function takeAnswer(
+  ports: PostPorts,
+  { id, mailbox }: { readonly id: string; readonly mailbox: string },
+  path: string,
+): Promise<void> {
+  const { models, nowMs } = ports;
+  const file = await openSealedFile<WrittenHeader>(path, (box) => ports.keys.openSealedKey({ box }));
+  try {
+    const { address } = accountOf(ports, mailbox, path);
+    const { header: written, octets } = file;
+    if (!isWrittenBy(octets, address)) throw new Error('its author is not the owner of its mailbox');
+    const recipients = written.recipients.filter((one) => models.people.domainOf(one) !== null);
+    if (recipients.length === 0) throw new Error('it is for nobody of ours');
+    const spoolId = partnerSpoolId(ports.secondCopy, id);
+    const header: SpoolHeader = {
+      v: 1,
+      spoolId,
+      envelope: partnerEnvelope(address, recipients),
+      session: {
+        ...{ sessionId: spoolId, listener: WEBMAIL_LISTENER, zone: 'outside', helo: 'webmail', esmtp: true },
+        ...{
+          tls: null,
+          authenticatedAs: address,
+          peerAddress: written.peerAddress,
+          peerPort: 0,
+          localPort: 0,
+        },
+        receivedAtMs: nowMs(),
+      },
+      sizeBytes: octets.sizeBytes,
+      messageIdMade: null,
+    };
+    // The same on each gateway: should two of them take it (docs/guides/webmail.md), mailboxes can tell that it is one mail.
+    const domain = recipients[0]?.split('@').at(-1);
+    const mail = { header, octets, messageId: `<${id}@${domain}>`, from: 'webmail' };
+    await spoolPartnerMail(ports, mail, ports.secondCopy.whileSpooling(spoolId));
+  } finally {
+    file.close();
+  }
+}

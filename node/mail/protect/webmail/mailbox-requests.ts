@@ -1,0 +1,91 @@
+/**
+ * The main thread's answer about the mailbox of one recipient: the one there is, a new one, or what it waits for. A known one is
+ * answered from the read models, so that its mail goes on when the log takes no events.
+ */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
+import { mailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
+import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
+import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
+import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
+import type { MailboxAnswer, MailboxQuestion } from '../pipeline/contracts/requests.ts';
+import { type HandOverPorts, isHandedOver } from './hand-over-password.ts';
+import { announceAt } from './notify-recipient.ts';
+
+/** Finds the mailbox of a partner, or opens one. */
+export type AnswerMailbox = (question: MailboxQuestion) => Promise<MailboxAnswer>;
+
+export function mailboxAnswers(ports: HandOverPorts): AnswerMailbox {
+  const { models } = ports;
+  return async (question) => {
+    const { spoolId, sender, recipient } = question;
+    const senderLanguage = models.people.domainOf(sender)?.settings.language ?? 'en';
+    const waits = (why: 'registration' | 'quorum' | 'messenger', untilMs = 0) =>
+      ({ kind: 'waits', why, untilMs, senderLanguage }) as const;
+    try {
+      const account = await accountFor(ports, question);
+      const { chosenAt, invitedUntil, password, handedOver } = account;
+      if (invitedUntil !== null) return waits('registration', invitedUntil);
+      if (!(await isHandedOver(ports, account, sender))) return waits('messenger');
+      const { webmail, pdf } = models;
+      const partnerLanguage = partnerLanguageOf(models, account, sender);
+      return {
+        kind: 'ready',
+        senderLanguage,
+        partnerLanguage,
+        record: mailboxRecord(account, partnerLanguage),
+        servers: webmail.servers().map(({ name }) => name),
+        stream: webmailAccountStream(recipient),
+        password,
+        isNew: account.spoolId === spoolId,
+        isRenewed: password !== account.opened,
+        isChosen: chosenAt !== null,
+        toldBy: handedOver || pdf.policy.delivery === 'messenger' ? null : account.sender,
+        delivery: pdf.policy.delivery,
+        url: webmail.policy.url ?? '',
+        keepDays: webmail.policy.keepDays,
+        announceAtMs: await announceAt(ports, recipient, spoolId),
+      };
+    } catch (error) {
+      if (!takesNoChanges(error)) throw error;
+      return waits('quorum');
+    }
+  };
+}
+
+/** Opened where there is none. Rejects with the log's errors. */
+async function accountFor(
+  ports: HandOverPorts,
+  { spoolId, sender, recipient, reset }: MailboxQuestion,
+): Promise<WebmailAccount> {
+  const { models, feed, ledger, node, nowMs } = ports;
+  const { policy } = models.pdf;
+  const known = models.webmail.account(recipient);
+  const metaOf = (what: string) => ({
+    requestId: `webmail|${what}|${spoolId}|${recipient}`,
+    actor: `node/${node}`,
+    reason: what,
+    atMs: nowMs(),
+  });
+  const seen = async (): Promise<void> => feed.reached((await ledger.head()).position);
+  if (known.status !== 'open') {
+    const days = policy.registration.expiresAfterDays;
+    const invitedUntil = policy.selfRegistration ? nowMs() + days * DAY_MS : null;
+    const mail = { spoolId, sender, invitedUntil };
+    const account = await openAccount(ports, recipient, policy, mail, metaOf('first mail'));
+    await seen();
+    return account;
+  }
+  // A partner who is still invited when nobody is invited any more is told a password, too.
+  const isOver = known.invitedUntil !== null && !policy.selfRegistration;
+  if ((!reset && !isOver) || known.spoolId === spoolId) return known;
+  const why = reset ? 'asked for by the sender' : 'partners do not register any more';
+  const asked = { by: 'sender', spoolId, sender, reopen: false } as const;
+  const done = await resetPassword(ports, recipient, policy, asked, metaOf(why));
+  await seen();
+  // Closed just now: asked again, another one is opened.
+  return done.kind === 'done'
+    ? done.account
+    : accountFor(ports, { spoolId, sender, recipient, reset: false });
+}

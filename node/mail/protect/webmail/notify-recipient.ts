@@ -1,0 +1,115 @@
+/**
+ * Tells a partner by mail that letters wait in the mailbox, several together, or that unread ones will go. Recorded first, so that of
+ * several gateways one tells it; while the log takes no changes it is told all the same: rather twice than never.
+ */
+
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { buildNotice } from '#domain/mail/notice.ts';
+import { mailboxNewsDecider, mailboxNewsStream } from '#domain/partners/webmail/mailbox-news.ts';
+import { mailboxReminder } from '#domain/partners/webmail/mailbox-reminders.ts';
+import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import type { AboutLetter } from '#node/partners/webmail/protocol/about-letter.ts';
+import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
+import type { SenderPorts } from './notify-sender.ts';
+
+type News = Extract<Note, { note: 'waiting' | 'ending' }>;
+
+const ENDING_EVERY_MS = 86_400_000; // Two servers may say it about different letters.
+
+/**
+ * When a letter that comes now is announced; null: at once. Of those that come before the time is over the webmail server says then
+ * whether they are still unread.
+ */
+export async function announceAt(
+  { ledger, models, node, nowMs }: Pick<SenderPorts, 'ledger' | 'models' | 'node' | 'nowMs'>,
+  address: string,
+  spoolId: string,
+): Promise<number | null> {
+  const everyMs = models.webmail.policy.announceEveryMinutes * MINUTE_MS;
+  if (everyMs === 0) return null;
+  const at = nowMs();
+  const meta = {
+    requestId: `webmail announced|${spoolId}|${address}`,
+    actor: `node/${node}`,
+    reason: 'a letter in webmail',
+    atMs: at,
+  };
+  const command = { type: 'TellPartner', what: 'letters', item: spoolId, node, everyMs, at } as const;
+  try {
+    const done = await execute(ledger, mailboxNewsDecider, mailboxNewsStream(address), command, meta);
+    const last = done.kind === 'done' ? done.state.letters : undefined;
+    return !last || last.item === spoolId ? null : last.at + everyMs;
+  } catch (error) {
+    if (!takesNoChanges(error)) throw error;
+    return null;
+  }
+}
+
+/** The time between two announcements is not over; to be obeyed again later. */
+class TooEarly extends Error {
+  readonly code = 'too-early';
+}
+
+export async function tellPartner(
+  ports: SenderPorts,
+  note: News,
+  account: WebmailAccount,
+  about: AboutLetter | null,
+): Promise<void> {
+  const { models, write, nowMs } = ports;
+  const { policy } = models.webmail;
+  if (about === null || policy.url === null || account.status !== 'open') return;
+  if (!(await isMine(ports, note, account))) return;
+  const { address } = account;
+  const { sender } = about;
+  const language = partnerLanguageOf(models, account, sender);
+  const link = `${policy.url.replace(/\/+$/, '')}/`;
+  const endsAtMs = note.note === 'ending' ? note.endsAtMs : null;
+  await write({
+    id: `webmail ${note.note} ${note.item}`,
+    spoolId: `${ports.node}.0.webmail-news`,
+    kind: 'mail', // The sender learns that it does not arrive.
+    sender,
+    to: address,
+    zone: 'outside',
+    pieces: (messageId) =>
+      buildNotice({
+        from: sender,
+        to: address,
+        ...mailboxReminder(language, { sender, link, endsAtMs }),
+        nowMs: nowMs(),
+        messageId,
+        kind: 'auto-generated',
+      }),
+  });
+}
+
+/** Whether this gateway tells it. */
+async function isMine(ports: SenderPorts, note: News, { address }: WebmailAccount): Promise<boolean> {
+  const { ledger, models, node, nowMs } = ports;
+  const at = nowMs();
+  const isEnding = note.note === 'ending';
+  const what = isEnding ? 'ending' : 'letters';
+  const everyMs = isEnding ? ENDING_EVERY_MS : models.webmail.policy.announceEveryMinutes * MINUTE_MS;
+  const meta = {
+    requestId: `webmail ${what}|${note.item}|${node}|${at}`,
+    actor: `node/${node}`,
+    reason: 'letters in webmail',
+    atMs: at,
+  };
+  const command = { type: 'TellPartner', what, item: note.item, node, everyMs, at } as const;
+  try {
+    const done = await execute(ledger, mailboxNewsDecider, mailboxNewsStream(address), command, meta);
+    const last = done.kind === 'done' ? done.state[what] : undefined;
+    if (!last || last.item === note.item) return last?.node === node;
+    // She was told after it had come.
+    if (isEnding || last.at >= note.cameAtMs) return false;
+  } catch (error) {
+    if (!takesNoChanges(error)) throw error;
+    return true;
+  }
+  throw new TooEarly('letters were announced a short while ago');
+}

@@ -1,0 +1,108 @@
+/**
+ * Tells the sender of a letter what became of it in the mailbox: read, never read, taken back or not. Recorded first, and told by the
+ * gateway that recorded it, once; a second try gives the same mail.
+ */
+
+import { parseHeader } from '#domain/formats/mime/header.ts';
+import { buildNotice } from '#domain/mail/notice.ts';
+import { reportDomain } from '#domain/mail/report-domain.ts';
+import type { LetterCommand, LetterFate, ToldOfLetter } from '#domain/partners/webmail/letter-fate.ts';
+import { letterDecider, letterStream } from '#domain/partners/webmail/letter-fate.ts';
+import { type LetterNews, letterNotice } from '#domain/partners/webmail/letter-notices.ts';
+import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
+import type { AboutLetter } from '#node/partners/webmail/protocol/about-letter.ts';
+import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+export interface SenderPorts {
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+  readonly models: Pick<ReadModels, 'people' | 'webmail'>;
+  readonly write: WriteOwnMail;
+  readonly hostname: string;
+  readonly node: string;
+  readonly nowMs: () => number;
+}
+
+type Recalled = Extract<Note, { note: 'recalled' }>;
+
+/** What a server has answered to a recall, for its sender and for the trace. */
+export const RECALL_NEWS = { unread: 'taken-back', read: 'was-read', gone: 'was-gone' } as const;
+
+/** `about`: null where the servers do not know it. */
+export interface LetterOf {
+  readonly item: string;
+  readonly recipient: string;
+  readonly atMs: number;
+  readonly about: AboutLetter | null;
+}
+
+/** Whether the sender wants to know that it is read. */
+export const wantsReceipt = (about: AboutLetter, { webmail }: Pick<ReadModels, 'webmail'>): boolean =>
+  about.receipt === 'asked' || (about.receipt === 'by-policy' && webmail.policy.readReceipts);
+
+export async function tellOfLetter(ports: SenderPorts, letter: LetterOf, what: ToldOfLetter): Promise<void> {
+  const { node, nowMs } = ports;
+  if (letter.about === null) return;
+  const state = await change(ports, letter, { type: 'TellOfLetter', what, node, at: nowMs() });
+  if (state.told[what] === node) await tell(ports, letter, letter.about.sender, what);
+}
+
+export async function answerRecall(
+  ports: SenderPorts,
+  letter: LetterOf,
+  { server, found }: Recalled,
+): Promise<void> {
+  const { node, nowMs } = ports;
+  const command = { type: 'AnswerForLetter', server, found, node, at: nowMs() } as const;
+  const { recall } = await change(ports, letter, command);
+  if (recall && recall.end !== null && recall.node === node)
+    await tell(ports, letter, recall.sender, RECALL_NEWS[recall.end]);
+}
+
+async function change(ports: SenderPorts, { item }: LetterOf, command: LetterCommand): Promise<LetterFate> {
+  const { ledger, node } = ports;
+  const what = command.type === 'AnswerForLetter' ? command.server : command.type;
+  const meta = {
+    requestId: `webmail letter|${item}|${what}|${node}`,
+    actor: `node/${node}`,
+    reason: 'in webmail',
+    atMs: command.at,
+  };
+  const done = await execute(ledger, letterDecider, letterStream(item), command, meta);
+  return done.kind === 'done' ? done.state : letterDecider.zero;
+}
+
+async function tell(
+  { models, write, hostname, node, nowMs }: SenderPorts,
+  { item, recipient, atMs, about }: LetterOf,
+  to: string,
+  news: LetterNews,
+): Promise<void> {
+  const domain = models.people.domainOf(to);
+  if (domain === null) return; // Only our own people are told.
+  const language = domain.settings.language;
+  const notice = { news, recipient, atMs, subject: about?.subject ?? '', writtenAtMs: about?.atMs ?? atMs };
+  await write({
+    id: `webmail ${item} ${news}`,
+    spoolId: spoolIdIn(item.slice('m.'.length)) ?? `${node}.0.webmail-letter`,
+    kind: 'notice',
+    sender: null,
+    to,
+    zone: 'inside',
+    pieces: (messageId) =>
+      buildNotice({
+        from: `MAILER-DAEMON@${reportDomain(to, hostname, models.people.organisationOf(to))}`,
+        ...letterNotice(language, notice),
+        to,
+        nowMs: nowMs(),
+        messageId,
+        kind: 'auto-generated',
+        ...(about?.messageId && {
+          original: parseHeader(Buffer.from(`Message-ID: ${about.messageId}\r\n\r\n`), 0),
+        }),
+      }),
+  });
+}

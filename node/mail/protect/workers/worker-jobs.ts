@@ -1,0 +1,52 @@
+/** A worker thread's side of `worker-pool.ts`: takes jobs, asks the main thread, tells how each job ended. */
+import { parentPort, receiveMessageOnPort } from 'node:worker_threads';
+import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { batchPerTick } from '#node/platform/runtime/batch.ts';
+import { faultOf, mayBeForEver, waitReason } from './fault.ts';
+import type { FromWorker, ToWorker } from './worker-pool.ts';
+
+export function serveJobs<Job>(begin: (ask: Ask) => (job: Job) => Promise<unknown>): void {
+  const port = parentPort;
+  if (!port) throw new Error('jobs are served in a worker thread');
+  const post = batchPerTick<FromWorker>((messages) => port.postMessage(messages));
+
+  let nextAsk = 1;
+  const asked = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
+  const ask: Ask = (question, params) =>
+    new Promise((resolve, reject) => {
+      const id = nextAsk++;
+      asked.set(id, { resolve: resolve as (value: unknown) => void, reject });
+      post({ ask: id, question, params });
+    });
+  const run = begin(ask);
+
+  port.on('message', (first: ToWorker[]) => {
+    for (let all: ToWorker[] | undefined = first; all; all = receiveMessageOnPort(port)?.message)
+      all.forEach(take);
+  });
+
+  function take(message: ToWorker): void {
+    if ('job' in message) {
+      run(message.input as Job).then(
+        (report) => post({ done: message.job, report }),
+        (error: Error & { code?: string }) => {
+          const reason = waitReason(error);
+          const fault = faultOf(error.code);
+          if (fault === 'mail') post({ failed: message.job, reason });
+          else
+            post({
+              later: message.job,
+              reason,
+              doubtful: fault === 'doubtful',
+              forEver: mayBeForEver(error),
+            });
+        },
+      );
+      return;
+    }
+    const waiting = asked.get(message.answer);
+    asked.delete(message.answer);
+    if (message.error === undefined) waiting?.resolve(message.value);
+    else waiting?.reject(Object.assign(new Error(message.error.text), { code: message.error.code }));
+  }
+}

@@ -1,0 +1,168 @@
+/** Which of the certificates and keys known of a partner is used to encrypt to it, and why not when none is. */
+
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { type Candidate, chooseCandidate } from '#domain/pki/certificates/choice.ts';
+import { prefersPostQuantum } from '#domain/pki/partners/partner.ts';
+import type { FailedLookup } from '#domain/policy/facts.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { isPostQuantum } from '#node/formats/crypto/x509/post-quantum.ts';
+import { type CertificateJudge, LookupFailed } from '#node/pki/validation/port.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { KnownPartnerKey } from '#projections/partner-keys.ts';
+import type { AssignedKey } from '#projections/reach.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+export interface Found {
+  readonly found: Uint8Array | null;
+  readonly why: string;
+  /** Set if a certificate may be usable but could not be validated. */
+  readonly unchecked?: FailedLookup | undefined;
+}
+
+/**
+ * First what is known for the address itself, then for the one without its tag; what is assigned to the domain stands
+ * behind both. Who has a key of whatever technology for just this address wants mail to it in that, not by the other's key.
+ */
+async function firstFound(
+  models: ReadModels,
+  address: string,
+  nowMs: number,
+  find: (name: string, assigned: readonly AssignedKey[]) => Promise<Found>,
+): Promise<Found> {
+  const all = models.reach.namesOf(address);
+  const names = hasKeyOfItsOwn(models, address, nowMs) ? all.slice(0, 1) : all;
+  const whys = new Set<string>();
+  let unchecked: FailedLookup | undefined;
+  for (const [index, name] of names.entries()) {
+    const found = await find(name, models.reach.keysFor(name, index === all.length - 1));
+    if (found.found) return found;
+    whys.add(found.why);
+    unchecked ??= found.unchecked;
+  }
+  return { found: null, why: [...whys].join(', '), ...(unchecked !== undefined && { unchecked }) };
+}
+
+function hasKeyOfItsOwn({ certificates, partnerKeys }: ReadModels, address: string, nowMs: number): boolean {
+  const lasts = (end: number | null): boolean => end === null || end > nowMs;
+  return (
+    certificates
+      .ofAddress(address)
+      .some(
+        ({ trust, status, facts }) => trust === 'trusted' && status !== 'revoked' && lasts(facts.notAfter),
+      ) ||
+    partnerKeys.ofAddress(address).some(({ status, facts }) => status === 'trusted' && lasts(facts.expiresAt))
+  );
+}
+
+export type Judge = Pick<CertificateJudge, 'mayEncrypt' | 'isRevoked'>;
+
+/** The certificate to encrypt to. */
+export function certificateFor(
+  models: ReadModels,
+  address: string,
+  judge: Judge,
+  nowMs: number,
+): Promise<Found> {
+  return firstFound(models, address, nowMs, async (name, assigned) => {
+    const named = models.certificates.ofAddress(name);
+    const vouched = assigned.flatMap(({ key, since }): KnownCertificate[] => {
+      const known = models.certificates.get(key.replace(/^smime\//, ''));
+      // An authority is assigned for what it issues: nobody is written to with it.
+      if (!known || known.trust === 'distrusted' || known.facts.usages.includes('ca')) return [];
+      if (known.trust === 'trusted' && isIn(named, known)) return [];
+      return [{ ...known, trust: 'trusted', trustSince: since }]; // Whoever assigns it vouches for it.
+    });
+    const others = named.filter((one) => !isIn(vouched, one));
+    const known = [...others, ...vouched];
+    if (!prefersPostQuantum(models.partners.inForce(name))) return encryptionCertificate(known, judge, nowMs);
+    const first = known.filter(({ facts }) => isPostQuantum(readCertificate(fromBase64Url(facts.der)).spki));
+    const found = await encryptionCertificate(first, judge, nowMs);
+    return found.found ? found : encryptionCertificate(known, judge, nowMs);
+  });
+}
+
+/** The same for OpenPGP. */
+export function openPgpKeyFor(models: ReadModels, address: string, nowMs: number): Promise<Found> {
+  return firstFound(models, address, nowMs, async (name, assigned) => {
+    const named = models.partnerKeys.ofAddress(name);
+    const vouched = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
+      const known = models.partnerKeys.get(key.replace(/^openpgp\//, ''));
+      if (!known || known.status === 'distrusted' || known.status === 'revoked') return [];
+      if (known.status === 'trusted' && isIn(named, known)) return [];
+      return [{ ...known, status: 'trusted', importedAtMs: since }];
+    });
+    return encryptionKey([...named.filter((one) => !isIn(vouched, one)), ...vouched], nowMs);
+  });
+}
+
+const isIn = <K extends { readonly firstPosition: bigint }>(named: readonly K[], one: K): boolean =>
+  named.some((other) => other.firstPosition === one.firstPosition);
+
+export async function encryptionCertificate(
+  known: readonly KnownCertificate[],
+  judge: Judge,
+  nowMs: number,
+): Promise<Found> {
+  if (known.length === 0) return { found: null, why: 'no certificate known' };
+  const good = new Set<string>();
+  const unknown = new Map<string, FailedLookup>();
+  const candidates: (Candidate & { certificate: KnownCertificate })[] = [];
+  for (const certificate of known) {
+    const candidate = candidateOf(certificate);
+    const isLasting = !candidate.revoked && certificate.facts.notAfter >= nowMs;
+    const noteUnknown = (error: unknown): false => {
+      if (!(error instanceof LookupFailed)) throw error;
+      unknown.set(candidate.id, error.lookup);
+      return false;
+    };
+    const isGood =
+      candidate.trust === 'by-path' && isLasting && (await judge.mayEncrypt(certificate).catch(noteUnknown));
+    if (isGood) good.add(candidate.id);
+    const isToAsk = candidate.trust !== 'distrusted' && isLasting && !isGood;
+    const revoked = isToAsk && (await judge.isRevoked(certificate));
+    candidates.push({ ...candidate, revoked: candidate.revoked || revoked, certificate });
+  }
+  const choice = chooseCandidate(candidates, 'encrypt', nowMs, (c) => good.has(c.id));
+  if (choice.inUse) return { found: fromBase64Url(choice.inUse.certificate.facts.der), why: '' };
+  const isUnchecked = ({ candidate, why }: (typeof choice.unfit)[number]): boolean =>
+    why === 'not-trusted' && unknown.has(candidate.id);
+  const whys = choice.unfit.map(
+    (u) => `${u.candidate.id.slice(0, 16)} ${isUnchecked(u) ? 'unchecked' : u.why}`,
+  );
+  const first = choice.unfit.find(isUnchecked);
+  return { found: null, why: whys.join(', '), ...(first && { unchecked: unknown.get(first.candidate.id) }) };
+}
+
+function candidateOf(certificate: KnownCertificate): Candidate {
+  const { facts } = certificate;
+  return {
+    id: facts.sha256,
+    publicKeyId: facts.publicKeySha256,
+    trust: certificate.trust,
+    trustSince: certificate.trustSince,
+    firstSeen: Number(certificate.firstPosition),
+    notBefore: facts.notBefore,
+    notAfter: facts.notAfter,
+    revoked: certificate.status === 'revoked',
+    usages: facts.usages,
+  };
+}
+
+export function encryptionKey(keys: readonly KnownPartnerKey[], nowMs: number): Found {
+  if (keys.length === 0) return { found: null, why: 'no key known' };
+  const candidates = keys.map((key) => ({
+    id: key.fingerprint,
+    publicKeyId: key.fingerprint,
+    trust: key.status === 'revoked' ? ('distrusted' as const) : key.status,
+    trustSince: key.importedAtMs,
+    firstSeen: Number(key.firstPosition),
+    notBefore: key.facts.createdAt,
+    notAfter: key.facts.expiresAt,
+    revoked: key.status === 'revoked',
+    usages: key.facts.usages,
+    key,
+  }));
+  const choice = chooseCandidate(candidates, 'encrypt', nowMs, () => false);
+  if (choice.inUse) return { found: fromBase64Url(choice.inUse.key.facts.publicKey), why: '' };
+  return { found: null, why: choice.unfit.map((u) => `${u.candidate.id.slice(0, 16)} ${u.why}`).join(', ') };
+}

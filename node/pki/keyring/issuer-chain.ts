@@ -1,0 +1,55 @@
+/**
+ * Who issued a certificate, up to the root, as far as it is known here: what others want beside it.
+ *
+ * By signature, not by name alone: an authority with a new key keeps its name, and anybody can take that of another.
+ */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+const ISSUERS_MAX = 8; // Real chains have two or three.
+const CHAINS_MAX = 20_000; // Our people's certificates that mails use between two changes of authorities.
+
+type Models = Pick<ReadModels, 'authorities' | 'certificates'>;
+
+interface Chains {
+  readonly revision: string;
+  readonly byCertificate: Map<string, readonly X509Certificate[]>;
+}
+
+const remembered = new WeakMap<Models['certificates'], Chains>();
+
+/** The nearest first, a root at the end. */
+export function issuersAbove(models: Models, certificate: X509Certificate): readonly X509Certificate[] {
+  const { authorities, certificates } = models;
+  const revision = `${authorities.revision} ${certificates.authoritiesRevision}`;
+  let chains = remembered.get(certificates);
+  if (chains?.revision !== revision || chains.byCertificate.size >= CHAINS_MAX) {
+    chains = { revision, byCertificate: new Map() };
+    remembered.set(certificates, chains);
+  }
+  const known = chains.byCertificate.get(certificate.sha256);
+  if (known) return known;
+  const above: X509Certificate[] = [];
+  for (let last = certificate; !last.isSelfIssued && above.length < ISSUERS_MAX; ) {
+    const issuer = issuerOf(models, last);
+    if (!issuer) break;
+    above.push(issuer);
+    last = issuer;
+  }
+  chains.byCertificate.set(certificate.sha256, above);
+  return above;
+}
+
+function issuerOf(
+  { authorities, certificates }: Models,
+  certificate: X509Certificate,
+): X509Certificate | undefined {
+  const name = nameText(certificate.issuer);
+  return [...certificates.authorities(), ...authorities.authorities(), ...authorities.anchors()]
+    .filter(({ facts }) => facts.subject === name)
+    .map(({ facts }) => rememberedCertificate(fromBase64Url(facts.der)))
+    .find((candidate) => certificate.isSignedBy(candidate));
+}

@@ -1,0 +1,82 @@
+/** The keys and certificates that partners need of one of our people, with the authorities above them. */
+
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { SignMethod } from '#domain/policy/facts.ts';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { issuersAbove } from './issuer-chain.ts';
+import { type SigningPorts, signingKeys } from './signing-keys.ts';
+
+/** What goes along with a mail that sends keys; empty where the person has none. */
+export interface KeysToSend {
+  /** DER: the person's own, then the issuers up to the root. */
+  readonly certificates: readonly Uint8Array[];
+  readonly openPgp: readonly {
+    /** Whose it is, for the name of its file. */
+    readonly owner: string;
+    /** Binary transferable public key. */
+    readonly publicKey: Uint8Array;
+  }[];
+}
+
+export async function keysToSend(
+  ports: SigningPorts,
+  address: string,
+  kinds: readonly SignMethod[],
+): Promise<KeysToSend> {
+  const smime = kinds.includes('smime') ? (await signingKeys(ports, address, 'smime')).smime : null;
+  const openpgp = kinds.includes('openpgp') ? (await signingKeys(ports, address, 'openpgp')).openpgp : null;
+  const companyKey = ports.models.ownKeys.companyKey();
+  const company =
+    companyKey?.status === 'active'
+      ? [{ owner: 'company', publicKey: fromBase64Url(companyKey.facts.publicKey) }]
+      : [];
+  const domain = keysOfDomain(ports, address.slice(address.lastIndexOf('@') + 1));
+  const own = [
+    ...[smime?.certificate, smime?.encryptionCertificate].filter((der) => der != null),
+    ...(smime ? domain.certificates : []),
+  ];
+  return {
+    certificates: withIssuers(own.map(rememberedCertificate), ports.models).map(({ der }) => der),
+    openPgp:
+      openpgp === null
+        ? []
+        : [{ owner: address, publicKey: openpgp.publicKey }, ...domain.openPgp, ...company],
+  };
+}
+
+/** Those that sign for everybody in the domain and open their mail, as long as they are good. */
+function keysOfDomain({ models, nowMs }: SigningPorts, domain: string): KeysToSend {
+  const name = domainKeysAddress(domain);
+  const own = models.people.person(name);
+  const inUse = [
+    own?.smime?.signature.certificate,
+    own?.smime?.encryption.certificate,
+    own?.openPgp?.fingerprint,
+  ];
+  // One with the domain's own name is in use or retired, also where it was assigned to the domain.
+  const isNamed = (id: string): boolean =>
+    models.certificates.ofAddress(name).some(({ facts }) => facts.sha256 === id) ||
+    models.ownKeys.ofAddress(name).some(({ facts }) => facts.fingerprint === id);
+  const assigned = models.reach.of(domain).keys.map(({ key }) => key.slice(key.indexOf('/') + 1));
+  const others = assigned.filter((id) => !isNamed(id));
+  const ids = [...new Set([...inUse, ...others])].filter((id) => id !== undefined);
+  const certificates = ids.flatMap((id) => {
+    const known = models.certificates.get(id);
+    const isGood = known?.facts.keyId && known.status === 'known' && known.facts.notAfter > nowMs();
+    return isGood ? [fromBase64Url(known.facts.der)] : [];
+  });
+  const openPgp = ids.flatMap((id) => {
+    const key = models.ownKeys.ofFingerprint(id);
+    return key?.status === 'active' ? [{ owner: domain, publicKey: fromBase64Url(key.facts.publicKey) }] : [];
+  });
+  return { certificates, openPgp };
+}
+
+/** Each once, the issuers behind; the root as well, which a partner has to trust. */
+function withIssuers(own: readonly X509Certificate[], models: ReadModels): X509Certificate[] {
+  const all = [...own, ...own.flatMap((one) => issuersAbove(models, one))];
+  return [...new Map(all.map((one) => [one.sha256, one])).values()];
+}

@@ -1,0 +1,90 @@
+/** The keys of our people, as the worker of a mail needs them: to open with, to sign with, to verify by. */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { OwnKey } from '#projections/own-keys.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { issuersAbove } from './issuer-chain.ts';
+
+/** A certificate of ours and the key behind it. */
+export interface OwnCertificate {
+  readonly keyId: string;
+  readonly certificate: Uint8Array;
+  /** Issuers above it, without the root. */
+  readonly chain: readonly Uint8Array[];
+  /** Where answers are to be encrypted to, when that is another certificate (key separation). */
+  readonly encryptionCertificate: Uint8Array | null;
+}
+
+export interface OwnOpenPgpKey {
+  readonly keyId: string;
+  readonly publicKey: Uint8Array;
+  readonly fingerprint: string;
+}
+
+/**
+ * Every certificate whose private key is here and belongs to this address; old ones still read old mail. Those that an
+ * operator assigned to it belong to it, too: partners go on with the certificate of somebody whose name has changed. And those
+ * of its whole mail domain.
+ */
+export function decryptCertificates(models: ReadModels, address: string): OwnCertificate[] {
+  const assigned = assignedKeys(models, address, 'smime').flatMap((sha256) => {
+    const owners = models.certificates.get(sha256)?.facts.addresses ?? [];
+    return owners.flatMap((owner) =>
+      certifiedKeys(models, owner).filter(({ certificate }) => certificate.facts.sha256 === sha256),
+    );
+  });
+  const names = [...new Set([address, domainKeysOf(address)])];
+  const all = [...names.flatMap((name) => certifiedKeys(models, name)), ...assigned];
+  const once = new Map(all.map((one) => [one.certificate.facts.sha256, one]));
+  return [...once.values()].map(({ certificate, key }) =>
+    ownCertificate(models, certificate, key.facts.keyId),
+  );
+}
+
+const domainKeysOf = (address: string): string =>
+  domainKeysAddress(address.slice(address.lastIndexOf('@') + 1));
+
+/** Fingerprints of what operators assigned to the address or its domain. */
+function assignedKeys({ reach }: ReadModels, address: string, technology: 'smime' | 'openpgp'): string[] {
+  const before = `${technology}/`;
+  return reach
+    .keysFor(address, true)
+    .flatMap(({ key }) => (key.startsWith(before) ? [key.slice(before.length)] : []));
+}
+
+export function ownCertificate(
+  models: ReadModels,
+  { facts }: KnownCertificate,
+  keyId: string,
+): OwnCertificate {
+  const certificate = fromBase64Url(facts.der);
+  // What a partner needs besides the root.
+  const above = issuersAbove(models, rememberedCertificate(certificate)).filter((one) => !one.isSelfIssued);
+  return { keyId, certificate, chain: above.map(({ der }) => der), encryptionCertificate: null };
+}
+
+/** Those of the address and of its domain, and those that an operator assigned to it. */
+export function decryptOpenPgpKeys(models: ReadModels, address: string): OwnOpenPgpKey[] {
+  const assigned = assignedKeys(models, address, 'openpgp').flatMap(
+    (fingerprint) => models.ownKeys.ofFingerprint(fingerprint) ?? [],
+  );
+  const names = [...new Set([address, domainKeysOf(address)])];
+  const all = [...names.flatMap((name) => ownOpenPgpKeys(models, name)), ...assigned.map(asOpenPgp)];
+  return [...new Map(all.map((key) => [key.keyId, key])).values()];
+}
+
+export function ownOpenPgpKeys(models: ReadModels, address: string): OwnOpenPgpKey[] {
+  return models.ownKeys
+    .ofAddress(address)
+    .filter((key) => key.facts.technology === 'openpgp')
+    .map(asOpenPgp);
+}
+
+const asOpenPgp = ({ facts }: OwnKey): OwnOpenPgpKey => ({
+  keyId: facts.keyId,
+  publicKey: fromBase64Url(facts.publicKey),
+  fingerprint: facts.fingerprint ?? '',
+});

@@ -1,0 +1,356 @@
+/**
+ * Judges certificates for the mail line: path to an anchor of ours, time, usage and revocation, all as of now, or as of when
+ * a time stamp proves that the signature was there.
+ *
+ * Whether a certificate is revoked is asked of the `validate` process, and only there. Verdicts are remembered for
+ * VERDICT_MS, less when authorities change or that process goes away. An operator's trust stands for the path, not for its
+ * CA's word that the certificate is revoked.
+ */
+
+import { createHash } from 'node:crypto';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { SignatureProblem } from '#domain/mail/verdict.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
+import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { domainsNamed } from '#node/formats/crypto/x509/domains-named.ts';
+import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
+import { pathsOf } from '#node/formats/crypto/x509/path-builder.ts';
+import { allowsUsage, type PathUsage } from '#node/formats/crypto/x509/path-validation.ts';
+import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import type { ValidateClient } from '#node/pki/revocation/client.ts';
+import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { silentIssuers } from './issuers-without-status.ts';
+import { missingIssuers, topOf } from './missing-issuers.ts';
+import { isRevokedFor, noPath, type PathVerdict, pathVerdict } from './path-verdict.ts';
+import { type CertificateJudge, LookupFailed } from './port.ts';
+
+const VERDICT_MS = 5 * 60_000; // A revocation elsewhere is seen within five minutes after `validate` knows of it.
+const UNKNOWN_MS = 10_000; // Short: `validate` spaces out its own requests, and a download may finish at any time.
+const VERDICTS_MAX = 20_000; // Partners of a large house; a verdict is some hundred octets.
+const PATIENCE_MS = 12_000; // A mail may wait this long for the servers of a stranger's CA.
+const TRUSTED_PATIENCE_MS = 1_000; // An operator has vouched for it: only who contradicts at once is heard for this mail.
+
+interface Question {
+  readonly leaf: X509Certificate;
+  readonly others: readonly X509Certificate[];
+  readonly usage: PathUsage;
+  readonly atMs: number;
+  /** It is `atMs` when a time stamp says so. */
+  readonly provenAtMs: number | null;
+  /** The only authorities whose word counts; absent: all that are trusted. */
+  readonly below?: readonly X509Certificate[];
+}
+
+interface Judged extends PathVerdict {
+  /** What `validate` said about the certificates of the paths that were tried. */
+  readonly statuses?: readonly CertificateStatus[];
+  /** There is no path, and a missing CA certificate could not be fetched: the reason. */
+  readonly issuerProblem?: string;
+}
+
+export function certificateJudge(
+  models: ReadModels,
+  validate: Omit<ValidateClient, 'close'>,
+  nowMs: () => number,
+  /** Told of a signer whose way up ends with an authority that is not trusted. */
+  onUntrusted: (signer: X509Certificate, authority: X509Certificate) => void = () => {},
+): CertificateJudge {
+  let revision = '';
+  let anchors = new CertificatePool();
+  let clockAnchors = anchors; // With those that are trusted for time stamps only.
+  /** By fingerprint; a house with many partners has thousands, and each is read once. */
+  let partnersAuthorities = new Map<string, X509Certificate>();
+  let authorities = new CertificatePool();
+  const silent = silentIssuers(nowMs);
+  const verdicts = new Map<string, Judged & { readonly untilMs: number }>();
+  const revisionNow = (): string =>
+    [
+      models.authorities.revision,
+      models.certificates.authoritiesRevision,
+      models.timeStamps.version,
+      validate.revision,
+    ].join(' ');
+
+  /** Forgets what may not count any more. */
+  function refresh(): void {
+    if (revisionNow() === revision) return;
+    revision = revisionNow();
+    verdicts.clear();
+    silent.clear();
+    const readDer = (der: string): X509Certificate => readCertificate(fromBase64Url(der));
+    const read = ({ facts }: { facts: { der: string } }): X509Certificate => readDer(facts.der);
+    const own = [...models.authorities.authorities()].map(read);
+    const roots = own.filter(({ isSelfIssued }) => isSelfIssued);
+    anchors = new CertificatePool([...[...models.authorities.anchors()].map(read), ...roots]);
+    const clocks = models.timeStamps.servers.flatMap(({ trusted }) => trusted.map(readDer));
+    clockAnchors = new CertificatePool([...anchors.all(), ...clocks]);
+    const accepted = models.certificates.authorities().filter((one) => !isRefused(one));
+    const before = partnersAuthorities;
+    const readOnce = (one: KnownCertificate) => before.get(one.facts.sha256) ?? read(one);
+    partnersAuthorities = new Map(accepted.map((one) => [one.facts.sha256, readOnce(one)]));
+    authorities = new CertificatePool([...own, ...partnersAuthorities.values()]);
+  }
+
+  /** What may stand between a certificate and an anchor. */
+  function knownAuthorities(others: readonly X509Certificate[]): CertificatePool {
+    // One that an operator refuses does not come back with a mail.
+    const accepted = others.filter(({ sha256 }) => !isRefused(models.certificates.get(sha256)));
+    return accepted.length === 0 ? authorities : new CertificatePool([...authorities.all(), ...accepted]);
+  }
+
+  /** Rejects with `unavailable` when the `validate` process is away. `isVouchedFor`: its path does not matter. */
+  async function judge(question: Question, isVouchedFor = false): Promise<Judged> {
+    refresh();
+    const said = recordedVerdict(models.certificates.get(question.leaf.sha256), question.provenAtMs);
+    const isByPath = question.below !== undefined && said === 'trusted';
+    const recorded = isByPath ? 'by-path' : isVouchedFor && said === 'by-path' ? 'trusted' : said;
+    if (recorded !== 'by-path' && recorded !== 'trusted') {
+      return noPath(recorded);
+    }
+    const key = `${recorded}|${keyOf(question)}`;
+    const known = verdicts.get(key);
+    if (known && known.untilMs > nowMs()) return known;
+    const judged: Judged = await (recorded === 'trusted' ? judgeTrusted(question) : judgeByPath(question));
+    // Lists may leave out what has ended (RFC 5280 §3.3): their silence says nothing of one that is judged as of earlier.
+    const isOver = judged.problem === null && question.leaf.notAfterMs < nowMs();
+    const verdict = isOver ? { ...judged, unchecked: true } : judged;
+    if (revisionNow() !== revision) return verdict; // Asked before the change that came meanwhile.
+    if (verdicts.size >= VERDICTS_MAX) verdicts.clear();
+    const isPending = verdict.statuses?.some((status) => status.kind === 'unknown' && !status.nobodySays);
+    const forMs = isPending || verdict.issuerProblem ? UNKNOWN_MS : VERDICT_MS;
+    const ends = (verdict.statuses ?? []).flatMap((status) =>
+      status.kind === 'good' ? [status.untilMs] : [],
+    );
+    verdicts.set(key, { ...verdict, untilMs: Math.min(nowMs() + forMs, ...ends) });
+    return verdict;
+  }
+
+  /** Adds to `problems` if the server cannot be asked. */
+  async function issuersOf(
+    { der: certificate }: X509Certificate,
+    problems: string[] = [],
+  ): Promise<readonly X509Certificate[]> {
+    try {
+      return (await validate.issuersOf({ certificate })).flatMap(readableCertificate);
+    } catch (error) {
+      const { code, message } = error as Error & { code?: unknown };
+      if (code !== ISSUER_UNAVAILABLE) throw error;
+      problems.push(message);
+      return [];
+    }
+  }
+
+  async function judgeByPath(question: Question): Promise<Judged> {
+    const { leaf, others: sent, usage, atMs, provenAtMs, below } = question;
+    const trusted = usage === 'time-stamp' ? clockAnchors : anchors;
+    const demand = { usage, atMs, anchors: below ? new CertificatePool(below) : trusted };
+    const request = { ...demand, intermediates: knownAuthorities(sent) };
+    const problems: string[] = [];
+    const others = [...sent, ...(await missingIssuers(leaf, request, (one) => issuersOf(one, problems)))];
+    const intermediates = knownAuthorities(others);
+    const statuses: CertificateStatus[] = [];
+    const verdict = await pathVerdict(
+      pathsOf(leaf, { ...demand, intermediates }),
+      provenAtMs,
+      async (path) => {
+        const ofPath = await silent.statusOf(path, () =>
+          validate.statusOf({ path: dersOf(path), others: dersOf(others), patienceMs: PATIENCE_MS }),
+        );
+        statuses.push(...ofPath);
+        return ofPath;
+      },
+    );
+    if (verdict.problem === 'not-trusted' && usage === 'sign' && !below)
+      onUntrusted(leaf, topOf(leaf, intermediates));
+    const [issuerProblem] = verdict.problem === 'not-trusted' ? problems : [];
+    return { ...verdict, statuses, ...(issuerProblem && { issuerProblem }) };
+  }
+
+  async function judgeTrusted({ leaf, others, usage, atMs, provenAtMs }: Question): Promise<Judged> {
+    const verdict = (
+      problem: SignatureProblem | null,
+      revokedLaterAtMs: number | null = null,
+    ): PathVerdict => ({
+      problem,
+      unchecked: false,
+      revokedLaterAtMs,
+      path: [leaf],
+    });
+    const problem = validNow(leaf, usage, atMs);
+    if (problem !== null) return verdict(problem);
+    const issuers = [...anchors.issuersOf(leaf), ...knownAuthorities(others).issuersOf(leaf)];
+    const isIssuer = (one: X509Certificate): boolean => one.sha256 !== leaf.sha256 && leaf.isSignedBy(one);
+    // A directory brings none along, and no operator has looked at it.
+    const isToFetch = models.certificates.get(leaf.sha256)?.origin === 'directory' && !leaf.isSelfIssued;
+    const issuer = issuers.find(isIssuer) ?? (isToFetch ? (await issuersOf(leaf)).find(isIssuer) : undefined);
+    if (!issuer) return verdict(null);
+    const question = { path: dersOf([leaf, issuer]), others: dersOf(others) };
+    const [status] = await silent.statusOf([leaf, issuer], () =>
+      validate.statusOf({ ...question, patienceMs: TRUSTED_PATIENCE_MS }),
+    );
+    if (status?.kind !== 'revoked') return { ...verdict(null), statuses: status ? [status] : [] };
+    return isRevokedFor(status, provenAtMs) ? verdict('revoked') : verdict(null, status.atMs);
+  }
+
+  const toEncrypt = () => ({ usage: 'encrypt', atMs: nowMs(), provenAtMs: null }) as const;
+
+  return {
+    get revision() {
+      return revisionNow();
+    },
+    async mayEncrypt(certificate) {
+      const leaf = rememberedCertificate(fromBase64Url(certificate.facts.der));
+      const { problem, statuses = [], issuerProblem } = await judge({ leaf, others: [], ...toEncrypt() });
+      if (issuerProblem) throw new LookupFailed('key-lookup-failed', issuerProblem);
+      if (problem === 'revocation-unknown') {
+        const whys = statuses.flatMap((one) => (one.kind === 'unknown' && !one.nobodySays ? [one.why] : []));
+        throw new LookupFailed(problem, [...new Set(whys)].join('; '));
+      }
+      return problem === null;
+    },
+    async isRevoked(certificate) {
+      const leaf = rememberedCertificate(fromBase64Url(certificate.facts.der));
+      const question = { leaf, others: [], ...toEncrypt() };
+      const isVouchedFor = certificate.trust === 'trusted';
+      return (await judge(question, isVouchedFor).catch(unknownWhenAway)).problem === 'revoked';
+    },
+    async pathToEncrypt(der, sent) {
+      const leaf = rememberedCertificate(der);
+      const others = sent.flatMap(readableCertificate);
+      const { problem, path, issuerProblem } = await judge({ leaf, others, ...toEncrypt() });
+      return { path, problem, ...(issuerProblem && { isIssuerUnavailable: true }) };
+    },
+    async judgeSigner({ certificate, others, atMs, isProven, purpose }) {
+      const leaf = rememberedCertificate(certificate);
+      const question: Question = {
+        leaf,
+        others: others.flatMap(readableCertificate),
+        usage: purpose ?? 'sign',
+        atMs,
+        provenAtMs: isProven ? atMs : null,
+      };
+      const {
+        problem,
+        unchecked,
+        revokedLaterAtMs: byIssuerAtMs,
+        issuerProblem,
+      } = await judge(question).catch(unknownWhenAway);
+      // Only a later revocation leaves no problem; its issuer may know nothing of one that was recorded here.
+      const hereAtMs = problem === null ? models.certificates.get(leaf.sha256)?.revocation?.at : null;
+      const revokedLaterAtMs = byIssuerAtMs ?? hereAtMs ?? null;
+      const identity = {
+        name: nameText(leaf.subject),
+        addresses: addressesOf(leaf),
+        fingerprint: leaf.sha256,
+        issuer: nameText(leaf.issuer),
+        claimedAtMs: null,
+        ...(unchecked && { revocationUnchecked: true as const }),
+        ...(revokedLaterAtMs !== null && { revokedLaterAtMs }),
+      };
+      const domainsWith = (wanted: SignatureProblem | null): Promise<string[]> =>
+        gatewayDomains(models, leaf, async (voucher) => {
+          const asked = Array.isArray(voucher) ? { ...question, below: voucher } : question;
+          return (await judge(asked, voucher === 'operator').catch(unknownWhenAway)).problem === wanted;
+        });
+      const gatewayOf = await domainsWith(null);
+      const uncheckedGatewayOf = gatewayOf.length > 0 ? [] : await domainsWith('revocation-unknown');
+      return {
+        problem: issuerProblem ? 'issuer-unavailable' : problem,
+        identity,
+        ...(gatewayOf.length > 0 && { gatewayOf }),
+        ...(uncheckedGatewayOf.length > 0 && { uncheckedGatewayOf }),
+      };
+    },
+  };
+}
+
+const isRefused = (known: KnownCertificate | null): boolean =>
+  known?.trust === 'distrusted' || known?.status === 'revoked';
+
+/** What an operator (or our own CA) said. */
+function recordedVerdict(
+  known: KnownCertificate | null,
+  provenAtMs: number | null,
+): SignatureProblem | 'trusted' | 'by-path' {
+  if (!known) return 'by-path';
+  const { revocation } = known;
+  const said = revocation && ({ kind: 'revoked', atMs: revocation.at, reason: revocation.reason } as const);
+  if (known.status === 'revoked' && (!said || isRevokedFor(said, provenAtMs))) return 'revoked';
+  if (known.trust === 'distrusted') return 'not-trusted';
+  return known.trust === 'trusted' ? 'trusted' : 'by-path';
+}
+
+function validNow(leaf: X509Certificate, usage: PathUsage, atMs: number): SignatureProblem | null {
+  if (atMs < leaf.notBeforeMs || atMs > leaf.notAfterMs) return 'expired';
+  return allowsUsage(leaf, usage) ? null : 'wrong-usage';
+}
+
+/** A mail that came in is delivered with what is known; only one that leaves waits. */
+function unknownWhenAway(error: Error & { readonly code?: unknown }): Judged {
+  if (error.code !== 'unavailable') throw error;
+  return noPath('revocation-unknown');
+}
+
+const dersOf = (certificates: readonly X509Certificate[]): Uint8Array[] => certificates.map(({ der }) => der);
+
+function readableCertificate(der: Uint8Array): X509Certificate[] {
+  try {
+    return [rememberedCertificate(der)];
+  } catch (error) {
+    if (error instanceof X509Error) return []; // Material of a stranger: what cannot be read does not help the path.
+    throw error;
+  }
+}
+
+function keyOf({ leaf, others, usage, atMs, provenAtMs, below }: Question): string {
+  const ids = (certificates: readonly X509Certificate[]): string =>
+    certificates.map(({ sha256 }) => sha256).join();
+  // What a stranger sends along must not be taken for an authority that an operator chose.
+  const along = below ? `${ids(others)} below ${ids(below)}` : ids(others);
+  const hash = along === '' ? '' : createHash('sha256').update(along).digest('base64');
+  const time = provenAtMs === null ? Math.floor(atMs / VERDICT_MS) : `at ${provenAtMs}`;
+  return `${leaf.sha256}|${usage}|${hash}|${time}`;
+}
+
+/** On whose word a certificate is judged: an operator's for it, or authorities that alone count; null: as any other. */
+type Voucher = 'operator' | readonly X509Certificate[] | null;
+
+/**
+ * For which mail domains a certificate or key signs as that of their gateway.
+ *
+ * It has to name the domain, and somebody here has to say that it may: whoever has the right mailbox at a provider gets a
+ * certificate with that name, too. An operator says so by assigning the certificate, or an authority above it, to the domain.
+ * `isGood`: whether nothing is wrong with it, on that word.
+ */
+async function gatewayDomains(
+  models: ReadModels,
+  leaf: X509Certificate,
+  isGood: (voucher: Voucher) => Promise<boolean>,
+): Promise<string[]> {
+  const domains: string[] = [];
+  for (const domain of domainsNamed(leaf)) {
+    const voucher = voucherFor(models, leaf, domain);
+    if (voucher !== undefined && (await isGood(voucher))) domains.push(domain);
+  }
+  return domains;
+}
+
+/** Undefined: nobody vouches for it. */
+function voucherFor(models: ReadModels, leaf: X509Certificate, domain: string): Voucher | undefined {
+  const { certificates, people, reach } = models;
+  const assigned = reach.of(domain).keys.map(({ key }) => key.replace(/^smime\//, ''));
+  if (assigned.includes(leaf.sha256)) return 'operator';
+  const isOurs = certificates.get(leaf.sha256)?.facts.keyId != null;
+  if (isOurs && people.domainOf(`@${domain}`) !== null) return null;
+  const authorities = assigned.flatMap((sha256) => {
+    const known = certificates.get(sha256);
+    if (!known?.facts.usages.includes('ca') || known.status !== 'known' || known.trust === 'distrusted')
+      return [];
+    return [rememberedCertificate(fromBase64Url(known.facts.der))];
+  });
+  return authorities.length > 0 ? authorities : undefined;
+}

@@ -1,0 +1,69 @@
+/**
+ * A gateway that may lack what the others know says so before it refuses a recipient for good.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import type { LogStatus } from '#consensus/event-log.ts';
+import { tellPolicyUntil } from '#node/mail/protect/receive-config/policy-lease.ts';
+import { askWord } from '#node/platform/ipc/told-word.ts';
+import { processLog } from '#node/platform/runtime/log.ts';
+import { until } from '../../../../../support/gateway/until.ts';
+
+process.env.SEALGATE_LOG_LEVEL = 'silent';
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-policy-until-'));
+const path = join(folder, 'until');
+const layout = { receivePolicyUntil: path, policyUntilSocket: join(folder, 'until.sock') };
+after(() => rmSync(folder, { recursive: true }));
+
+const MEMBER: LogStatus = {
+  mode: 'voter',
+  generation: 1,
+  localHead: 7n,
+  quorumHead: 7n,
+  writable: true,
+  reason: '',
+  obstacle: null,
+  notice: '',
+  damagedAt: null,
+};
+
+async function toldFor(status: LogStatus, position: bigint): Promise<boolean> {
+  let asked = 0;
+  const ask = async (): Promise<LogStatus> => {
+    asked += 1;
+    return status;
+  };
+  const stop = await tellPolicyUntil(layout, { position }, ask, async () => {}, processLog('test'));
+  await until(
+    () => asked > 1,
+    20_000,
+    () => 'no second look',
+  );
+  const isTold = Number(await askWord(layout.policyUntilSocket)) > Date.now();
+  await stop();
+  return isTold;
+}
+
+describe('a gateway of a cluster', () => {
+  it('may refuse for good while it has all that the quorum has', async () => {
+    assert.equal(await toldFor(MEMBER, 7n), true);
+    assert.equal(await askWord(layout.policyUntilSocket), null, 'after its end it may not');
+  });
+
+  it('may not while it lacks events, or nobody can tell it whether it does', async () => {
+    rmSync(path); // As after it has joined, or an upgrade: `receive` takes that for a gateway of its own.
+    assert.equal(await toldFor(MEMBER, 6n), false);
+    assert.equal(readFileSync(path, 'utf8'), '0');
+    assert.equal(await toldFor({ ...MEMBER, quorumHead: null }, 7n), false);
+    assert.equal(await toldFor({ ...MEMBER, writable: false, obstacle: 'no-quorum' }, 7n), false);
+  });
+
+  it('leaves no such word on a gateway of its own', async () => {
+    await toldFor({ ...MEMBER, mode: 'single', quorumHead: null }, 7n);
+    assert.equal(existsSync(path), false);
+  });
+});

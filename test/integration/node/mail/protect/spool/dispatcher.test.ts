@@ -1,0 +1,258 @@
+import assert from 'node:assert/strict';
+import fs, { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it, mock } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import type { SpooledJob } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import { type Dispatcher, dispatcher } from '#node/mail/protect/spool/dispatcher.ts';
+import { openUnderWay } from '#node/mail/protect/spool/in-flight.ts';
+import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
+import { processLog } from '#node/platform/runtime/log.ts';
+
+process.env.SEALGATE_LOG_LEVEL = 'silent';
+const marks = mkdtempSync(join(tmpdir(), 'sealgate-dispatch-'));
+const stops: (() => Promise<void>)[] = [];
+after(async () => {
+  for (const stop of stops) await stop();
+  rmSync(marks, { recursive: true });
+});
+
+const ROUGH = new URL('../rough-worker.ts', import.meta.url);
+
+function pool(timeoutMs = 20_000, entry = ROUGH) {
+  const made = workerPool<SpooledJob, string>({
+    entry,
+    workers: 2,
+    perWorkerMax: 4,
+    memoryMb: 48,
+    timeoutMs,
+    workerData: null,
+    answer: async (question) => {
+      if (question !== 'facts') throw new Error('?');
+      return 'answered';
+    },
+  });
+  stops.push(() => made.stop());
+  return made;
+}
+
+let isWaiting = false;
+
+function gateway(
+  timeoutMs?: number,
+  suspects: ReadonlySet<string> = new Set(),
+  isHere = () => true,
+  { entry = ROUGH, onWait = () => {} }: { entry?: URL; onWait?: () => void } = {},
+) {
+  const settled: string[] = [];
+  const held: string[] = [];
+  const reasons: string[] = [];
+  const dispatch = dispatcher<string>(
+    {
+      pool: pool(timeoutMs, entry),
+      settle: async (job, report) => void settled.push(`${job.spoolId}: ${report}`),
+      async hold(job, reason) {
+        held.push(job.spoolId);
+        reasons.push(reason);
+      },
+      isHere,
+      onWait(_, reason) {
+        isWaiting = reason !== null;
+        onWait();
+      },
+      log: processLog('test'),
+    },
+    marks,
+    suspects,
+  );
+  return { settled, held, reasons, dispatch };
+}
+
+/** The clock goes on only while the mail waits, so that no job is ever late. */
+async function withoutWaits(dispatch: Dispatcher, job: SpooledJob): Promise<void> {
+  mock.timers.enable({ apis: ['setTimeout'] });
+  dispatch.take(job);
+  while (dispatch.underWay > 0) {
+    if (isWaiting) mock.timers.tick(30_000);
+    isWaiting = false;
+    await setImmediate();
+  }
+  mock.timers.reset();
+}
+
+describe('the worker pool', () => {
+  it('runs jobs together, answers what they ask', async () => {
+    const p = pool();
+    const ends = await Promise.all(
+      ['a', 'ask', 'slow', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((path) =>
+        p.run({ spoolId: path, path }, 'together'),
+      ),
+    );
+    assert.deepEqual(ends[0], { kind: 'done', report: 'did a' });
+    assert.deepEqual(ends[1], { kind: 'done', report: 'answered' });
+    assert.ok(ends.every((e) => e.kind === 'done'));
+    assert.equal(p.busy, 0);
+  });
+
+  it('gives a mail that waits for a place no worker that is being ended', async () => {
+    const p = pool();
+    mock.timers.enable({ apis: ['setTimeout'] });
+    const hanging = Array.from({ length: 8 }, () => p.run({ spoolId: 'x', path: 'hang' }, 'together'));
+    const waiting = p.run({ spoolId: 'a', path: 'a' }, 'together');
+    while (p.busy < hanging.length) await setImmediate();
+    mock.timers.tick(20_000);
+    mock.timers.reset();
+    assert.ok((await Promise.all(hanging)).every(({ kind }) => kind === 'crashed'));
+    assert.deepEqual(await waiting, { kind: 'done', report: 'did a' });
+  });
+});
+
+describe('a mail that needs what is not there now', () => {
+  it('waits and is tried again, and that does not count against it', async () => {
+    const { settled, held, dispatch } = gateway();
+    dispatch.take({ spoolId: 'l', path: 'later' });
+    await dispatch.idle();
+    assert.deepEqual(held, []);
+    assert.equal(settled.length, 1);
+  });
+});
+
+describe('a mail that comes while a new version replaces the program', () => {
+  it('waits until the program is there again, and is not held', async () => {
+    const file = join(marks, 'worker.ts');
+    const onWait = (): void => {
+      if (!existsSync(file)) symlinkSync(fileURLToPath(ROUGH), file);
+    };
+    const more = { entry: pathToFileURL(file), onWait };
+    const { settled, held, dispatch } = gateway(undefined, new Set(), () => true, more);
+    dispatch.take({ spoolId: 'u', path: 'a' });
+    await dispatch.idle();
+    assert.deepEqual([settled, held], [['u: did a'], []]);
+  });
+});
+
+describe('a mail that another gateway took over', () => {
+  it('is not waited for, and nothing is settled or held', async () => {
+    const { settled, held, dispatch } = gateway(undefined, new Set(), () => false);
+    dispatch.take({ spoolId: 't', path: 'later' });
+    await dispatch.idle();
+    assert.deepEqual([settled, held], [[], []]);
+  });
+});
+
+describe('a suspect that has to wait', () => {
+  it('has not used up an attempt', async () => {
+    const mark = join(marks, 's.attempt');
+    const deferred = Promise.withResolvers<void>();
+    const { held, dispatch } = gateway(undefined, new Set(['s']), () => true, { onWait: deferred.resolve });
+    dispatch.take({ spoolId: 's', path: 'later' });
+    await setImmediate();
+    assert.ok(existsSync(mark));
+    await deferred.promise;
+    dispatch.stop();
+    await dispatch.idle();
+    assert.deepEqual([held, existsSync(mark)], [[], false]);
+  });
+});
+
+describe('a mail that another process always stumbles over', () => {
+  it('does not wait for ever', async () => {
+    const { settled, held, dispatch } = gateway();
+    await withoutWaits(dispatch, { spoolId: 'i', path: 'doubtful' });
+    assert.deepEqual([settled, held], [[], ['i']]);
+  });
+
+  it('holds a mail, with the reason, that has waited ten minutes for what may be lost', async () => {
+    let waits = 0;
+    const onWait = (): void => void waits++;
+    const { reasons, dispatch } = gateway(undefined, undefined, undefined, { onWait });
+    await withoutWaits(dispatch, { spoolId: 'j', path: 'lost' });
+    assert.deepEqual(reasons, ['key lost']);
+    assert.ok(waits > 20 && waits < 30, `${waits} waits`);
+  });
+});
+
+describe('a stop', () => {
+  it('settles what is done, so that it is not sent again, and begins nothing', async () => {
+    const { settled, held, dispatch } = gateway();
+    for (let i = 0; i < 8; i++) dispatch.take({ spoolId: `s${i}`, path: 'slow' });
+    for (let i = 0; i < 50; i++) dispatch.take({ spoolId: `w${i}`, path: 'slow' });
+    await setImmediate();
+    dispatch.stop();
+    await dispatch.idle();
+    assert.deepEqual(
+      settled.sort(),
+      Array.from({ length: 8 }, (_, i) => `s${i}: slow done`),
+    );
+    assert.deepEqual(held, []);
+  });
+});
+
+describe('a mail that does not survive its worker', () => {
+  for (const path of ['die', 'throw', 'eat']) {
+    it(`is tried twice, then held; its neighbours are done (${path})`, async () => {
+      const { settled, held, dispatch } = gateway();
+      for (const id of ['n1', path, 'n2']) dispatch.take({ spoolId: id, path: id });
+      await dispatch.idle();
+      assert.deepEqual(held, [path]);
+      assert.deepEqual(settled.sort(), ['n1: did n1', 'n2: did n2']);
+      assert.equal(existsSync(join(marks, `${path}.attempt`)), false);
+    });
+  }
+
+  it('is stopped when it takes too long', async () => {
+    const { settled, held, dispatch } = gateway(2_000); // A neighbour on a busy machine needs a part of it to start.
+    for (const id of ['hang', 'n']) dispatch.take({ spoolId: id, path: id });
+    await dispatch.idle();
+    assert.deepEqual(held, ['hang']);
+    assert.deepEqual(settled, ['n: did n']);
+  });
+
+  it('is recognised by its mark after it brought the whole process down twice', async () => {
+    writeFileSync(join(marks, 'bad.attempt'), '2');
+    const { settled, held, dispatch } = gateway(undefined, new Set(['bad']));
+    dispatch.take({ spoolId: 'bad', path: 'x' });
+    dispatch.take({ spoolId: 'good', path: 'y' });
+    await dispatch.idle();
+    assert.deepEqual(held, ['bad']);
+    assert.deepEqual(settled, ['good: did y']);
+  });
+});
+
+describe('what was under way at an unclean end', () => {
+  const path = join(marks, 'running');
+
+  it('is suspected, and nothing else', () => {
+    const first = openUnderWay(path);
+    assert.deepEqual([...first.suspects], []);
+    const leave = first.begin('a');
+    first.begin('b');
+    leave();
+    first.begin('c');
+    assert.deepEqual([...openUnderWay(path).suspects].sort(), ['b', 'c']);
+  });
+
+  it('keeps no mail from beginning on a full disk', () => {
+    const full = join(marks, 'full');
+    const run = openUnderWay(full);
+    const write = mock.method(fs, 'writeSync', () => assert.fail('ENOSPC'));
+    syncBuiltinESMExports();
+    try {
+      run.begin('a')();
+    } finally {
+      write.mock.restore();
+      syncBuiltinESMExports();
+    }
+    assert.equal(write.mock.callCount(), 2);
+  });
+
+  it('is nothing after a clean one', () => {
+    const run = openUnderWay(path);
+    run.begin('d');
+    run.close();
+    assert.deepEqual([...openUnderWay(path).suspects], []);
+  });
+});

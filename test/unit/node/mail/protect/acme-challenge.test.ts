@@ -1,0 +1,35 @@
+/** What the search for challenges costs a mail that is none. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import type { OpenedMail } from '#domain/mail/stages.ts';
+import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
+import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import { answerChallenge } from '#node/mail/protect/pipeline/plan/acme-challenge.ts';
+
+it('a header is looked at once, not for each of a thousand recipients', async () => {
+  const recipients = Array.from({ length: 1000 }, (_, i) => `p${i}@example.org`);
+  const text = `From: bob@partner.example\r\nTo: ${recipients.join(', ')}\r\n\r\nhello\r\n`;
+  const { octets, entity } = entityOf(octetsOf(Buffer.from(text))) ?? assert.fail();
+  let looks = 0;
+  const header = {
+    ...entity.header,
+    get fields() {
+      looks += 1;
+      return entity.header.fields;
+    },
+  };
+  const version = { octets, entity: { ...entity, header }, verdict: NO_PROTECTION, opened: false };
+  const mail = {
+    ...version,
+    from: 'bob@partner.example',
+    facts: { zone: 'outside' },
+    versions: new Map(recipients.map((recipient) => [recipient, version])),
+  } as unknown as OpenedMail;
+  const plans = recipients.map((recipient) => ({ recipient }) as unknown as RecipientPlan);
+  const { notices } = await answerChallenge(mail, plans, {} as LinePorts);
+  assert.deepEqual(notices, []);
+  assert.ok(looks < 10, `${looks} times`);
+});

@@ -1,0 +1,73 @@
+/** What came from webmail and cannot be taken: put aside when nothing can be made of it, kept when it is the machine that fails. */
+import { deepEqual } from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { pino } from 'pino';
+import { type PostPorts, takePosts } from '#node/mail/protect/webmail/incoming-posts.ts';
+import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
+import { Sealer } from '#node/storage/spool/sealed-file.ts';
+import { until } from '../../../../support/gateway/until.ts';
+
+it('mails codes to sign in with while the log takes no changes', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-posts-'));
+  const { privateKey, publicKey } = newBoxKey();
+  const about = { mailbox: '0'.repeat(32), atMs: 1 };
+  const notes: Note[] = [
+    { note: 'closed', ...about },
+    { note: 'language', ...about, language: 'de' },
+    { note: 'code', ...about, code: '12345678', language: 'de' },
+  ];
+  for (const [i, told] of notes.entries())
+    writeFileSync(
+      join(folder, `n.${`${i}`.repeat(26)}.sgf`),
+      Buffer.concat(new Sealer(publicKey).whole({ v: 1, told }, [])),
+    );
+  const asked: string[] = [];
+  let isAway = true;
+  const key = boxPrivateKey(privateKey);
+  const stop = takePosts({
+    ...{ layout: { webmailPosts: folder }, log: pino({ level: 'silent' }) },
+    keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => openWithPrivateKey(key, box) },
+    models: { webmail: { accountNamed: () => ({}) } },
+    async obey({ note }: Note) {
+      asked.push(note);
+      if (isAway && note !== 'code') throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
+    },
+  } as unknown as PostPorts);
+  const left = (): string[] => readdirSync(folder).filter((name) => name.endsWith('.sgf'));
+  await until(
+    () => left().length === 2,
+    10_000,
+    () => left().join(' '),
+  );
+  deepEqual(new Set(asked), new Set(['closed', 'code']), 'nobody asks the log again for each of them');
+  isAway = false;
+  await until(
+    () => left().length === 0,
+    10_000,
+    () => left().join(' '),
+  );
+  await stop();
+  rmSync(folder, { recursive: true });
+});
+
+it('puts aside only what itself is wrong', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-posts-'));
+  const nameOf = (id: string): string => `a.${id.repeat(26)}.${'0'.repeat(32)}.sgf`;
+  mkdirSync(join(folder, nameOf('1'))); // Reading it fails as on a bad disk.
+  writeFileSync(join(folder, nameOf('2')), 'no sealed file');
+  const log = pino({ level: 'silent' });
+  const stop = takePosts({ layout: { webmailPosts: folder }, log } as unknown as PostPorts);
+  const found = (): string[] => readdirSync(folder).sort();
+  await until(
+    () => found().some((name) => name.endsWith('.refused')),
+    10_000,
+    () => found().join(' '),
+  );
+  await stop();
+  deepEqual(found(), [nameOf('1'), `${nameOf('2')}.refused`]);
+  rmSync(folder, { recursive: true });
+});

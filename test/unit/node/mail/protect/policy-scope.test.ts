@@ -1,0 +1,127 @@
+/** Whose rules decide, where a hospital and a town hall share the gateway. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { plainClaim } from '#domain/mail/author.ts';
+import type { RuleBook } from '#domain/policy/rule-book.ts';
+import { knownRuleBooks } from '#node/mail/protect/pipeline/classify/rule-set-cache.ts';
+import type { Ask, FactsQuestion } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { type Ruling, rulingOf } from '#node/mail/protect/requests/policy-scope.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { type Happening, recorded } from '../../../../support/projections/history.ts';
+
+const bookNamed = (name: string): RuleBook => ({
+  version: 1,
+  commands: {},
+  rules: [{ name, when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] }],
+});
+
+const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
+const domain = (name: string, organisation?: string): Happening[] => [
+  { domain: name, event: { type: 'MailDomainAdded', domain: name, settings, at: 1 } },
+  ...(organisation
+    ? [{ domain: name, event: { type: 'OrganisationChosen', organisation, at: 1 } } as const]
+    : []),
+];
+
+const HISTORY: Happening[] = [
+  { rules: true, event: { type: 'RuleBookPublished', book: bookNamed('common'), at: 1 } },
+  { rules: true, of: 'town', event: { type: 'RuleBookPublished', book: bookNamed('town'), at: 1 } },
+  { organisation: 'town', event: { type: 'OrganisationAdded', name: 'town', at: 1 } },
+  { organisation: 'school', event: { type: 'OrganisationAdded', name: 'school', at: 1 } },
+  ...domain('hospital.example'),
+  ...domain('town.example', 'town'),
+  ...domain('school.example', 'school'),
+];
+const COMMON = '1';
+const TOWN = '2';
+
+function rulingFor(question: Partial<FactsQuestion>, boundTo: string | null = null): Ruling {
+  const models = new ReadModels();
+  for (const event of recorded(...HISTORY)) models.apply(event);
+  const base = {
+    sender: null,
+    claim: plainClaim(null),
+    zone: 'inside',
+    receivedAtMs: 1,
+    ruleBooks: [],
+  } as const;
+  return rulingOf(models, { ...base, recipients: [], ...question }, boundTo);
+}
+
+describe('the owners of mail domains', () => {
+  it('go to a worker once, and again when a domain changes', async () => {
+    const models = new ReadModels();
+    const events = recorded(...HISTORY, ...domain('library.example', 'town'));
+    for (const event of events.slice(0, HISTORY.length)) models.apply(event);
+    const sent: number[] = [];
+    const answer = async (_: 'facts', question: FactsQuestion): Promise<object> => {
+      const { ruleBook, newRuleBooks, owners } = rulingOf(models, question, null);
+      sent.push(Object.keys(owners.domainOwners).length);
+      return { ruleBook, newRuleBooks, ...owners, recipients: [] };
+    };
+    const askFacts = knownRuleBooks(answer as Ask);
+    const mail = {
+      sender: null,
+      claim: plainClaim(null),
+      zone: 'inside',
+      receivedAtMs: 1,
+      recipients: [],
+    } as const;
+    const owners = async (): Promise<object> => (await askFacts(mail)).facts.domainOwners;
+    const before = { 'hospital.example': 'first', 'town.example': 'town', 'school.example': 'school' };
+    assert.deepEqual([await owners(), await owners()], [before, before]);
+    for (const event of events.slice(HISTORY.length)) models.apply(event);
+    const after = { ...before, 'library.example': 'town' };
+    assert.deepEqual([await owners(), await owners()], [after, after]);
+    assert.deepEqual(sent, [3, 0, 4, 0]);
+  });
+});
+
+describe('the rule book that decides', () => {
+  it('is that of the author for mail from inside, for each recipient', () => {
+    const recipients = ['x@partner.example', 'nurse@hospital.example', 'clerk@town.example'];
+    const ruling = rulingFor({ sender: 'mayor@town.example', recipients });
+    for (const recipient of recipients)
+      assert.deepEqual(ruling.of(recipient), { organisation: 'town', position: TOWN });
+    assert.deepEqual(recipients.map(ruling.isOurs), [false, false, true]);
+  });
+  it('is that of each recipient for mail from outside', () => {
+    const recipients = ['nurse@hospital.example', 'clerk@town.example', 'pupil@school.example'];
+    const ruling = rulingFor({ sender: 'mayor@town.example', zone: 'outside', recipients });
+    assert.deepEqual(recipients.map(ruling.of), [
+      { organisation: 'first', position: COMMON },
+      { organisation: 'town', position: TOWN },
+      { organisation: 'school', position: COMMON }, // It has none of its own.
+    ]);
+    assert.deepEqual(recipients.map(ruling.isOther), [true, false, true]);
+    assert.deepEqual(
+      ruling.newRuleBooks.map(({ owner }) => owner),
+      [null, 'town'],
+    );
+  });
+  it('is sent only to a worker that lacks it', () => {
+    const recipients = ['clerk@town.example', 'nurse@hospital.example'];
+    const { newRuleBooks } = rulingFor({ zone: 'outside', recipients, ruleBooks: [TOWN] });
+    assert.deepEqual(
+      newRuleBooks.map(({ position }) => position),
+      [COMMON],
+    );
+  });
+  it('is found by whatever a mail from inside says of itself', () => {
+    const of = (question: Partial<FactsQuestion>): string => rulingFor(question).ruleBook.organisation;
+    assert.equal(of({ sender: 'invoice-17@bounces.town.example' }), 'town');
+    assert.equal(of({ claim: plainClaim('postmaster@town.example') }), 'town');
+    assert.equal(of({ sender: 'x@partner.example' }), 'first');
+    const passedOn = {
+      ...plainClaim('mayor@town.example'),
+      passedOn: true,
+      addressedTo: ['a@school.example'],
+    };
+    assert.equal(of({ sender: 'x@partner.example', claim: passedOn }), 'school'); // From is what a stranger wrote.
+  });
+  it('is that of the organisation whose mail server the listener is for, whoever the mail says it is by', () => {
+    const ruling = rulingFor({ sender: 'mayor@town.example', recipients: ['clerk@town.example'] }, 'first');
+    assert.equal(ruling.ruleBook.organisation, 'first');
+    assert.equal(ruling.isOurs('mayor@town.example'), false);
+  });
+});

@@ -1,0 +1,63 @@
+/** What an operator wants of a held mail stands in its sealed header: the last wish counts. */
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { after, it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { holdMail } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
+import { queueHeader } from '#node/mail/protect/pipeline/enqueue/queue-header.ts';
+import { writeWish } from '#node/mail/protect/quarantine/apply-release-request.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { heldMails, sealedOf } from '#node/storage/spool/hold-folder.ts';
+import {
+  boxPrivateKey,
+  newBoxKey,
+  openWithPrivateKey,
+  rawPublicKey,
+} from '#node/storage/spool/sealed-box.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+
+const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-wish-')));
+after(() => rmSync(layout.root, { recursive: true, force: true }));
+
+it('returns a mail, and processes it after all when somebody wants that', async () => {
+  const key = boxPrivateKey(newBoxKey().privateKey);
+  mkdirSync(dirname(layout.spoolPublicKey), { recursive: true });
+  writeFileSync(layout.spoolPublicKey, rawPublicKey(key));
+  const keys = { openSealedKey: async ({ box }: { box: Uint8Array }) => openWithPrivateKey(key, box) };
+  const header = {
+    v: 1,
+    spoolId: newSpoolId('test', 1, Date.now()),
+    envelope: { sender: 'ann@example.org', recipients: [{ address: 'bob@partner.example' }] },
+    session: { zone: 'inside', receivedAtMs: 0 },
+  } as unknown as SpoolHeader;
+  const why = { reason: 'held by rule', waitsFor: [], rule: 'Boss' };
+  const octets = octetsOf(Buffer.from('Subject: x\r\n\r\nhello\r\n'));
+  const { holdId } = await holdMail(layout, header, octets, header.envelope.recipients, why);
+  const now = async (): Promise<SpoolHeader> => {
+    const file = await openSealedFile<SpoolHeader>(sealedOf(layout, holdId), (box) =>
+      keys.openSealedKey({ box }),
+    );
+    file.close();
+    return file.header;
+  };
+  await writeWish(layout, keys, holdId, { pastRule: null, sendBack: { text: 'no' } });
+  assert.deepEqual((await now()).sendBack, { text: 'no' });
+  await writeWish(layout, keys, holdId, { pastRule: null });
+  assert.equal((await now()).sendBack, undefined);
+  const beforeMs = Date.now();
+  await writeWish(layout, keys, holdId, { pastRule: 'Boss' });
+  const queued = queueHeader(
+    { header: await now(), domainOwners: {} },
+    'id',
+    header.envelope,
+    'inside',
+    'mail',
+  );
+  assert.ok(queued.createdAtMs >= beforeMs, 'its lifetime counts from the release');
+  assert.deepEqual((await now()).pastRules, ['Boss']);
+  assert.equal(heldMails(layout).length, 1);
+});

@@ -1,0 +1,23 @@
+/** What became of a mail for each recipient. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { OutgoingMail } from '#domain/mail/stages.ts';
+import { fatesIn } from '#node/mail/protect/pipeline/contracts/recipient-outcomes.ts';
+
+describe('the fate of a recipient', () => {
+  it('is the first hold or return, and each copy once, in order', () => {
+    const copies = [['a', 'b', 'a'], ['b'], ['a']];
+    const outgoing = copies.map((plannedFor, index) => ({ index, plannedFor }) as unknown as OutgoingMail);
+    const held = ['first', 'second'].map((reason) => ({ recipient: { address: 'c' }, reason, waitsFor: [] }));
+    const returned = [{ recipient: { address: 'b' }, failure: 'recipient-key-missing', text: '' } as const];
+    const fates = ['a', 'b', 'c'].map(fatesIn({ outgoing, held, returned }));
+    assert.deepEqual(
+      fates.map((fate) => [fate.copies.map(({ index }) => index), fate.held?.reason, fate.returned?.failure]),
+      [
+        [[0, 2], undefined, undefined],
+        [[0, 1], undefined, 'recipient-key-missing'],
+        [[], 'first', undefined],
+      ],
+    );
+  });
+});

@@ -1,0 +1,97 @@
+/** The header as a mail leaves. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
+import type { CopyGroup } from '#domain/mail/groups.ts';
+import type { PlannedMail } from '#domain/mail/stages.ts';
+import { SUBJECT_TAGS } from '#domain/mail/subject-tags.ts';
+import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import { stampVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+
+async function stamped(
+  zone: 'inside' | 'outside',
+  text: string,
+  untouched = false,
+  toOurs = false,
+): Promise<string> {
+  const octets = octetsOf(Buffer.from(text));
+  const parsed = parseMime(octets);
+  assert.ok(parsed.kind === 'continue');
+  const version = { octets, entity: parsed.mail, verdict: NO_PROTECTION, opened: false };
+  const group = { version, copy: { untouched, verify: null, headerEdits: [] } } as unknown as CopyGroup;
+  const mail = { facts: { zone, commands: new Set() } } as unknown as PlannedMail;
+  const made = await stampVersion(
+    group,
+    mail,
+    { commands: new Set(['secure']), language: 'en', files: [], autocrypt: null, detachKeys: false, toOurs },
+    {} as LinePorts,
+  );
+  return Buffer.concat([...made.octets.chunks()]).toString();
+}
+
+describe('a subject command', () => {
+  for (const zone of ['inside', 'outside'] as const) {
+    it(`is taken out of a mail from ${zone}`, async () => {
+      const mail = 'From: a@x.example\r\nSubject: {Secure} offer {1}\r\n\r\nhello\r\n';
+      assert.equal(await stamped(zone, mail), mail.replace('{Secure} ', ''));
+      assert.equal(await stamped(zone, mail, true), mail.replace('{Secure} ', ''));
+    });
+  }
+
+  it('is taken out wherever it stands, and however it is written', async () => {
+    const of = async (subject: string): Promise<string> =>
+      (await stamped('inside', `From: a@x.example\r\n${subject}\r\n\r\nhello\r\n`)).split('\r\n')[1] ?? '';
+    for (const subject of [
+      'Subject: {secure} AW: {SECURE} offer',
+      'Subject: AW: { secure } offer',
+      'Subject: AW:\r\n {\r\n secure}\r\n offer',
+      'Subject: =?utf-8?q?AW:_=7Bsec?= =?utf-8?q?ure=7D_offer?=',
+      'Subject: AW: {sec{secure}ure} offer',
+    ])
+      assert.equal(await of(subject), 'Subject: AW: offer', subject);
+    assert.equal(await of('Thread-Topic: {secure} offer'), 'Thread-Topic: offer');
+  });
+
+  it('stays in a mail to a colleague that a rule leaves as it is, so that it holds for his partner, too', async () => {
+    const mail = 'From: a@x.example\r\nSubject: {secure} offer\r\n\r\nhello\r\n';
+    assert.equal(await stamped('inside', mail, true, true), mail);
+    assert.equal(await stamped('outside', mail, true, true), mail.replace('{secure} ', ''));
+  });
+});
+
+describe("the gateway's own subject tags", () => {
+  const reply = (field: string): string => `From: a@x.example\r\n${field}\r\n\r\nhello\r\n`;
+
+  it('are removed from outgoing mail in every language, position and encoding', async () => {
+    const subjects = [
+      ...Object.values(SUBJECT_TAGS).flatMap((tags) =>
+        tags.map((tag) => `RE: ${tag} Order ${tag} 4711${tag}`),
+      ),
+      'RE: [signature\r\n NOT valid] Order 4711',
+      '=?iso-8859-1?q?RE:_=5BSignatur_NICHT_g=FC?= =?iso-8859-1?q?ltig=5D_Order_4711?=',
+      'RE: [for boss@x.example] [encrypted] Order 4711',
+    ];
+    for (const subject of subjects)
+      for (const name of ['Subject', 'Thread-Topic'])
+        assert.equal(
+          await stamped('inside', reply(`${name}: ${subject}`), true),
+          reply(`${name}: RE: Order 4711`),
+        );
+  });
+
+  it('stay in internal mail, and other tags stay everywhere', async () => {
+    const tagged = reply('Subject: FW: [signature NOT valid] Order');
+    assert.equal(await stamped('inside', tagged, true, true), tagged);
+    const other = reply('Subject: [Sealgate]  [for review] signature NOT valid');
+    assert.equal(await stamped('inside', other), other);
+  });
+});
+
+describe('Bcc', () => {
+  it('of a mail from inside is seen by nobody, also of an untouched one', async () => {
+    const mail = 'From: a@x.example\r\nBcc: b@x.example\r\n\r\nhello\r\n';
+    assert.equal(await stamped('inside', mail, true), mail.replace('Bcc: b@x.example\r\n', ''));
+  });
+});

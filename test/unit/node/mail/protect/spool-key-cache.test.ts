@@ -1,0 +1,110 @@
+/** Keys of spooled mails: one question for the mails of one second, and a changed box stays closed. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { spoolBoxes } from '#node/mail/protect/pipeline/spool-key-cache.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import { FIRST_SERIES, SealingKeys } from '#node/pki/keys/process/sealing-keys.ts';
+import {
+  boxPrivateKey,
+  boxSecretOf,
+  newBoxKey,
+  openWithPrivateKey,
+  openWithSecret,
+  sealToPublicKey,
+} from '#node/storage/spool/sealed-box.ts';
+import { until } from '../../../../support/gateway/until.ts';
+
+const pair = newBoxKey();
+const privateKey = boxPrivateKey(pair.privateKey);
+
+function asked(keptMs?: number) {
+  let questions = 0;
+  const open = spoolBoxes(
+    {
+      async sealedKeySecret({ box }) {
+        questions += 1;
+        const { shared, recipient } = boxSecretOf(privateKey, box);
+        return { shared: Uint8Array.from(shared), recipient };
+      },
+    },
+    keptMs,
+  );
+  return { open, questions: () => questions };
+}
+
+describe('keys of spooled mails', () => {
+  it('are opened with one question for all that were sealed together', async () => {
+    const { open, questions } = asked();
+    const keys = Array.from({ length: 20 }, () => randomBytes(32));
+    const boxes = keys.map((key) => sealToPublicKey(pair.publicKey, key));
+    assert.deepEqual(await Promise.all(boxes.map(open)), keys);
+    assert.equal(questions(), 1);
+  });
+
+  it('stay closed when the box was changed or is for somebody else', async () => {
+    const { open } = asked();
+    const box = sealToPublicKey(pair.publicKey, randomBytes(32));
+    await open(box);
+    const changed = Buffer.from(box);
+    changed[60] = (changed[60] as number) ^ 1;
+    await assert.rejects(open(changed));
+    await assert.rejects(open(sealToPublicKey(newBoxKey().publicKey, randomBytes(32))));
+    await assert.rejects(open(box.subarray(0, 20)));
+  });
+
+  it('of a damaged mail does not count for those that were sealed with it', async () => {
+    const open = spoolBoxes({
+      async sealedKeySecret({ box }) {
+        try {
+          openWithPrivateKey(privateKey, box);
+        } catch {
+          throw new KeysError('malformed', 'not sealed to this cluster');
+        }
+        const { shared, recipient } = boxSecretOf(privateKey, box);
+        return { shared: Uint8Array.from(shared), recipient };
+      },
+    });
+    const key = randomBytes(32);
+    const [one, two, whole] = [1, 2, 3].map(() => sealToPublicKey(pair.publicKey, key)) as [
+      Buffer,
+      Buffer,
+      Buffer,
+    ];
+    for (const box of [one, two]) box[60] = (box[60] as number) ^ 1;
+    const ends = await Promise.allSettled([one, two, whole, whole].map(open));
+    assert.deepEqual(
+      ends.map(({ status }) => status),
+      ['rejected', 'rejected', 'fulfilled', 'fulfilled'],
+    );
+  });
+
+  it('are right for each of many that are asked for at once', async () => {
+    const vault = { series: async () => [], existing: async () => Buffer.from(pair.privateKey) };
+    const keys = new SealingKeys(vault as never, 'spool');
+    await keys.refresh(FIRST_SERIES);
+    const other = newBoxKey().publicKey;
+    const boxes = Array.from({ length: 80 }, (_, n) => {
+      sealToPublicKey(other, Buffer.alloc(1)); // The next one begins a new agreement.
+      return sealToPublicKey(pair.publicKey, Buffer.from([n]));
+    });
+    const secrets = await Promise.all(boxes.map((box) => keys.secretOf(box)));
+    assert.deepEqual(
+      boxes.map((box, n) => openWithSecret(secrets[n]!, box)[0]),
+      boxes.map((_, n) => n),
+    );
+  });
+
+  it('are asked for again when the answer is forgotten', async () => {
+    const { open, questions } = asked(1);
+    const key = randomBytes(32);
+    const box = sealToPublicKey(pair.publicKey, key);
+    assert.deepEqual(await open(box), key);
+    await until(
+      async () => (await open(box)).length === 32 && questions() > 1,
+      5000,
+      () => 'never asked again',
+    );
+    assert.deepEqual(await open(box), key);
+  });
+});

@@ -1,0 +1,90 @@
+/** Which of the OpenPGP keys that come with mail are kept for an operator. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import pino from 'pino';
+import type { PartnerKeyFacts } from '#domain/pki/keys/partner-key.ts';
+import { openPgpKeyKeeper } from '#node/mail/protect/key-learning/store-openpgp-key.ts';
+import type { Fact } from '#node/mail/protect/outbox/outbox.ts';
+import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { type Happening, recorded } from '../../../../support/projections/history.ts';
+
+const bob = 'bob@partner.example';
+const facts = (address = bob): PartnerKeyFacts => ({
+  publicKey: 'AAAA',
+  addresses: [address],
+  userIds: [`<${address}>`],
+  createdAt: 0,
+  expiresAt: null,
+  usages: ['sign', 'encrypt'],
+});
+const known = (fingerprint: string, address = bob, atMs = 1000): Happening => ({
+  openpgp: fingerprint,
+  atMs,
+  event: { type: 'PartnerKeyImported', fingerprint, origin: 'mail', ...facts(address), at: atMs },
+});
+const sent = (change: Partial<SentKey> = {}): SentKey => ({
+  address: bob,
+  fingerprint: 'b0b',
+  origin: 'autocrypt',
+  signed: false,
+  sentAtMs: 2000,
+  facts: facts(),
+  revoked: false,
+  mail: { spoolId: 's', messageId: null },
+  ...change,
+});
+
+const keptOf = (key: SentKey, ...history: Happening[]): string[] => keptOfAll([key], ...history);
+
+function keptOfAll(keys: readonly SentKey[], ...history: Happening[]): string[] {
+  const models = new ReadModels();
+  for (const event of recorded(...history)) models.apply(event);
+  const kept: string[] = [];
+  const record = async (fact: Fact): Promise<'recorded'> => {
+    kept.push(fact.of === 'partner-key' ? `${fact.command.fingerprint} ${fact.meta.reason}` : fact.of);
+    return 'recorded';
+  };
+  const log = pino({ level: 'silent' });
+  const keeping = new Map<string, Promise<void>>();
+  const ports = { models, outbox: { record }, keeping, node: 'n', log, nowMs: () => 3000 };
+  const keep = openPgpKeyKeeper(ports);
+  for (const key of keys) keep(key);
+  return kept;
+}
+
+describe('a key that came with a mail', () => {
+  it('is kept, and the log says with which mail', () => {
+    assert.deepEqual(keptOf(sent()), ['b0b came with the mail s']);
+    assert.deepEqual(keptOf(sent({ signed: true })), ['b0b came with the signed mail s']);
+  });
+
+  it('unsigned is left where another key is known; signed it waits beside that', () => {
+    assert.deepEqual(keptOf(sent(), known('01d')), []);
+    assert.equal(keptOf(sent({ signed: true }), known('01d')).length, 1);
+  });
+
+  it('is left when an old mail brings it again', () => {
+    assert.deepEqual(keptOf(sent({ signed: true, sentAtMs: 500 }), known('01d')), []);
+  });
+
+  it('is left when it is of no use', () => {
+    for (const change of [{ revoked: true }, { facts: { ...facts(), usages: [] } }])
+      assert.deepEqual(keptOf(sent({ signed: true, ...change })), []);
+    assert.deepEqual(keptOf(sent({ facts: { ...facts(), usages: ['sign'] } })), []);
+  });
+
+  it('in a newer copy is recorded once a day when it is trusted, and never before; a revocation always', () => {
+    const copy = (publicKey: string): SentKey => sent({ facts: { ...facts(), publicKey } });
+    const trusted: Happening = { openpgp: 'b0b', atMs: 1000, event: { type: 'PartnerKeyTrusted', at: 1000 } };
+    assert.deepEqual(keptOfAll([copy('AAAB'), copy('AAAC')], known('b0b')), []);
+    assert.equal(keptOfAll([copy('AAAB'), copy('AAAC')], known('b0b'), trusted).length, 1);
+    assert.equal(keptOf({ ...copy('AAAB'), revoked: true }, known('b0b')).length, 1);
+  });
+
+  it('unsigned cannot take the room of signed ones', () => {
+    const flood = Array.from({ length: 100 }, (_, i) => known(`f${i}`, `x${i}@evil.example`));
+    assert.deepEqual(keptOf(sent(), ...flood), []);
+    assert.equal(keptOf(sent({ signed: true }), ...flood).length, 1);
+  });
+});

@@ -1,0 +1,272 @@
+/** What is remembered of key servers: who knew nothing, who is silent, what came too late, what a mail has had already. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
+import { findKeys } from '#node/mail/protect/pipeline/classify/find-keys.ts';
+import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { partnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
+import type { ExchangeEnd, FetchPort } from '#node/platform/fetch/port.ts';
+
+const HOUR = 3_600_000;
+const bob = 'bob@partner.example';
+const nothing = { kind: 'ok', status: 404, headers: {}, bytes: Buffer.alloc(0) } as const;
+const has = (text: string): ExchangeEnd => ({
+  kind: 'ok',
+  status: 200,
+  headers: {},
+  bytes: Buffer.from(text),
+});
+
+/** One server, which says what `answer` says, and a clock that stands. */
+function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks') {
+  const stage = {
+    nowMs: 1_000_000,
+    asked: 0,
+    url: '',
+    timeoutMs: 0,
+    answer: async (): Promise<ExchangeEnd> => nothing,
+  };
+  const server = { kind, name: 'Server', ...(kind === 'vks' && { server: 'https://keys.example' }) };
+  const search = keySearchSchema.parse({ sources: [server], waitMs: 1000 });
+  const exchange = ({ url, timeoutMs }: { url: string; timeoutMs: number }): Promise<ExchangeEnd> => {
+    Object.assign(stage, { url, timeoutMs });
+    stage.asked += 1;
+    return stage.answer();
+  };
+  /** SMIMEA has a certificate, and OPENPGPKEY fails. */
+  const askDns: FetchPort['askDns'] = async ({ name }) =>
+    name.includes('_smimecert')
+      ? { kind: 'ok', validated: true, records: [Uint8Array.of(3, 0, 0, 1)] }
+      : { kind: 'failed', detail: 'SERVFAIL' };
+  const found = partnerKeySearch({
+    models: {
+      keySearch: { search },
+      reach: { namesOf: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
+    } as never,
+    fetch: { exchange, askDns } as unknown as FetchPort,
+    keys: { openToken: async () => new Uint8Array() },
+    nowMs: () => stage.nowMs,
+  });
+  return { stage, found };
+}
+const methods = ['openpgp'] as const;
+
+describe('a key server', () => {
+  it('that knew nobody is asked again after an hour, also for an address with a tag', async () => {
+    const { stage, found } = searched();
+    assert.deepEqual(found.sourcesFor(bob, methods), ['Server']);
+    await found.ask('Server', 'bob+news@partner.example', 1000);
+    assert.deepEqual(found.sourcesFor(bob, methods), []);
+    assert.equal(found.saidOf(bob), 'Server: knows none');
+    stage.nowMs += HOUR;
+    assert.deepEqual(found.sourcesFor(bob, methods), ['Server']);
+  });
+
+  it('is asked once when many mails to the same person leave at the same time', async () => {
+    const { stage, found } = searched();
+    stage.answer = async () => has('key');
+    const answers = await Promise.all([1, 2, 3].map(() => found.ask('Server', bob, 1000)));
+    assert.equal(stage.asked, 1);
+    assert.ok(answers.every(({ kind }) => kind === 'answered'));
+  });
+
+  it('that fails gets no requests for a minute, and every lookup reports the failure', async () => {
+    const { stage, found } = searched();
+    stage.answer = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
+    for (const address of [bob, bob, 'ann@other.example']) {
+      assert.deepEqual(found.sourcesFor(address, methods), ['Server']);
+      assert.equal((await found.ask('Server', address, 1000)).kind, 'silent');
+      assert.equal(await found.hasNews(address, methods), false);
+      found.used('Server', address);
+    }
+    assert.equal(stage.asked, 1);
+    stage.nowMs += 60_000;
+    stage.answer = async () => has('key');
+    assert.equal((await found.ask('Server', bob, 1000)).kind, 'answered');
+  });
+
+  it('that limits the rate is asked again as Retry-After says, within an hour', async () => {
+    for (const [afterMs, pauseMs] of [
+      [5000, 5000],
+      [600_000, 600_000],
+      [99 * HOUR, HOUR],
+    ] as const) {
+      const { stage, found } = searched();
+      stage.answer = async () => ({ ...nothing, status: 429, retryAtMs: stage.nowMs + afterMs });
+      await found.ask('Server', bob, 1000);
+      stage.answer = async () => nothing;
+      stage.nowMs += pauseMs - 1000;
+      for (const address of [bob, 'ann@other.example'])
+        assert.equal((await found.ask('Server', address, 1000)).kind, 'silent');
+      stage.nowMs += 1000;
+      for (const address of [bob, 'ann@other.example'])
+        assert.equal((await found.ask('Server', address, 1000)).kind, 'answered');
+      assert.equal(stage.asked, 3);
+    }
+  });
+
+  it('keeps its Retry-After when an earlier request succeeds afterwards', async () => {
+    const { stage, found } = searched();
+    const slow = Promise.withResolvers<ExchangeEnd>();
+    stage.answer = () => slow.promise;
+    const first = found.ask('Server', bob, 1000);
+    stage.answer = async () => ({ ...nothing, status: 429, retryAtMs: stage.nowMs + 60_000 });
+    await found.ask('Server', 'ann@other.example', 1000);
+    slow.resolve(nothing);
+    await first;
+    await found.ask('Server', 'ben@other.example', 1000);
+    assert.equal(stage.asked, 2);
+  });
+
+  it('with an internal error for one address is still asked for others', async () => {
+    const { stage, found } = searched();
+    stage.answer = async () => (stage.url.includes('bob') ? { ...nothing, status: 500 } : has('key'));
+    assert.equal((await found.ask('Server', bob, 1000)).kind, 'silent');
+    assert.equal((await found.ask('Server', 'ann@other.example', 1000)).kind, 'answered');
+  });
+
+  it('of one partner that is silent says nothing about those of others', async () => {
+    const { stage, found } = searched('wkd');
+    stage.answer = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
+    await found.ask('Server', bob, 1000);
+    stage.answer = async () => nothing;
+    assert.equal((await found.ask('Server', 'ben@partner.example', 1000)).kind, 'silent');
+    assert.equal((await found.ask('Server', 'ann@other.example', 1000)).kind, 'answered');
+  });
+
+  it('has answered until the key is recorded, however often the mail has to try', async () => {
+    const { stage, found } = searched();
+    stage.answer = async () => has('key');
+    for (const attempt of [1, 2]) {
+      assert.deepEqual(found.sourcesFor(bob, methods), ['Server'], `attempt ${attempt}`);
+      assert.equal((await found.ask('Server', bob, 1000)).kind, 'answered');
+    }
+    found.used('Server', bob);
+    assert.deepEqual(found.sourcesFor(bob, methods), []);
+    assert.equal(stage.asked, 1);
+  });
+
+  it('that answers too late for one mail has answered for the next one', async () => {
+    const { stage, found } = searched();
+    let answer: (end: ExchangeEnd) => void = () => {};
+    stage.answer = () =>
+      new Promise((resolve) => {
+        answer = resolve;
+      });
+    assert.equal((await found.ask('Server', bob, 1)).kind, 'silent');
+    answer(has('key'));
+    assert.deepEqual(found.sourcesFor(bob, methods), ['Server']);
+    assert.equal((await found.ask('Server', bob, 1000)).kind, 'answered');
+    assert.equal(stage.asked, 1);
+  });
+});
+
+it('a slow key server may finish its response, and gets no further requests meanwhile', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const { stage, found } = searched();
+  const slow = Promise.withResolvers<ExchangeEnd>();
+  stage.answer = () => slow.promise;
+  const news = found.hasNews(bob, methods);
+  assert.ok(stage.timeoutMs >= 60_000);
+  t.mock.timers.tick(1000);
+  assert.equal(await news, false);
+  assert.equal((await found.ask('Server', 'ann@other.example', 1000)).kind, 'silent');
+  slow.resolve(has('key'));
+  assert.equal((await found.ask('Server', bob, 1000)).kind, 'answered');
+  assert.equal(stage.asked, 1);
+});
+
+it('a closed port is an outage at a Web Key Directory that has served a key recently', async () => {
+  const { stage, found } = searched('wkd');
+  const kindOf = async (address: string) => (await found.ask('Server', address, 1000)).kind;
+  stage.answer = async () => has('key');
+  await kindOf(bob);
+  stage.answer = async () => ({ kind: 'failed', detail: 'refused', code: 'ECONNREFUSED' });
+  assert.equal(await kindOf('ben@partner.example'), 'silent');
+  assert.equal(await kindOf('ann@other.example'), 'answered');
+  stage.nowMs += 72 * HOUR;
+  assert.equal(await kindOf('ben@partner.example'), 'answered');
+});
+
+it('a failed OPENPGPKEY query is a failed lookup although SMIMEA has a record', async () => {
+  const { found } = searched('dane');
+  const answers: Record<string, () => unknown> = {
+    keySources: () => ({ sources: found.sourcesFor(bob, methods), waitMs: 60_000 }),
+    askKeySource: () => found.ask('Server', bob, 60_000),
+    foundKeys() {
+      found.used('Server', bob);
+      return { possible: [] };
+    },
+  };
+  const ask = (async (question: string) => answers[question]!()) as unknown as Ask;
+  for (const spoolId of ['first', 'second']) {
+    const { failed } = await findKeys(new Map([[bob, methods]]), { spoolId, messageId: null }, 0, ask);
+    assert.equal(failed.get(bob)?.why, 'Server: SERVFAIL', spoolId);
+  }
+});
+
+describe('a key in use', () => {
+  const fingerprint = 'ab'.repeat(20);
+
+  it('is fetched by fingerprint once a day, whatever its addresses, and read only if it has changed', async () => {
+    const { stage, found } = searched();
+    const refresh = () => found.refresh(fingerprint, [bob, 'bob@other.example']);
+    stage.answer = async () => has('key');
+    assert.equal((await refresh()).length, 1);
+    assert.equal(stage.url, `https://keys.example/vks/v1/by-fingerprint/${'AB'.repeat(20)}`);
+    const [again] = await refresh(); // The first result was not recorded.
+    again?.done();
+    stage.nowMs += 19 * HOUR;
+    assert.deepEqual([await refresh(), stage.asked], [[], 2]);
+    stage.nowMs += HOUR;
+    assert.deepEqual([await refresh(), stage.asked], [[], 3]);
+    stage.nowMs += 20 * HOUR;
+    stage.answer = async () => has('revoked key');
+    assert.equal((await refresh()).length, 1);
+  });
+
+  it('is requested less and less often from a server that never has an answer', async () => {
+    for (const [kind, end] of [
+      ['wkd', has('<html>Welcome')],
+      ['vks', { ...nothing, status: 400 }],
+      ['vks', { ...nothing, status: 500 }],
+    ] as const) {
+      const { stage, found } = searched(kind);
+      stage.answer = async () => end;
+      for (let ms = 0; ms < HOUR; ms += 5000) {
+        await found.refresh(fingerprint, [bob]);
+        stage.nowMs += 5000;
+      }
+      assert.equal(stage.asked, 6);
+    }
+  });
+
+  it('is fetched again after a failure, which does not hold up lookups by address', async () => {
+    const { stage, found } = searched();
+    stage.answer = async () => ({ ...nothing, status: 429 });
+    for (const one of [fingerprint, 'cd'.repeat(20)]) assert.deepEqual(await found.refresh(one, [bob]), []);
+    assert.equal(stage.asked, 1);
+    stage.answer = async () => has('key');
+    assert.equal((await found.ask('Server', bob, 1000)).kind, 'answered');
+    stage.nowMs += 60_000;
+    assert.equal((await found.refresh(fingerprint, [bob])).length, 1);
+  });
+});
+
+describe('a mail that waits for a key', () => {
+  it('hears of a key that was published meanwhile, and not of the same again', async () => {
+    const { stage, found } = searched();
+    await found.ask('Server', bob, 1000);
+    stage.answer = async () => has('key');
+    assert.equal(await found.hasNews(bob, methods), false, 'within the hour nobody is asked');
+    stage.nowMs += HOUR;
+    assert.equal(await found.hasNews(bob, methods), true);
+    await found.ask('Server', bob, 1000); // The mail is tried, and the key does not serve.
+    found.used('Server', bob);
+    stage.nowMs += HOUR;
+    assert.equal(await found.hasNews(bob, methods), false);
+    stage.answer = async () => has('another key');
+    stage.nowMs += HOUR;
+    assert.equal(await found.hasNews(bob, methods), true);
+  });
+});

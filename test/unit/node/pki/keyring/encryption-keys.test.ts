@@ -1,0 +1,58 @@
+/** Which certificate of a partner a mail is encrypted to, when somebody vouches for one that its CA has revoked. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { certificateFor } from '#node/pki/keyring/encryption-keys.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import { PartnersProjection } from '#projections/partners.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+const bob = 'bob@partner.example';
+const nowMs = Date.now();
+
+function known(name: string, trust: KnownCertificate['trust']): KnownCertificate {
+  const validity = { notBefore: 0, notAfter: nowMs + 1000 };
+  const facts = {
+    sha256: name,
+    publicKeySha256: name,
+    der: toBase64Url(Buffer.from(name)),
+    usages: ['encrypt'],
+  };
+  return {
+    status: 'known',
+    trust,
+    trustSince: 0,
+    firstPosition: 1n,
+    facts: { ...facts, ...validity },
+  } as unknown as KnownCertificate;
+}
+
+const modelsWith = (certificates: readonly KnownCertificate[]): ReadModels =>
+  ({
+    certificates: { ofAddress: () => certificates },
+    partnerKeys: { ofAddress: () => [] },
+    reach: { namesOf: (address: string) => [address], keysFor: () => [] },
+    partners: new PartnersProjection(),
+  }) as unknown as ReadModels;
+
+it('encrypts to no certificate that is revoked, whoever trusts it', async () => {
+  const [imported, other] = [known('imported', 'trusted'), known('other', 'by-path')];
+  const revoked = new Set<string>();
+  const judge = {
+    isRevoked: async ({ facts }: KnownCertificate) => revoked.has(facts.sha256),
+    mayEncrypt: async () => true,
+  };
+  const chosen = async (): Promise<string | null> => {
+    const { found } = await certificateFor(modelsWith([imported, other]), bob, judge, nowMs);
+    return found && Buffer.from(found).toString();
+  };
+  assert.equal(await chosen(), 'imported');
+  revoked.add('imported');
+  assert.equal(await chosen(), 'other');
+});
+
+it('says that one is revoked by its CA, not that it is not trusted', async () => {
+  const judge = { isRevoked: async () => true, mayEncrypt: async () => false };
+  const { why } = await certificateFor(modelsWith([known('one', 'by-path')]), bob, judge, nowMs);
+  assert.equal(why, 'one revoked');
+});

@@ -1,0 +1,133 @@
+/** How soon an operator's word on an authority counts: with the next mail, whatever was remembered of its people. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { encryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';
+import { fetchedIssuers } from '#node/pki/revocation/fetched-issuers.ts';
+import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
+import type { FetchEnd } from '#node/platform/fetch/port.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { DAY, make, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { type Happening, recorded } from '../../../../support/projections/history.ts';
+
+const at = Date.now();
+const years = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };
+const top = root({ name: 'Root', ...years });
+const below = make({ name: 'Issuing', ca: true, issuer: top, ...years });
+const bob = person(below, { mail: ['bob@partner.example'], ...years });
+
+for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
+  it(`nothing is signed by people of an authority below a trusted root after ${type}`, async () => {
+    const { sha256, der, notAfterMs: notAfter } = top.certificate;
+    const anchor = { sha256, der: toBase64Url(der), subject: '', notAfter, at };
+    const known = factsOfCertificate(below.certificate, null);
+    const certificate = known.sha256;
+    const said = type === 'CertificateRevoked' ? { type, reason: 'superseded' as const, at } : { type, at };
+    const history: Happening[] = [
+      { anchor: sha256, event: { type: 'TrustAnchorAdded', ...anchor } },
+      { certificate, event: { type: 'CertificateImported', origin: 'operator', ...known, at } },
+      { certificate, event: said },
+    ];
+    const models = new ReadModels();
+    const [last, ...before] = recorded(...history).reverse();
+    for (const event of before.reverse()) models.apply(event);
+    const judge = certificateJudge(
+      models,
+      validationHere(() => at),
+      () => at,
+    );
+    const question = { certificate: bob.certificate.der, others: [below.certificate.der], atMs: at };
+    assert.equal((await judge.judgeSigner(question)).problem, null);
+    models.apply(last!);
+    assert.equal((await judge.judgeSigner(question)).problem, 'not-trusted');
+  });
+}
+
+it('asks whether a certificate from a directory is revoked, although nobody has imported its authority', async () => {
+  const { certificate } = person(below, { mail: ['paula@example.org'], usage: ['keyAgreement'], ...years });
+  const facts = factsOfCertificate(certificate, null);
+  const event = { type: 'CertificateImported', origin: 'directory', ...facts, at } as const;
+  const models = new ReadModels();
+  for (const one of recorded({ certificate: facts.sha256, event })) models.apply(one);
+  const listed = { ...models.certificates.get(facts.sha256)!, trust: 'trusted' } as const;
+  const isRevokedWith = (fetched: Uint8Array): Promise<boolean> =>
+    certificateJudge(
+      models,
+      {
+        ...validationHere(() => at),
+        issuersOf: async () => [fetched],
+        statusOf: async () => [{ kind: 'revoked', atMs: at - DAY, reason: 'keyCompromise' }],
+      },
+      () => at,
+    ).isRevoked(listed);
+  assert.equal(await isRevokedWith(below.certificate.der), true);
+  assert.equal(await isRevokedWith(top.certificate.der), false, 'only its own issuer is heard');
+});
+
+it('a CA certificate that cannot be downloaded is a failed lookup, and a missing one is not', async () => {
+  const more = [accessTo({ issuer: 'http://ca.example/issuing.cer' })];
+  const ann = person(below, { mail: ['ann@partner.example'], usage: ['keyAgreement'], more, ...years });
+  const signer = person(below, { mail: ['ann@partner.example'], more, ...years }).certificate.der;
+  const { sha256, der, notAfterMs: notAfter } = top.certificate;
+  const facts = factsOfCertificate(ann.certificate, null);
+  const models = new ReadModels();
+  const history = recorded(
+    {
+      anchor: sha256,
+      event: { type: 'TrustAnchorAdded', sha256, der: toBase64Url(der), subject: '', notAfter, at },
+    },
+    { certificate: facts.sha256, event: { type: 'CertificateImported', origin: 'ldap', ...facts, at } },
+  );
+  for (const event of history) models.apply(event);
+  let nowMs = at;
+  const clock = (): number => nowMs;
+  let response: FetchEnd;
+  const fetchIssuers = fetchedIssuers({ get: async () => response }, clock);
+  const judge = certificateJudge(
+    models,
+    { ...validationHere(clock), issuersOf: ({ certificate }) => fetchIssuers(certificate) },
+    clock,
+  );
+  const chosenAfter = (end: FetchEnd) => {
+    response = end;
+    nowMs += 301_000;
+    return encryptionCertificate(models.certificates.ofAddress('ann@partner.example'), judge, nowMs);
+  };
+  const signatureProblem = async () =>
+    (await judge.judgeSigner({ certificate: signer, others: [], atMs: nowMs })).problem;
+  const busy = await chosenAfter({ kind: 'failed', detail: 'status 503', status: 503 });
+  assert.deepEqual([busy.found, busy.unchecked?.why], [null, 'http://ca.example/issuing.cer: status 503']);
+  assert.equal(await signatureProblem(), 'issuer-unavailable');
+  const missing = await chosenAfter({ kind: 'failed', detail: 'status 404', status: 404 });
+  assert.deepEqual([missing.found, missing.unchecked], [null, undefined]);
+  assert.equal(await signatureProblem(), 'not-trusted');
+  assert.ok((await chosenAfter({ kind: 'ok', bytes: below.certificate.der, mediaType: '' })).found);
+});
+
+it('checks a trusted certificate again soon if its CA did not respond in time', async () => {
+  const facts = factsOfCertificate(person(below, { usage: ['keyAgreement'], ...years }).certificate, null);
+  const event = { type: 'CertificateImported', origin: 'directory', ...facts, at } as const;
+  const models = new ReadModels();
+  for (const one of recorded({ certificate: facts.sha256, event })) models.apply(one);
+  const listed = { ...models.certificates.get(facts.sha256)!, trust: 'trusted' } as const;
+  let nowMs = at;
+  const judge = certificateJudge(
+    models,
+    {
+      ...validationHere(() => nowMs),
+      issuersOf: async () => [below.certificate.der],
+      statusOf: async () => [
+        nowMs === at
+          ? { kind: 'unknown', why: 'slow', nobodySays: false }
+          : { kind: 'revoked', atMs: at - DAY, reason: 'keyCompromise' },
+      ],
+    },
+    () => nowMs,
+  );
+  assert.equal(await judge.isRevoked(listed), false);
+  nowMs += 10_000;
+  assert.equal(await judge.isRevoked(listed), true);
+});

@@ -1,0 +1,46 @@
+/** Whether partners' certificates are revoked is asked once for each issuer of whom nobody says it. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { CertificateStatus } from '#node/pki/revocation/port.ts';
+import { silentIssuers } from '#node/pki/validation/issuers-without-status.ts';
+import {
+  DAY,
+  type Made,
+  person,
+  root,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { distributionPoints } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
+import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+
+const at = Date.now();
+const years = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };
+const issuer = root({ name: 'Company', ...years });
+const partner = (name: string, more: object = {}): Made =>
+  person(issuer, { mail: [`${name}@partner.example`], ...years, ...more });
+
+it('an issuer that publishes no list is asked about once a minute', async () => {
+  let nowMs = at;
+  let asked = 0;
+  const validate = validationHere(() => nowMs);
+  const issuers = silentIssuers(() => nowMs);
+  const statusOf = async ({ certificate }: Made): Promise<CertificateStatus | undefined> => {
+    const path = [certificate, issuer.certificate];
+    const statuses = await issuers.statusOf(path, () => {
+      asked += 1;
+      return validate.statusOf({ path: path.map(({ der }) => der), others: [], patienceMs: 0 });
+    });
+    return statuses[0];
+  };
+  const first = await statusOf(partner('bob'));
+  assert.ok(first?.kind === 'unknown' && first.nobodySays);
+  assert.deepEqual(await statusOf(partner('eve')), first);
+  assert.equal(asked, 1);
+  await statusOf(partner('dan', { more: [distributionPoints({ at: 'http://partner.example/a.crl' })] }));
+  assert.equal(asked, 2, 'who names a list is asked about');
+  nowMs += 61_000;
+  await statusOf(partner('eve'));
+  assert.equal(asked, 3);
+  issuers.clear();
+  await statusOf(partner('eve'));
+  assert.equal(asked, 4);
+});

@@ -1,0 +1,25 @@
+/** What a stranger's authorities can cost: all mails wait for the thread that looks through them. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
+import { topOf } from '#node/pki/validation/missing-issuers.ts';
+
+it('a hundred authorities of one name, each signed by the next, are not all tried', () => {
+  let verified = 0;
+  const name = { key: 'CN=Same' };
+  const all = Array.from({ length: 100 }, (_, place) => ({
+    place,
+    sha256: `${place}`,
+    subject: name,
+    issuer: name,
+    extensions: {},
+    isSignedBy(issuer: { readonly place: number }) {
+      verified += 1;
+      return issuer.place === place + 1;
+    },
+  })) as unknown as (X509Certificate & { readonly place: number })[];
+  const top = topOf(all[0]!, new CertificatePool([...all].reverse())) as (typeof all)[number];
+  assert.ok(verified <= 64, `${verified} signatures`);
+  assert.ok(all.includes(top));
+});

@@ -1,0 +1,115 @@
+/** What strangers can write into the list of authorities that nobody has decided on. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import {
+  type AuthorityWatch,
+  readSeenAuthorities,
+  type SeenAuthority,
+  watchAuthorities,
+} from '#node/pki/validation/untrusted-authorities.ts';
+
+const DAY_MS = 86_400_000;
+
+/** Only what the list looks at. */
+const certificate = (sha256: string, isAuthority = true, sizeBytes = 900): X509Certificate =>
+  ({
+    sha256,
+    der: Buffer.alloc(sizeBytes),
+    extensions: { basicConstraints: { ca: isAuthority }, keyUsage: null },
+  }) as unknown as X509Certificate;
+
+const signedBy = (fingerprint: string, change: Partial<Verdict> = {}): Verdict => ({
+  ...NO_PROTECTION,
+  signature: 'not-verified',
+  problem: 'not-trusted',
+  signer: { name: '', addresses: [`${fingerprint}@x.example`], fingerprint, issuer: null, claimedAtMs: null },
+  ...change,
+});
+
+type Mails = (watch: AuthorityWatch, later: (ms: number) => void) => void;
+
+/** What is in the file after these mails and a restart. */
+function seenAfter(...runs: readonly Mails[]): SeenAuthority[] {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-seen-'));
+  const layout = { seenAuthorities: join(folder, 'authorities.json') };
+  let nowMs = 1_000_000_000_000;
+  try {
+    for (const run of runs) {
+      const watch = watchAuthorities(layout, () => nowMs);
+      run(watch, (ms) => {
+        nowMs += ms;
+      });
+      watch.stop();
+    }
+    return readSeenAuthorities(layout);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+const mailOf = (watch: AuthorityWatch, signer: string, authority: X509Certificate): void => {
+  watch.untrusted(certificate(signer, false), authority);
+  watch.mail(signedBy(signer));
+};
+
+describe('the list of authorities that nobody has decided on', () => {
+  it('has one entry for an authority, also after a restart', () => {
+    const mails: Mails = (watch) => {
+      for (const signer of ['ann', 'bob', 'ann']) mailOf(watch, signer, certificate('a'));
+    };
+    const [one, ...others] = seenAfter(mails, mails);
+    assert.deepEqual([one?.mails, one?.addresses, others], [6, ['ann@x.example', 'bob@x.example'], []]);
+  });
+
+  it('keeps what partners use while a stranger makes an authority for each mail', () => {
+    const seen = seenAfter((watch) => {
+      for (const _ of [1, 2]) mailOf(watch, 'ann', certificate('real'));
+      for (let i = 0; i < 500; i++) mailOf(watch, `s${i}`, certificate(`made-${i}`));
+    });
+    assert.equal(seen.length, 50);
+    assert.ok(seen.some(({ sha256 }) => sha256 === 'real'));
+    assert.ok(
+      seen.some(({ sha256 }) => sha256 === 'made-499'),
+      'a new one is always seen',
+    );
+  });
+
+  it('drops what nobody uses any more', () => {
+    const seen = seenAfter((watch, later) => {
+      mailOf(watch, 'ann', certificate('old'));
+      later(91 * DAY_MS);
+      mailOf(watch, 'bob', certificate('new'));
+    });
+    assert.deepEqual(
+      seen.map(({ sha256 }) => sha256),
+      ['new'],
+    );
+  });
+
+  it('takes nothing from a mail that was changed, a self-signed certificate, or one of a huge size', () => {
+    const seen = seenAfter((watch) => {
+      watch.untrusted(certificate('ann', false), certificate('a'));
+      watch.mail(signedBy('ann', { problem: 'bytes-altered' }));
+      const own = certificate('self');
+      watch.untrusted(own, own);
+      watch.mail(signedBy('self'));
+      mailOf(watch, 'leaf', certificate('no-authority', false));
+      mailOf(watch, 'huge', certificate('huge', true, 100_000));
+    });
+    assert.deepEqual(seen, []);
+  });
+
+  it('does without its file where none can be written, as on a full disk', () => {
+    const watch = watchAuthorities(
+      { seenAuthorities: '/dev/null/authorities.json' },
+      () => 1_000_000_000_000,
+    );
+    mailOf(watch, 'ann', certificate('a'));
+    assert.doesNotThrow(() => watch.stop());
+  });
+});
