@@ -10,7 +10,7 @@ import { queryClient } from './api/query-client.ts';
 import { router } from './app/router.tsx';
 import { Themed } from './app/themed.tsx';
 import { keepFocus } from './components/focus.ts';
-import { ToastProvider } from './components/toast.tsx';
+import { Toasts } from './components/toast.tsx';
 import { startLanguages } from './locale/languages.ts';
 
 await startLanguages();
@@ -20,9 +20,8 @@ createRoot(document.getElementById('root') as HTMLElement).render(
   <StrictMode>
     <Themed>
       <QueryClientProvider client={queryClient}>
-        <ToastProvider>
-          <RouterProvider router={router} />
-        </ToastProvider>
+        <RouterProvider router={router} />
+        <Toasts />
       </QueryClientProvider>
     </Themed>
   </StrictMode>,

@@ -1,5 +1,5 @@
 /** Answers of the gateway, kept for as long as they are shown. An ended session leads back to the sign-in. */
-import { MutationCache, QueryCache, QueryClient } from '@tanstack/react-query';
+import { MutationCache, QueryCache, QueryClient, type QueryKey } from '@tanstack/react-query';
 import { isApiError, isSignedOut } from '../api/client.ts';
 
 export const SESSION_KEY = ['session'];
@@ -25,3 +25,11 @@ export const queryClient: QueryClient = new QueryClient({
     },
   },
 });
+
+/** The empty key matches every query. */
+export const ALL_QUERIES: QueryKey = [];
+
+/** Refetches the queries whose keys start with any of `keys`. Resolves once those on screen have loaded. */
+export async function invalidate(...keys: QueryKey[]): Promise<void> {
+  await Promise.all(keys.map((queryKey) => queryClient.invalidateQueries({ queryKey })));
+}

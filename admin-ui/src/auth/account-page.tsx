@@ -1,13 +1,14 @@
 /** One's own account: password, second factors, sessions. */
 import { Stack, Text, Title } from '@mantine/core';
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
+import { invalidate } from '../api/query-client.ts';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { Waiting } from '../components/query-result.tsx';
 import { Surface } from '../components/surface.tsx';
-import { useToast } from '../components/toast.tsx';
+import { toast } from '../components/toast.tsx';
 import { OwnFactors } from './own-factors.tsx';
 import { PasswordForm } from './password-form.tsx';
 import { SessionList } from './session-list.tsx';
@@ -16,8 +17,6 @@ import { useSession } from './use-session.ts';
 
 export function AccountPage() {
   const { t } = useTranslation();
-  const toast = useToast();
-  const client = useQueryClient();
   const { method } = useSession();
   const sessions = useQuery({
     queryKey: [...ACCOUNT_KEY, 'sessions'],
@@ -25,7 +24,7 @@ export function AccountPage() {
   });
   const done = (text: string): void => {
     toast(t(text));
-    void client.invalidateQueries({ queryKey: ACCOUNT_KEY });
+    void invalidate(ACCOUNT_KEY);
   };
   const end = useMutation({
     mutationFn: ({ id }: { id: string }) => api.session.end.mutate({ id }),

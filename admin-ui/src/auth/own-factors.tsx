@@ -1,10 +1,10 @@
 /** One's own second factors: which there are, another one, one less, new recovery codes. */
 import { Button, Group, Stack, Text } from '@mantine/core';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
-import { SESSION_KEY } from '../api/query-client.ts';
+import { invalidate, SESSION_KEY } from '../api/query-client.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
 import { Waiting } from '../components/query-result.tsx';
@@ -32,7 +32,6 @@ export function OwnFactors({ onSetUp }: { onSetUp?(): void }) {
 
 function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void }) {
   const { t, i18n } = useTranslation();
-  const client = useQueryClient();
   const [codes, setCodes] = useState<readonly string[]>([]);
   const [addsPasskey, setAddsPasskey] = useState(false);
   const app = useMutation({
@@ -43,8 +42,7 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
     app.reset();
     setAddsPasskey(false);
   };
-  const refresh = () =>
-    Promise.all([ACCOUNT_KEY, SESSION_KEY].map((queryKey) => client.invalidateQueries({ queryKey })));
+  const refresh = () => invalidate(ACCOUNT_KEY, SESSION_KEY);
   const onAdded = async ({ recoveryCodes }: { recoveryCodes: readonly string[] }): Promise<void> => {
     await refresh();
     onClose();

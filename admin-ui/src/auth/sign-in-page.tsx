@@ -1,21 +1,21 @@
 /** Sign-in: with a password, a passkey, or at the company's identity provider. */
 import { Button, Center, Group, Stack, Text, Title } from '@mantine/core';
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
-import { SESSION_KEY } from '../api/query-client.ts';
+import { invalidate, SESSION_KEY } from '../api/query-client.ts';
 import { LogoSign } from '../components/logo.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
+import { useAction } from '../components/use-action.ts';
 import { ProofForm } from './proof-form.tsx';
 import { beginTrip } from './provider-redirect.ts';
 
 export function SignInPage() {
   const { t } = useTranslation();
-  const client = useQueryClient();
   const ways = useQuery({ queryKey: ['ways'], queryFn: () => api.session.ways.query(), staleTime: 0 }).data;
-  const trip = useMutation({ mutationFn: async () => location.assign(await beginTrip(false)) });
+  const trip = useAction(async () => location.assign(await beginTrip(false)));
   useEffect(() => {
     document.title = `${t('signIn.action')} · Sealgate`;
   }, [t]);
@@ -39,7 +39,7 @@ export function SignInPage() {
           <ProofForm
             signsIn
             offersPasskey={ways?.passkeys ?? false}
-            onProven={() => client.invalidateQueries({ queryKey: SESSION_KEY })}
+            onProven={() => invalidate(SESSION_KEY)}
           />
         </div>
         <Text size="sm" c="dimmed" ta="center">

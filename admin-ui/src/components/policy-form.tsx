@@ -1,10 +1,9 @@
 /** The settings of a policy: changed as a draft, and put in force with a reason. Who may not change them sees them. */
 import { Button, Group, Stack } from '@mantine/core';
-import { type QueryKey, useQueryClient } from '@tanstack/react-query';
+import type { QueryKey } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { ReasonDialog } from './reason-dialog.tsx';
-import { useToast } from './toast.tsx';
+import { ReasonDialog } from './form-dialog.tsx';
 
 interface PolicyFormProps<Policy> {
   /** In force. Give the form a `key` that changes with it. */
@@ -22,16 +21,9 @@ interface PolicyFormProps<Policy> {
 export function PolicyForm<Policy extends object>(props: PolicyFormProps<Policy>) {
   const { policy, readOnly, action } = props;
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
   const [draft, setDraft] = useState(policy);
   const [saving, setSaving] = useState(false);
   const changed = JSON.stringify(draft) !== JSON.stringify(policy);
-  const save = async (reason: string): Promise<void> => {
-    await props.onSave(draft, reason);
-    toast(props.saved);
-    await client.invalidateQueries({ queryKey: props.queryKey });
-  };
   return (
     <fieldset disabled={readOnly} className="sg-fieldset">
       <Stack gap="md">
@@ -51,9 +43,10 @@ export function PolicyForm<Policy extends object>(props: PolicyFormProps<Policy>
         opened={saving}
         title={action}
         explanation={props.explanation}
-        action={action}
         onClose={() => setSaving(false)}
-        onConfirm={save}
+        onConfirm={(reason) => props.onSave(draft, reason)}
+        success={props.saved}
+        invalidates={[props.queryKey]}
       />
     </fieldset>
   );

@@ -1,49 +1,53 @@
-/** A short word at the edge of the page when something was done, or turned out otherwise. */
+/** Brief notifications in the corner of the page that report the outcome of an action. */
 import { Affix, Notification, Stack } from '@mantine/core';
 import { IconAlertTriangle, IconCheck } from '@tabler/icons-react';
-import { createContext, type ReactNode, useCallback, useContext, useState } from 'react';
+import { useSyncExternalStore } from 'react';
 import { useTranslation } from 'react-i18next';
 
 const SHOWN_MS = 5_000;
 
-/** A warning stays until it is closed. */
-type Toast = (text: string, tone?: 'warn') => void;
+let toasts: readonly { id: number; text: string; isWarning: boolean }[] = [];
+let lastId = 0;
+const listeners = new Set<() => void>();
 
-const ToastContext = createContext<Toast>(() => {});
+function subscribe(listener: () => void): () => void {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
+}
 
-export const useToast = (): Toast => useContext(ToastContext);
+function setToasts(next: typeof toasts): void {
+  toasts = next;
+  for (const listener of listeners) listener();
+}
 
-export function ToastProvider({ children }: { children: ReactNode }) {
+const dismiss = (id: number): void => setToasts(toasts.filter((one) => one.id !== id));
+
+/** A success message disappears by itself; a warning stays until the user closes it. */
+export function toast(text: string, tone?: 'warn'): void {
+  const id = ++lastId;
+  setToasts([...toasts, { id, text, isWarning: tone === 'warn' }]);
+  if (tone !== 'warn') setTimeout(() => dismiss(id), SHOWN_MS);
+}
+
+export function Toasts() {
   const { t } = useTranslation();
-  const [toasts, setToasts] = useState<readonly { id: number; text: string; isWarning: boolean }[]>([]);
-  const remove = useCallback((id: number) => setToasts((all) => all.filter((toast) => toast.id !== id)), []);
-  const show = useCallback<Toast>(
-    (text, tone) => {
-      const id = Date.now() + Math.random();
-      setToasts((all) => [...all, { id, text, isWarning: tone === 'warn' }]);
-      if (tone !== 'warn') setTimeout(() => remove(id), SHOWN_MS);
-    },
-    [remove],
-  );
+  const shown = useSyncExternalStore(subscribe, () => toasts);
   return (
-    <ToastContext value={show}>
-      {children}
-      <Affix position={{ bottom: 20, right: 20 }} zIndex={400}>
-        <Stack gap="xs" aria-live="polite" maw="calc(100vw - 40px)">
-          {toasts.map(({ id, text, isWarning }) => (
-            <Notification
-              key={id}
-              color={isWarning ? 'orange' : 'seal'}
-              icon={isWarning ? <IconAlertTriangle size={18} /> : <IconCheck size={18} />}
-              onClose={() => remove(id)}
-              closeButtonProps={{ 'aria-label': t('close') }}
-              withBorder
-            >
-              {text}
-            </Notification>
-          ))}
-        </Stack>
-      </Affix>
-    </ToastContext>
+    <Affix position={{ bottom: 20, right: 20 }} zIndex={400}>
+      <Stack gap="xs" aria-live="polite" maw="calc(100vw - 40px)">
+        {shown.map(({ id, text, isWarning }) => (
+          <Notification
+            key={id}
+            color={isWarning ? 'orange' : 'seal'}
+            icon={isWarning ? <IconAlertTriangle size={18} /> : <IconCheck size={18} />}
+            onClose={() => dismiss(id)}
+            closeButtonProps={{ 'aria-label': t('close') }}
+            withBorder
+          >
+            {text}
+          </Notification>
+        ))}
+      </Stack>
+    </Affix>
   );
 }

@@ -1,16 +1,16 @@
 /** For what two persons have to agree: offered to a company that has two, and changed with a reason. */
 import { Button, Checkbox, Group, Stack, Text } from '@mantine/core';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../api/client.ts';
 import type { ConsentPolicy } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { Waiting } from '../../components/query-result.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { toast } from '../../components/toast.tsx';
 
 export function ConsentPolicyCard() {
   const { t } = useTranslation();
@@ -28,8 +28,6 @@ export function ConsentPolicyCard() {
 function Policy({ policy }: { policy: ConsentPolicy }) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const [wanted, setWanted] = useState<ConsentPolicy['demandedFor'] | null>(null);
   const { demandedFor, acts, ownActs, persons } = policy;
   const shown = wanted ?? demandedFor;
@@ -46,7 +44,6 @@ function Policy({ policy }: { policy: ConsentPolicy }) {
       toast(t('approvals.asked'));
     }
     setWanted(null);
-    await client.invalidateQueries({ queryKey: ['approvals'] });
   };
   return (
     <Stack gap="sm">
@@ -88,6 +85,7 @@ function Policy({ policy }: { policy: ConsentPolicy }) {
         action={t('consentPolicy.save')}
         onClose={() => setSaving(false)}
         onConfirm={perform}
+        invalidates={[['approvals']]}
       />
     </Stack>
   );

@@ -1,18 +1,18 @@
 /** Two persons' consent: what waits for a second operator, what was decided lately, and for what it is demanded. */
 import { Stack } from '@mantine/core';
 import { IconUsers } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ApprovalRow } from '../../api/types.ts';
 import { Teaching } from '../../components/empty-state.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { PageHead } from '../../components/page-head.tsx';
 import { Waiting } from '../../components/query-result.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { toast } from '../../components/toast.tsx';
 import { ConsentPolicyCard } from './approval-policy-card.tsx';
 import { type ApprovalDecision, ApprovalLine } from './approval-row.tsx';
 
@@ -78,14 +78,11 @@ export function ApprovalsPage() {
 
 function DecideDialog({ deciding, onClose }: { deciding: ApprovalDecision | null; onClose(): void }) {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
   const decision = deciding?.decision ?? 'approve';
   const perform = async (reason: string): Promise<void> => {
     if (!deciding) return;
     await api.approvals.decide.mutate({ id: deciding.row.id, decision, reason });
     toast(t(`approvals.${decision}.done`));
-    await client.invalidateQueries({ queryKey: ['approvals'] });
   };
   return (
     <ReasonDialog
@@ -96,6 +93,7 @@ function DecideDialog({ deciding, onClose }: { deciding: ApprovalDecision | null
       dangerous={decision === 'approve'}
       onClose={onClose}
       onConfirm={perform}
+      invalidates={[['approvals']]}
     />
   );
 }

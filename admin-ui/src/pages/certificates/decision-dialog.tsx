@@ -1,13 +1,12 @@
 /** A decision about one certificate or key, with its reason: trust, distrust, renew, revoke, or save what revokes it. */
 import { Checkbox, Select, Text } from '@mantine/core';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { CertificateRow } from '../../api/types.ts';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { saveFile } from '../../components/save-file.ts';
-import { useToast } from '../../components/toast.tsx';
+import { toast } from '../../components/toast.tsx';
 
 export type Decision = 'trusted' | 'distrusted' | 'revoke' | 'renew' | 'saveRevocation';
 type RevocationReason = Parameters<typeof api.certificates.revoke.mutate>[0]['why'];
@@ -29,8 +28,6 @@ interface DecisionDialogProps {
 
 export function DecisionDialog({ certificate, decision, onClose }: DecisionDialogProps) {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
   const [why, setWhy] = useState<RevocationReason>('unspecified');
   const [publicly, setPublicly] = useState(false);
   const { id } = certificate;
@@ -42,7 +39,6 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
       saveFile(await api.certificates.exportRevocation.mutate({ id, reason }));
     else await api.certificates.setTrust.mutate({ id, trust: decision, publicly, reason });
     toast(t(`decision.${decision}.done`));
-    await client.invalidateQueries({ queryKey: ['certificates'] });
   };
   const shown = decision ?? 'trusted';
   const ofPartner = shown === 'revoke' && certificate.kind === 'partner' ? 'OfPartner' : '';
@@ -57,6 +53,7 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
       dangerous={shown === 'revoke'}
       onClose={onClose}
       onConfirm={perform}
+      invalidates={[['certificates']]}
     >
       {shown === 'trusted' && (
         <Text size="sm" className="sg-long">

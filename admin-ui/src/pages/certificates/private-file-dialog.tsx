@@ -1,14 +1,15 @@
 /** A file with private keys, under a password; asked for first where two persons have to agree. */
 import { Anchor, PasswordInput } from '@mantine/core';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { Link, useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../api/client.ts';
+import { invalidate } from '../../api/query-client.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { saveFile } from '../../components/save-file.ts';
-import { useToast } from '../../components/toast.tsx';
+import { toast } from '../../components/toast.tsx';
 
 const PASSWORD_CHARS_MIN = 8; // The server's own limit for a file with a private key.
 
@@ -44,9 +45,7 @@ function useConsent(about: string, opened: boolean): 'not-needed' | 'to-ask' | '
 
 export function PrivateFileDialog(props: PrivateFileDialogProps) {
   const { t } = useTranslation();
-  const client = useQueryClient();
   const navigate = useNavigate();
-  const toast = useToast();
   const [password, setPassword] = useState('');
   const consent = useConsent(props.about, props.opened);
   const gives = consent === 'not-needed' || consent === 'approved';
@@ -60,7 +59,7 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
       toast(t('approvals.asked'));
       void navigate({ to: '/approvals' });
     } finally {
-      await client.invalidateQueries({ queryKey: ['approvals'] });
+      await invalidate(['approvals']);
     }
     setPassword('');
   };

@@ -3,15 +3,13 @@ import { Button, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { saveFile } from '../../components/save-file.ts';
-import { useToast } from '../../components/toast.tsx';
 import { ImportDialog } from './import-dialog.tsx';
 
 /** `address`: empty, when it is to be typed. */
 export function RequestFile({ address = '' }: { address?: string }) {
   const { t } = useTranslation();
-  const toast = useToast();
   const [step, setStep] = useState<'ask' | 'install' | null>(null);
   const [typed, setTyped] = useState(address);
   const close = (): void => setStep(null);
@@ -35,8 +33,8 @@ export function RequestFile({ address = '' }: { address?: string }) {
           const { pem } = await api.authorities.requestForPerson.mutate({ address: person, reason });
           const fileName = `${person.replace(/[^\w.@+-]/g, '_')}.csr`;
           saveFile({ fileName, mediaType: 'application/pkcs10', base64: btoa(pem) });
-          toast(t('requestFile.done'));
         }}
+        success={t('requestFile.done')}
       >
         <TextInput
           type="email"

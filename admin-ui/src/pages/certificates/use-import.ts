@@ -1,11 +1,13 @@
 /** Files to import: each is looked at first, and imported when the operator has compared what it holds. One that cannot be
  * read, or wants a password, holds up none of the others. */
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { api, isApiError } from '../../api/client.ts';
 import { TextError } from '../../api/error-text.ts';
+import { invalidate } from '../../api/query-client.ts';
 import type { ImportReport } from '../../api/types.ts';
 import { fileAsBase64 } from '../../components/save-file.ts';
+import { useAction } from '../../components/use-action.ts';
 
 const FILE_BYTES_MAX = 10 * 1024 * 1024; // The server takes no more.
 
@@ -21,7 +23,6 @@ export interface ImportedFile {
 type Step = (content: { fileName: string; base64: string; password: string }) => Promise<ImportReport>;
 
 export function useImport() {
-  const client = useQueryClient();
   const [files, setFiles] = useState<readonly ImportedFile[]>([]);
   const put = (changed: ImportedFile): void =>
     setFiles((all) => all.map((one) => (one.file === changed.file ? changed : one)));
@@ -38,11 +39,9 @@ export function useImport() {
     }
   }
 
-  const look = useMutation({
-    mutationFn: async (wanted: readonly ImportedFile[]) => {
-      for (const one of wanted)
-        await take(one, (content) => api.certificates.look.mutate(content), 'looked-at');
-    },
+  const look = useAction(async (wanted: readonly ImportedFile[]) => {
+    for (const one of wanted)
+      await take(one, (content) => api.certificates.look.mutate(content), 'looked-at');
   });
   const record = useMutation({
     mutationFn: async (reason: string) => {
@@ -50,7 +49,7 @@ export function useImport() {
         await take(one, (content) => api.certificates.import.mutate({ ...content, reason }), 'imported');
       }
     },
-    onSettled: () => client.invalidateQueries({ queryKey: ['certificates'] }),
+    onSettled: () => invalidate(['certificates']),
   });
   return {
     files,

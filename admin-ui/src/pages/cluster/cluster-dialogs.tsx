@@ -1,7 +1,7 @@
 /** The dialog of the page Cluster that is open, if one is. */
 import type { ClusterStatus } from '../../api/types.ts';
 import { CallOffDialog, EndReplacementDialog } from './cancel-dialogs.tsx';
-import { FormDialog } from './create-cluster-dialog.tsx';
+import { CreateClusterDialog } from './create-cluster-dialog.tsx';
 import { DrainDialog } from './drain-dialog.tsx';
 import { RecoverDialog } from './recover-dialog.tsx';
 import { RemoveDialog } from './remove-dialog.tsx';
@@ -25,7 +25,7 @@ export function ClusterDialogs({ dialog, status, onOpen }: ClusterDialogsProps) 
   const meant = dialog && 'node' in dialog ? members.find(({ node }) => node === dialog.node) : undefined;
   switch (dialog?.kind) {
     case 'form':
-      return <FormDialog onClose={close} />;
+      return <CreateClusterDialog onClose={close} />;
     case 'token':
       return <TokenDialog onClose={close} />;
     case 'recover':

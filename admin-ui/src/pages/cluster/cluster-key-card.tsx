@@ -1,14 +1,15 @@
 /** Where the cluster key lives, what is missing before it can move into security modules, and the move. */
 import { Button, Code, Group, List, Stack, Text } from '@mantine/core';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { invalidate } from '../../api/query-client.ts';
 import type { KeyHome } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { CopyTextButton } from '../../components/copy-text-button.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { Surface } from '../../components/surface.tsx';
 
 const REFRESH_MS = 5_000;
@@ -94,7 +95,6 @@ function Command({ text }: { text: string }) {
 function Move({ to, missing }: { to: KeyHome['home']; missing: KeyHome['missing'] }) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [opened, setOpened] = useState(false);
   const texts = to === 'token' ? 'clusterKey.moveIn' : 'clusterKey.moveOut';
   if (!may('keyHome.move') || (to === 'token' && missing.length > 0)) return null;
@@ -110,7 +110,7 @@ function Move({ to, missing }: { to: KeyHome['home']; missing: KeyHome['missing'
         action={t(`${texts}.action`)}
         onClose={() => setOpened(false)}
         onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })}
-        onDone={() => client.invalidateQueries({ queryKey: ['keyHome'] })}
+        onDone={() => invalidate(['keyHome'])}
       />
     </Group>
   );

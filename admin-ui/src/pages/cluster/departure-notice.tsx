@@ -1,12 +1,11 @@
 /** A gateway was told to give away its mails: how far it is, or why it did not come about, and the way back. */
 import { Button, Group, Text } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterDeparture } from '../../api/types.ts';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { useAction } from '../../components/use-action.ts';
 import { DrainProgress } from './drain-progress.tsx';
-import { useChanged } from './use-changed.ts';
 
 interface DepartureNoticeProps {
   readonly departure: ClusterDeparture;
@@ -16,12 +15,11 @@ interface DepartureNoticeProps {
 
 export function DepartureNotice({ departure, mayStay }: DepartureNoticeProps) {
   const { t } = useTranslation();
-  const changed = useChanged();
   const { node, name, aim, reason, givenUp } = departure;
-  const stay = useMutation({
-    mutationFn: () => api.cluster.drain.mutate({ member: node, on: false, reason: t('cluster.drain.stay') }),
-    onSuccess: () => changed(),
-  });
+  const stay = useAction(
+    () => api.cluster.drain.mutate({ member: node, on: false, reason: t('cluster.drain.stay') }),
+    { invalidates: [['cluster']] },
+  );
   const isUnderWay = givenUp === '';
   const again = aim === 'out' ? 'cluster.drain.againOut' : 'cluster.drain.againEmpty';
   return (

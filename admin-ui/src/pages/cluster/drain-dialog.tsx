@@ -2,24 +2,18 @@
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterMember } from '../../api/types.ts';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
-import { useChanged } from './use-changed.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 
 export function DrainDialog({ member: { node, name }, onClose }: { member: ClusterMember; onClose(): void }) {
   const { t } = useTranslation();
-  const changed = useChanged();
-  const drain = async (reason: string): Promise<void> => {
-    await api.cluster.drain.mutate({ member: node, on: true, reason });
-    await changed();
-  };
   return (
     <ReasonDialog
-      opened
       title={t('cluster.drain.named', { name })}
       explanation={t('cluster.drain.text', { name })}
       action={t('cluster.drain.action')}
       onClose={onClose}
-      onConfirm={drain}
+      onConfirm={(reason) => api.cluster.drain.mutate({ member: node, on: true, reason })}
+      invalidates={[['cluster']]}
     />
   );
 }

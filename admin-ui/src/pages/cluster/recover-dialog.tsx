@@ -5,13 +5,11 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterStatus } from '../../api/types.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
-import { useChanged } from './use-changed.ts';
 
 export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): void }) {
   const { t } = useTranslation();
-  const changed = useChanged();
   const [dead, setDead] = useState<readonly string[]>([]);
   const others = status.members.filter(({ isSelf }) => !isSelf);
   /** A database of the operator's own can have lost what it held, with all gateways there. */
@@ -20,13 +18,8 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
   const [second, setSecond] = useState({ name: '', password: '', code: '' });
   const policy = useQuery({ queryKey: ['approvals', 'policy'], queryFn: () => api.approvals.policy.query() });
   const needsTwo = policy.data?.demandedFor.includes('recover-cluster') ?? false;
-  const recover = async (reason: string): Promise<void> => {
-    await api.cluster.recover.mutate({ confirmDead: [...dead], ...(needsTwo && { second }), reason });
-    await changed(t('cluster.recover.done'));
-  };
   return (
     <ReasonDialog
-      opened
       title={t('cluster.recover.title')}
       explanation={t('cluster.recover.text', { generation: status.generation + 1 })}
       action={t('cluster.recover.action')}
@@ -34,7 +27,11 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
       dangerous
       blocked={dead.length === 0 && !isExternal}
       onClose={onClose}
-      onConfirm={recover}
+      onConfirm={(reason) =>
+        api.cluster.recover.mutate({ confirmDead: [...dead], ...(needsTwo && { second }), reason })
+      }
+      success={t('cluster.recover.done')}
+      invalidates={[['cluster']]}
     >
       <Stack gap="sm">
         <Notice tone="bad" title={t('cluster.recover.sure')}>

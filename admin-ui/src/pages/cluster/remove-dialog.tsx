@@ -4,9 +4,9 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterMember } from '../../api/types.ts';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { toast } from '../../components/toast.tsx';
 import { StepList } from './step-list.tsx';
-import { useChanged } from './use-changed.ts';
 
 interface RemoveDialogProps {
   readonly member: ClusterMember;
@@ -20,7 +20,6 @@ const VOTERS_OF_PAIR = 3; // Of which one is removed: a voter and a standby can 
 
 export function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProps) {
   const { t } = useTranslation();
-  const changed = useChanged();
   const [withoutDrain, setWithoutDrain] = useState(false);
   const [toPair, setToPair] = useState(false);
   const { name, node, role, alive, isSelf } = member;
@@ -31,11 +30,10 @@ export function RemoveDialog({ member, members, isExternal, onClose }: RemoveDia
   const steps = stepsOf(member, { isThere, drains, isExternal });
   const remove = async (reason: string): Promise<void> => {
     const { leaves } = await api.cluster.takeOut.mutate({ member: node, toPair, withoutDrain, reason });
-    await changed(t(leaves ? 'cluster.remove.begun' : 'cluster.remove.done', { name }));
+    toast(t(leaves ? 'cluster.remove.begun' : 'cluster.remove.done', { name }));
   };
   return (
     <ReasonDialog
-      opened
       title={t('cluster.remove.title', { name })}
       explanation={t('cluster.remove.text')}
       action={t('cluster.remove.action')}
@@ -43,6 +41,7 @@ export function RemoveDialog({ member, members, isExternal, onClose }: RemoveDia
       dangerous
       onClose={onClose}
       onConfirm={remove}
+      invalidates={[['cluster']]}
     >
       <Stack gap="sm">
         <StepList steps={steps.map((step) => t(`cluster.remove.step.${step}`, { name }))} />

@@ -4,10 +4,9 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterMember } from '../../api/types.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Waiting } from '../../components/query-result.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { StepList } from './step-list.tsx';
-import { useChanged } from './use-changed.ts';
 
 interface ReplaceDialogProps {
   readonly member: ClusterMember;
@@ -18,18 +17,12 @@ interface ReplaceDialogProps {
 
 export function ReplaceDialog({ member: { node, name }, onClose, onBegun }: ReplaceDialogProps) {
   const { t } = useTranslation();
-  const changed = useChanged();
   const plan = useQuery({
     queryKey: ['cluster', 'replacePlan', node],
     queryFn: () => api.cluster.replacePlan.query({ member: node }),
   });
-  const begin = async (reason: string): Promise<void> => {
-    await api.cluster.replace.mutate({ member: node, reason });
-    await changed();
-  };
   return (
     <ReasonDialog
-      opened
       title={t('cluster.replace.title', { name })}
       explanation={t('cluster.replace.text')}
       action={t('cluster.replace.begin')}
@@ -37,7 +30,8 @@ export function ReplaceDialog({ member: { node, name }, onClose, onBegun }: Repl
       dangerous
       blocked={!plan.isSuccess}
       onClose={onClose}
-      onConfirm={begin}
+      onConfirm={(reason) => api.cluster.replace.mutate({ member: node, reason })}
+      invalidates={[['cluster']]}
       onDone={onBegun}
     >
       <Waiting query={plan}>

@@ -4,17 +4,16 @@
  */
 import { Button, Checkbox, Group, Stack, Text, Timeline } from '@mantine/core';
 import { IconCheck } from '@tabler/icons-react';
-import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterReplacement, ClusterStatus } from '../../api/types.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { useAction } from '../../components/use-action.ts';
 import { DrainProgress } from './drain-progress.tsx';
 import { stageText } from './stage-text.ts';
 import { TokenShown } from './token-shown.tsx';
-import { useChanged } from './use-changed.ts';
 
 interface ReplacementDialogProps {
   readonly replacement: ClusterReplacement;
@@ -77,7 +76,7 @@ function Steps({ replacement: { steps, spare, at, name, now } }: { replacement: 
 /** A token for the new machine, made when it is asked for: it is shown once, so another one can be made. */
 function Joining({ joins, reason }: { joins: 'gateway' | 'witness'; reason: string }) {
   const { t } = useTranslation();
-  const make = useMutation({ mutationFn: () => api.cluster.token.mutate({ role: joins, reason }) });
+  const make = useAction(() => api.cluster.token.mutate({ role: joins, reason }));
   if (make.data) return <TokenShown token={make.data} isWitness={joins === 'witness'} />;
   return (
     <Stack gap="xs" align="flex-start">
@@ -99,11 +98,9 @@ function GoOn({
   why: string;
 }) {
   const { t } = useTranslation();
-  const changed = useChanged();
   const [withoutDrain, setWithoutDrain] = useState(false);
-  const go = useMutation({
-    mutationFn: () => api.cluster.replace.mutate({ member: node, withoutDrain, reason }),
-    onSuccess: () => changed(),
+  const go = useAction(() => api.cluster.replace.mutate({ member: node, withoutDrain, reason }), {
+    invalidates: [['cluster']],
   });
   return (
     <Stack gap="xs" align="flex-start">

@@ -1,11 +1,11 @@
 /** A token that lets one more member in: its role, then the command for the new machine, shown this one time. */
 import { Button, Group, Radio, Stack, Text, Textarea } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
+import { useAction } from '../../components/use-action.ts';
 import { TokenShown } from './token-shown.tsx';
 
 type Asked = Parameters<typeof api.cluster.token.mutate>[0];
@@ -17,7 +17,7 @@ export function TokenDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   const [role, setRole] = useState<TokenRole>('auto');
   const [reason, setReason] = useState('');
-  const make = useMutation({ mutationFn: () => api.cluster.token.mutate({ role, reason: reason.trim() }) });
+  const make = useAction(() => api.cluster.token.mutate({ role, reason: reason.trim() }));
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     make.mutate();

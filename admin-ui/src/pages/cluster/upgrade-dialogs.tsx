@@ -6,11 +6,10 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { UpgradePlan, UpgradeRow } from '../../api/types.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { Waiting } from '../../components/query-result.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { StepList } from './step-list.tsx';
-import { useChanged } from './use-changed.ts';
 
 const TYPING_MS = 600; // Each plan asks every gateway.
 
@@ -23,7 +22,6 @@ const usePlan = (version: string | undefined) =>
 
 export function UpgradeDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const changed = useChanged();
   const [typed, setTyped] = useState<string | null>(null);
   const [settled] = useDebouncedValue(typed, TYPING_MS);
   const newest = usePlan(undefined);
@@ -33,19 +31,15 @@ export function UpgradeDialog({ onClose }: { onClose(): void }) {
   const { data } = plan;
   const isPossible =
     version !== '' && data?.version === version && data.turns.length > 0 && data.obstacles.length === 0;
-  const begin = async (reason: string): Promise<void> => {
-    await api.upgrade.begin.mutate({ version, reason });
-    await changed();
-  };
   return (
     <ReasonDialog
-      opened
       title={t('upgrade.begin.title')}
       explanation={t('upgrade.begin.text')}
       action={t('upgrade.begin.action')}
       blocked={!isPossible}
       onClose={onClose}
-      onConfirm={begin}
+      onConfirm={(reason) => api.upgrade.begin.mutate({ version, reason })}
+      invalidates={[['cluster']]}
     >
       <TextInput
         label={t('upgrade.version')}
@@ -91,20 +85,14 @@ export function GoOnDialog({
   onClose(): void;
 }) {
   const { t } = useTranslation();
-  const changed = useChanged();
   const [withoutDrain, setWithoutDrain] = useState(false);
-  const goOn = async (reason: string): Promise<void> => {
-    await api.upgrade.goOn.mutate({ withoutDrain, reason });
-    await changed();
-  };
   return (
     <ReasonDialog
-      opened
       title={t('upgrade.goOn.action')}
       explanation={t('upgrade.goOn.text', { name: gateways[done] })}
-      action={t('upgrade.goOn.action')}
       onClose={onClose}
-      onConfirm={goOn}
+      onConfirm={(reason) => api.upgrade.goOn.mutate({ withoutDrain, reason })}
+      invalidates={[['cluster']]}
     >
       {step === 'drain' && (
         <Checkbox
@@ -119,19 +107,13 @@ export function GoOnDialog({
 
 export function CancelUpgradeDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const changed = useChanged();
-  const cancel = async (reason: string): Promise<void> => {
-    await api.upgrade.cancel.mutate({ reason });
-    await changed();
-  };
   return (
     <ReasonDialog
-      opened
       title={t('upgrade.cancel.action')}
       explanation={t('upgrade.cancel.text')}
-      action={t('upgrade.cancel.action')}
       onClose={onClose}
-      onConfirm={cancel}
+      onConfirm={(reason) => api.upgrade.cancel.mutate({ reason })}
+      invalidates={[['cluster']]}
     />
   );
 }

@@ -2,11 +2,10 @@
 import { useEffect, useRef } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { ClusterStatus } from '../../api/types.ts';
-import { useToast } from '../../components/toast.tsx';
+import { toast } from '../../components/toast.tsx';
 
 export function useOutcomes(status: ClusterStatus | undefined): void {
   const { t } = useTranslation();
-  const toast = useToast();
   const before = useRef<ClusterStatus | undefined>(undefined);
   useEffect(() => {
     const last = before.current;
@@ -20,5 +19,5 @@ export function useOutcomes(status: ClusterStatus | undefined): void {
       replacement?.now.stage === 'token' && !status.members.some(({ role }) => role === 'witness');
     if (isOver && !lacksWitness) toast(t('cluster.replace.done', { name: replacement.name }));
     else if (departure && isGone(departure.node)) toast(t('cluster.remove.done', { name: departure.name }));
-  }, [status, t, toast]);
+  }, [status, t]);
 }

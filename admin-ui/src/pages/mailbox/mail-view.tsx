@@ -1,7 +1,7 @@
 /** One mail of the mailbox: the gateway's word about it, its source, and the way to answer it encrypted. */
 import { Button, Group, Stack, Text } from '@mantine/core';
 import { IconLockCheck } from '@tabler/icons-react';
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
@@ -10,22 +10,17 @@ import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { bytesText } from '../../components/time.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { useAction } from '../../components/use-action.ts';
 import { PROTECTION_TONES } from './protection-tones.ts';
 import { ReadingView } from './reading.tsx';
 
 export function MailView({ id }: { id: string }) {
   const { t, i18n } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const query = useQuery({ queryKey: ['mailbox', id], queryFn: () => api.mailbox.get.query({ id }) });
-  const answer = useMutation({
-    mutationFn: () => api.mailbox.answerEncrypted.mutate({ id }),
-    onSuccess: async () => {
-      toast(t('mailbox.answered'));
-      await client.invalidateQueries({ queryKey: ['mailbox'] });
-    },
+  const answer = useAction(() => api.mailbox.answerEncrypted.mutate({ id }), {
+    success: t('mailbox.answered'),
+    invalidates: [['mailbox']],
   });
   return (
     <Waiting query={query}>

@@ -1,23 +1,17 @@
 /** The two big buttons of the try-out: a sample mail, protected one way or the other. */
 import { Box, Button, Group, Text } from '@mantine/core';
 import { IconSend } from '@tabler/icons-react';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { useAction } from '../../components/use-action.ts';
 
 export function SampleCard() {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
-  const send = useMutation({
-    mutationFn: (technology: 'smime' | 'openpgp') => api.mailbox.sendSample.mutate({ technology }),
-    onSuccess: async () => {
-      toast(t('mailbox.sent'));
-      await client.invalidateQueries({ queryKey: ['mailbox'] });
-    },
+  const send = useAction((technology: 'smime' | 'openpgp') => api.mailbox.sendSample.mutate({ technology }), {
+    success: t('mailbox.sent'),
+    invalidates: [['mailbox']],
   });
   return (
     <Surface>

@@ -1,13 +1,14 @@
 /** The daily mail about held mails: when and to whom, or that there is none. */
 import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { invalidate } from '../../api/query-client.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { toast } from '../../components/toast.tsx';
 
 const KEY = ['held', 'digest'];
 type Digest = Awaited<ReturnType<typeof api.queue.digest.query>>;
@@ -26,8 +27,6 @@ export function DigestCard() {
 function DigestForm({ set }: { set: Digest }) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const [time, setTime] = useState(set?.time ?? '08:00');
   const [to, setTo] = useState(set?.to.join(', ') ?? '');
   const zone = set?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
@@ -36,7 +35,7 @@ function DigestForm({ set }: { set: Digest }) {
       api.queue.setDigest.mutate({ settings: settings && { ...settings, to: [...settings.to] } }),
     onSuccess: async (_, settings) => {
       toast(t(settings === null ? 'digest.ended' : 'digest.saved'));
-      await client.invalidateQueries({ queryKey: KEY });
+      await invalidate(KEY);
     },
   });
   const addresses = to.split(/[\s,;]+/).filter((address) => address !== '');

@@ -1,15 +1,13 @@
 /** What became of a mail in the recipient's mailbox in webmail; an unread one can be taken back. */
 import { Button, Group } from '@mantine/core';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { RecipientTrace } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Mark } from '../../components/mark.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { fullTime } from '../../components/time.tsx';
-import { useToast } from '../../components/toast.tsx';
 
 interface InMailboxProps {
   readonly spoolId: string;
@@ -20,16 +18,9 @@ interface InMailboxProps {
 export function InMailbox({ spoolId, recipient, marks }: InMailboxProps) {
   const { t, i18n } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const [asking, setAsking] = useState(false);
   const last = marks.at(-1);
   const isUnread = marks.every(({ act }) => act === 'announced');
-  const recall = async (reason: string): Promise<void> => {
-    await api.webmail.recall.mutate({ spoolId, recipient, reason });
-    toast(t('recall.done'));
-    await client.invalidateQueries({ queryKey: ['mail'] });
-  };
   return (
     <Group gap="sm">
       {last && (
@@ -49,7 +40,9 @@ export function InMailbox({ spoolId, recipient, marks }: InMailboxProps) {
         action={t('recall.action')}
         dangerous
         onClose={() => setAsking(false)}
-        onConfirm={recall}
+        onConfirm={(reason) => api.webmail.recall.mutate({ spoolId, recipient, reason })}
+        success={t('recall.done')}
+        invalidates={[['mail']]}
       />
     </Group>
   );

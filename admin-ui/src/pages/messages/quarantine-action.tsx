@@ -1,13 +1,12 @@
 /** The four ways on for held mails, one or many: each in a dialog that asks why. */
 import { Button, Group, TextInput } from '@mantine/core';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { HeldRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { toast } from '../../components/toast.tsx';
 
 type Way = Parameters<typeof api.queue.actOnHeld.mutate>[0]['act'];
 
@@ -21,8 +20,6 @@ interface HeldActionsProps {
 export function HeldActions({ mails, onDone }: HeldActionsProps) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const [way, setWay] = useState<Way | null>(null);
   const [text, setText] = useState('');
   if (!may('queue.actOnHeld')) return null;
@@ -65,8 +62,6 @@ export function HeldActions({ mails, onDone }: HeldActionsProps) {
     if (done > 0) toast(t(`held.${way}.done`, { count: done }));
     for (const [problem, { length }] of Map.groupBy(problems, (one) => one))
       toast(length > 1 ? `${t('queue.count', { count: length })}: ${problem}` : problem, 'warn');
-    await client.invalidateQueries({ queryKey: ['mail'] });
-    await client.invalidateQueries({ queryKey: ['held'] });
   };
   const shown = way ?? 'release';
   return (
@@ -89,13 +84,13 @@ export function HeldActions({ mails, onDone }: HeldActionsProps) {
           mails.length > 1 ? t('held.many', { count: mails.length }) : '',
           t(`held.${shown}.text`, { rule: rules.join(', ') }),
         ].join(' ')}
-        action={t(`held.${shown}.action`)}
         dangerous={shown === 'drop'}
         onClose={() => {
           setWay(null);
           setText('');
         }}
         onConfirm={perform}
+        invalidates={[['mail'], ['held']]}
         {...(onDone && { onDone })}
       >
         {shown === 'sendBack' && (

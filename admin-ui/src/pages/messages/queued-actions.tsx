@@ -1,12 +1,11 @@
 /** What an operator can do with a copy that waits in the queue: have it tried at once, stop it, return it, delete it. */
 import { Button, Group } from '@mantine/core';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { toast } from '../../components/toast.tsx';
 import { WordsForSender } from '../../components/words-for-sender.tsx';
 import { RetryButton } from './retry-button.tsx';
 
@@ -21,8 +20,6 @@ interface QueuedActionsProps {
 export function QueuedActions({ queueId, last }: QueuedActionsProps) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const [way, setWay] = useState<Way | null>(null);
   const [text, setText] = useState('');
   if (!may('queue.remove') || !['deferred', 'resumed', 'stopped'].includes(last ?? 'resumed')) return null;
@@ -31,8 +28,6 @@ export function QueuedActions({ queueId, last }: QueuedActionsProps) {
     if (way === 'giveBack') await api.queue.giveBack.mutate({ queueId, reason, text });
     else await (way === 'stop' ? api.queue.stop : api.queue.remove).mutate({ queueId, reason });
     toast(t(`queued.${way}.done`));
-    await client.invalidateQueries({ queryKey: ['mail'] });
-    await client.invalidateQueries({ queryKey: ['queue'] });
   };
   const shown = way ?? 'stop';
   return (
@@ -61,6 +56,7 @@ export function QueuedActions({ queueId, last }: QueuedActionsProps) {
         dangerous={shown !== 'stop'}
         onClose={() => setWay(null)}
         onConfirm={perform}
+        invalidates={[['mail'], ['queue']]}
       >
         {shown === 'giveBack' && <WordsForSender value={text} onType={setText} />}
       </ReasonDialog>

@@ -1,6 +1,5 @@
 /** The decision about a mail, made again with the rules of that time: the same, or not; and each condition with what it saw. */
 import { Button, Group, Stack, Text } from '@mantine/core';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailTrace, Replay } from '../../api/types.ts';
@@ -9,17 +8,16 @@ import { Mark } from '../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { fullTime } from '../../components/time.tsx';
+import { useAction } from '../../components/use-action.ts';
 import { AskedRules } from '../policy/evaluated-rules.tsx';
 import { resultWords } from '../policy/result-words.ts';
 
 export function ReplayCard({ mail }: { mail: MailTrace }) {
   const { t, i18n } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const { spoolId, looks } = mail;
-  const replay = useMutation({
-    mutationFn: () => api.decisions.replay.mutate({ spoolId }),
-    onSuccess: () => client.invalidateQueries({ queryKey: ['mail', spoolId] }),
+  const replay = useAction(() => api.decisions.replay.mutate({ spoolId }), {
+    invalidates: [['mail', spoolId]],
   });
   if (!may('decisions.replay')) return null;
   return (

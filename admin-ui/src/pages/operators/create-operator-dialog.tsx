@@ -1,35 +1,34 @@
 /** A new operator: a name, roles, and a first password that is shown once. */
 import { Button, Group, Stack, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { OrganisationChoice } from '../../components/organisation-choice.tsx';
+import { useAction } from '../../components/use-action.ts';
 import { RoleChoice, splitRoles } from './role-choice.tsx';
 import { ShownOnce } from './shown-once.tsx';
 
 interface CreateOperatorDialogProps {
   readonly opened: boolean;
   onClose(): void;
-  onCreated(): Promise<unknown>;
 }
 
-export function CreateOperatorDialog({ opened, onClose, onCreated }: CreateOperatorDialogProps) {
+export function CreateOperatorDialog({ opened, onClose }: CreateOperatorDialogProps) {
   const { t } = useTranslation();
   const [id, setId] = useState('');
   const [name, setName] = useState('');
   const [roles, setRoles] = useState<readonly string[]>([]);
   const [organisation, setOrganisation] = useState('');
-  const create = useMutation({
-    mutationFn: () =>
+  const create = useAction(
+    () =>
       api.operators.create.mutate({
         ...{ id, name, ...splitRoles(roles) },
         ...(organisation !== '' && { organisation }),
       }),
-    onSuccess: onCreated,
-  });
+    { invalidates: [['operators'], ['organisations']] },
+  );
   const close = (): void => {
     setId('');
     setName('');

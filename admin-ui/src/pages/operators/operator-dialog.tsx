@@ -6,7 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { OperatorRow } from '../../api/types.ts';
 import { Dialog } from '../../components/dialog.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { organisationsQuery, organisationText } from './organisations.ts';
 import { RoleChoice, splitRoles } from './role-choice.tsx';
 import { ShownOnce } from './shown-once.tsx';
@@ -19,10 +19,9 @@ export interface OperatorChange {
 interface OperatorDialogProps {
   readonly change: OperatorChange | null;
   onClose(): void;
-  onChanged(): Promise<unknown>;
 }
 
-export function OperatorDialog({ change, onClose, onChanged }: OperatorDialogProps) {
+export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
   const { t } = useTranslation();
   const [roles, setRoles] = useState<readonly string[]>([]);
   const [scope, setScope] = useState('');
@@ -42,7 +41,6 @@ export function OperatorDialog({ change, onClose, onChanged }: OperatorDialogPro
       const { password } = await api.operators.resetPassword.mutate({ id, reason });
       setShown({ id, password });
     }
-    await onChanged();
   };
   const word =
     change === null
@@ -58,11 +56,11 @@ export function OperatorDialog({ change, onClose, onChanged }: OperatorDialogPro
         opened={change !== null}
         title={t(`operators.${word}`)}
         explanation={t(`operators.${word}Text`, { id })}
-        action={t(`operators.${word}`)}
         dangerous={word === 'disable'}
         blocked={change?.kind === 'roles' && roles.length === 0}
         onClose={onClose}
         onConfirm={perform}
+        invalidates={[['operators'], ['organisations']]}
       >
         {change?.kind === 'roles' && <RoleChoice value={roles} onChange={setRoles} />}
         {change?.kind === 'scope' && <ScopeChoice value={scope} onChange={setScope} />}

@@ -2,7 +2,7 @@
 
 import { Button, Group, Menu, Text } from '@mantine/core';
 import { IconDots, IconUserShield } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -26,12 +26,9 @@ const rolesText = ({ roles, ownRoles = [] }: OperatorRow, t: TFunction): string 
 export function OperatorsPage() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [creating, setCreating] = useState(false);
   const [change, setChange] = useState<OperatorChange | null>(null);
   const query = useQuery({ queryKey: ['operators'], queryFn: () => api.operators.list.query() });
-  const refresh = () =>
-    Promise.all(['operators', 'organisations'].map((key) => client.invalidateQueries({ queryKey: [key] })));
   return (
     <>
       <PageHead
@@ -73,8 +70,8 @@ export function OperatorsPage() {
           </Surface>
         )}
       </Waiting>
-      <CreateOperatorDialog opened={creating} onClose={() => setCreating(false)} onCreated={refresh} />
-      <OperatorDialog change={change} onClose={() => setChange(null)} onChanged={refresh} />
+      <CreateOperatorDialog opened={creating} onClose={() => setCreating(false)} />
+      <OperatorDialog change={change} onClose={() => setChange(null)} />
     </>
   );
 }

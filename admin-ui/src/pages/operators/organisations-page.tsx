@@ -1,15 +1,15 @@
 /** The companies that share this gateway, and which mail domains are whose. */
 import { Button, Group, NativeSelect, Stack, Text, TextInput } from '@mantine/core';
 import { IconPlus } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { PageHead } from '../../components/page-head.tsx';
 import { Waiting } from '../../components/query-result.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { OperatorTabs } from './operator-tabs.tsx';
@@ -112,26 +112,23 @@ function StepDialog({
   onClose(): void;
 }) {
   const { t } = useTranslation();
-  const client = useQueryClient();
   /** The new name, or the domain that is given. */
   const [value, setValue] = useState('');
   const confirm = async (reason: string): Promise<void> => {
     if (does === 'add') await api.organisations.add.mutate({ name: value, reason });
     else if (does === 'remove') await api.organisations.remove.mutate({ name, reason });
     else await api.organisations.giveDomain.mutate({ domain: value, organisation: name, reason });
-    await client.invalidateQueries(organisationsQuery);
   };
   return (
     <ReasonDialog
-      opened
       title={t(`organisations.${does}.action`)}
       explanation={t(`organisations.${does}.text`, { name: organisationText(name, t) })}
-      action={t(`organisations.${does}.action`)}
       needed={does !== 'add'}
       dangerous={does === 'remove'}
       blocked={does !== 'remove' && value === ''}
       onClose={onClose}
       onConfirm={confirm}
+      invalidates={[organisationsQuery.queryKey]}
     >
       {does === 'add' && (
         <TextInput

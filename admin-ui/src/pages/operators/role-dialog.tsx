@@ -1,15 +1,14 @@
 /** A custom role: its name, and for each area whether it is hidden, seen or changed. */
 import { NativeSelect, SimpleGrid, TextInput } from '@mantine/core';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { invalidate } from '../../api/query-client.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { type AllRoles, type OwnRole, rolesQuery } from './own-roles.ts';
 
 export function RoleDialog({ role, all, onClose }: { role: OwnRole; all: AllRoles; onClose(): void }) {
   const { t } = useTranslation();
-  const client = useQueryClient();
   const isNew = role.name === '';
   const [name, setName] = useState(role.name);
   const [chosen, setChosen] = useState(role.permissions);
@@ -17,14 +16,13 @@ export function RoleDialog({ role, all, onClose }: { role: OwnRole; all: AllRole
   const areas = [...new Set(all.permissions.map(({ area }) => area))];
   return (
     <ReasonDialog
-      opened
       title={t(isNew ? 'roles.add' : 'roles.change')}
       explanation={t('roles.setText')}
       action={t('consentPolicy.save')}
       blocked={name === '' || isTaken || chosen.length === 0}
       onClose={onClose}
       onConfirm={(reason) => api.roles.set.mutate({ name, permissions: [...chosen], reason })}
-      onDone={() => void client.invalidateQueries(rolesQuery)}
+      onDone={() => void invalidate(rolesQuery.queryKey)}
     >
       <TextInput
         label={t('roles.name')}

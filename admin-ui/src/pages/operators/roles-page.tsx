@@ -1,15 +1,16 @@
 /** The seven roles, and those that the company makes from the same permissions. */
 import { Button, Group, Stack, Text } from '@mantine/core';
 import { IconPlus, IconUserShield } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { invalidate } from '../../api/query-client.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { Teaching } from '../../components/empty-state.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { PageHead } from '../../components/page-head.tsx';
 import { Waiting } from '../../components/query-result.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { OperatorTabs } from './operator-tabs.tsx';
@@ -21,7 +22,6 @@ const NEW: OwnRole = { name: '', permissions: [], operators: [] };
 export function RolesPage() {
   const { t } = useTranslation();
   const mayChange = useMay()('roles.set');
-  const client = useQueryClient();
   const query = useQuery(rolesQuery);
   const [editing, setEditing] = useState<OwnRole | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
@@ -86,11 +86,10 @@ export function RolesPage() {
         opened={removing !== null}
         title={t('roles.remove')}
         explanation={t('roles.removeText', { name: removing })}
-        action={t('roles.remove')}
         dangerous
         onClose={() => setRemoving(null)}
         onConfirm={(reason) => api.roles.remove.mutate({ name: removing ?? '', reason })}
-        onDone={() => void client.invalidateQueries(rolesQuery)}
+        onDone={() => void invalidate(rolesQuery.queryKey)}
       />
     </>
   );

@@ -1,15 +1,13 @@
 /** Pairs of sender and partner: the state of their password, and what an operator can do about it. */
 import { IconFileText } from '@tabler/icons-react';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfPairRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { Teaching } from '../../components/empty-state.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { SearchedList } from '../../components/searched-list.tsx';
-import { useToast } from '../../components/toast.tsx';
 import { type PairAction, PairLine } from './pair-row.tsx';
 import { PdfFigures } from './pdf-figures.tsx';
 import { ShowDialog } from './show-dialog.tsx';
@@ -58,8 +56,6 @@ interface ActionDialogProps {
 
 function ActionDialog({ chosen, onClose }: ActionDialogProps) {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
   const action = chosen?.action ?? 'reset';
   const { sender = '', recipient = '' } = chosen?.row ?? {};
   const perform = async (reason: string): Promise<void> => {
@@ -67,19 +63,18 @@ function ActionDialog({ chosen, onClose }: ActionDialogProps) {
     if (action === 'reset') await api.pdf.reset.mutate(request);
     else if (action === 'resend') await api.pdf.resendNotice.mutate(request);
     else await api.pdf.unlock.mutate(request);
-    toast(t(`pdf.done.${action}`, { recipient }));
-    await client.invalidateQueries({ queryKey: ['pdf'] });
   };
   return (
     <ReasonDialog
       opened={chosen !== null && action !== 'show'}
       title={t(`pdf.action.${action}`)}
       explanation={t(`pdf.explain.${action}`, { sender, recipient })}
-      action={t(`pdf.action.${action}`)}
       dangerous={action === 'reset'}
       needed={action !== 'resend'}
       onClose={onClose}
       onConfirm={perform}
+      success={t(`pdf.done.${action}`, { recipient })}
+      invalidates={[['pdf']]}
     />
   );
 }

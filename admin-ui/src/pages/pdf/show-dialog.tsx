@@ -6,8 +6,8 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfPairRow } from '../../api/types.ts';
 import { Dialog } from '../../components/dialog.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { ShownPassword } from '../../components/shown-password.tsx';
 import { dayOf } from '../../components/time.tsx';
 
@@ -38,7 +38,6 @@ export function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose()
         opened={row !== null && password === null}
         title={t('pdf.action.show')}
         explanation={t('pdf.explain.show', { recipient })}
-        action={t('pdf.action.show')}
         blocked={wanted === ''}
         onClose={() => {
           // A confirmed dialog closes, too: then the password is shown.

@@ -10,14 +10,15 @@ import {
   Textarea,
   TextInput,
 } from '@mantine/core';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { invalidate } from '../../api/query-client.ts';
 import type { PdfTemplate } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { ErrorNotice } from '../../components/notice.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { toast } from '../../components/toast.tsx';
 import { TemplatePreview } from './template-preview.tsx';
 
 type Language = keyof PdfTemplate['texts'];
@@ -46,13 +47,11 @@ const EMPTY: PdfTemplate = {
 export function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null }) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const [draft, setDraft] = useState(own ?? EMPTY);
   const [language, setLanguage] = useState<Language>('en');
   const done = async (): Promise<void> => {
     toast(t('pdf.template.saved'));
-    await client.invalidateQueries({ queryKey: ['pdf', 'templates'] });
+    await invalidate(['pdf', 'templates']);
   };
   const save = useMutation({
     mutationFn: () => api.pdf.setTemplate.mutate({ domain, template: draft }),

@@ -1,6 +1,5 @@
 /** What the draft would have changed for the mails of the last days, the worst first, before it is published. */
 import { Anchor, Button, Group, List, Select, Stack, Text } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -11,6 +10,7 @@ import { Mark, type Tone } from '../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { fullTime } from '../../components/time.tsx';
+import { useAction } from '../../components/use-action.ts';
 import { resultWords } from './result-words.ts';
 
 const COUNTS = ['100', '1000', '10000'] as const;
@@ -28,9 +28,9 @@ export function DraftComparison() {
   const may = useMay();
   const [count, setCount] = useState<string>('1000');
   const [days, setDays] = useState<string>('90');
-  const compare = useMutation({
-    mutationFn: () => api.decisions.compare.mutate({ mailsMax: Number(count), days: Number(days) }),
-  });
+  const compare = useAction(() =>
+    api.decisions.compare.mutate({ mailsMax: Number(count), days: Number(days) }),
+  );
   if (!may('decisions.compare')) return null;
   return (
     <Surface title={t('compare.title')}>

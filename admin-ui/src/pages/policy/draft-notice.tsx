@@ -1,15 +1,13 @@
 /** The draft is not in force: who saved it, and the ways on: now, at a chosen time, or not at all. */
 import { Button, Group, Stack, TextInput } from '@mantine/core';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PolicyState } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { fullTime } from '../../components/time.tsx';
-import { useToast } from '../../components/toast.tsx';
 import { useWhoseRules } from './editor/policy-scope.ts';
 import { BookNotes } from './rule-set-notes.tsx';
 
@@ -18,8 +16,6 @@ type Way = 'publish' | 'schedule' | 'unschedule' | 'discard';
 export function DraftNotice({ state: { draft, version } }: { state: PolicyState }) {
   const { t, i18n } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const [way, setWay] = useState<Way | null>(null);
   const [from, setFrom] = useState('');
   const whose = useWhoseRules();
@@ -31,8 +27,6 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
     else if (way === 'discard') await api.policy.discardDraft.mutate(request);
     else
       await api.policy.schedule.mutate({ ...request, fromMs: way === 'schedule' ? Date.parse(from) : null });
-    toast(t(`rules.${way}Done`));
-    await client.invalidateQueries({ queryKey: ['policy'] });
   };
   const ways: readonly Way[] = ['publish', schedule ? 'unschedule' : 'schedule', 'discard'];
   const shown = way ?? 'publish';
@@ -64,12 +58,13 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
         opened={way !== null}
         title={t(`rules.${shown}`)}
         explanation={t(`rules.${shown}Text`)}
-        action={t(`rules.${shown}`)}
         needed={shown !== 'discard'}
         dangerous={shown === 'discard'}
         blocked={shown === 'schedule' && from === ''}
         onClose={() => setWay(null)}
         onConfirm={perform}
+        success={t(`rules.${way}Done`)}
+        invalidates={[['policy']]}
       >
         {shown === 'schedule' && (
           <TextInput

@@ -1,10 +1,10 @@
 /** A message that is never sent: what would the rules do with it, and why. */
 import { Button, Group, SegmentedControl, Stack } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { useAction } from '../../components/use-action.ts';
 import { DryRunFields } from './dry-run-form.tsx';
 import { EMPTY_SKETCH, explain } from './dry-run-mail.ts';
 import { DryRunResult } from './dry-run-result.tsx';
@@ -18,7 +18,7 @@ export function DryRun({ hasDraft }: { hasDraft: boolean }) {
   const [book, setBook] = useState<(typeof BOOKS)[number]>(hasDraft ? 'draft' : 'published');
   const whose = useWhoseRules();
   const [sketch, setSketch] = useState(EMPTY_SKETCH);
-  const answer = useMutation({ mutationFn: () => explain(sketch, { ...whose, book }) });
+  const answer = useAction(() => explain(sketch, { ...whose, book }));
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     answer.mutate();

@@ -1,9 +1,10 @@
 /** Appoints a deputy for an absent colleague: from the first day to the end of the last one. */
 import { Button, Checkbox, Group, Stack, Text, TextInput } from '@mantine/core';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { invalidate } from '../../api/query-client.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 
@@ -17,7 +18,6 @@ function dayStart(text: string, days: number): number {
 
 export function DeputyDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
-  const client = useQueryClient();
   const [form, setForm] = useState(EMPTY);
   const close = (): void => {
     setForm(EMPTY);
@@ -36,7 +36,7 @@ export function DeputyDialog({ opened, onClose }: { opened: boolean; onClose(): 
         reason: form.reason.trim(),
       }),
     onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ['deputies'] });
+      await invalidate(['deputies']);
       close();
     },
   });

@@ -1,15 +1,15 @@
 /** Who reads the mail of absent colleagues, now and later. */
 
 import { Button, Group, Stack, Text } from '@mantine/core';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { DeputyRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Mark } from '../../components/mark.tsx';
 import { Waiting } from '../../components/query-result.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { dayOf } from '../../components/time.tsx';
@@ -20,14 +20,9 @@ const DEPUTIES_KEY = ['deputies'];
 export function DeputiesCard() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [appointing, setAppointing] = useState(false);
   const [ending, setEnding] = useState<string | null>(null);
   const query = useQuery({ queryKey: DEPUTIES_KEY, queryFn: () => api.deputies.list.query() });
-  const end = async (reason: string): Promise<void> => {
-    await api.deputies.dismiss.mutate({ address: ending ?? '', reason });
-    await client.invalidateQueries({ queryKey: DEPUTIES_KEY });
-  };
   return (
     <Surface title={t('deputies.title')}>
       <Stack gap="sm">
@@ -74,7 +69,8 @@ export function DeputiesCard() {
         explanation={t('deputies.endText', { address: ending ?? '' })}
         action={t('deputies.end')}
         onClose={() => setEnding(null)}
-        onConfirm={end}
+        onConfirm={(reason) => api.deputies.dismiss.mutate({ address: ending ?? '', reason })}
+        invalidates={[DEPUTIES_KEY]}
       />
     </Surface>
   );

@@ -2,14 +2,14 @@
 
 import { ActionIcon, Button, Group, Stack, Text } from '@mantine/core';
 import { IconFileImport, IconTrash } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ImportedList } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Waiting } from '../../components/query-result.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Ago } from '../../components/time.tsx';
@@ -20,14 +20,9 @@ import { SeatsLine } from './seats-summary.tsx';
 export function DirectoryCard() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [importing, setImporting] = useState(false);
   const [removing, setRemoving] = useState<string | null>(null);
   const query = useQuery({ queryKey: ['directory', 'lists'], queryFn: () => api.directory.lists.query() });
-  const remove = async (reason: string): Promise<void> => {
-    await api.directory.remove.mutate({ list: removing ?? '', reason });
-    await client.invalidateQueries({ queryKey: ['directory'] });
-  };
   return (
     <Surface title={t('directory.title')}>
       <Stack gap="sm">
@@ -74,7 +69,8 @@ export function DirectoryCard() {
         action={t('directory.remove')}
         dangerous
         onClose={() => setRemoving(null)}
-        onConfirm={remove}
+        onConfirm={(reason) => api.directory.remove.mutate({ list: removing ?? '', reason })}
+        invalidates={[['directory']]}
       />
     </Surface>
   );

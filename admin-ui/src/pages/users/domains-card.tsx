@@ -2,31 +2,28 @@
 
 import { ActionIcon, Button, Group, Select, Stack, Text, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { invalidate } from '../../api/query-client.ts';
 import type { MailDomainRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { OrganisationChoice } from '../../components/organisation-choice.tsx';
 import { Waiting } from '../../components/query-result.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { useAction } from '../../components/use-action.ts';
 
 const DOMAINS_KEY = ['domains'];
 
 export function DomainsCard() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [removing, setRemoving] = useState<string | null>(null);
   const query = useQuery({ queryKey: DOMAINS_KEY, queryFn: () => api.people.domains.query() });
-  const remove = async (reason: string): Promise<void> => {
-    await api.people.removeDomain.mutate({ domain: removing ?? '', reason });
-    await client.invalidateQueries({ queryKey: DOMAINS_KEY });
-  };
   return (
     <Surface title={t('domains.title')}>
       <Stack gap="sm">
@@ -62,7 +59,8 @@ export function DomainsCard() {
         action={t('domains.remove')}
         dangerous
         onClose={() => setRemoving(null)}
-        onConfirm={remove}
+        onConfirm={(reason) => api.people.removeDomain.mutate({ domain: removing ?? '', reason })}
+        invalidates={[DOMAINS_KEY]}
       />
     </Surface>
   );
@@ -103,12 +101,11 @@ const LANGUAGES = ['en', 'de', 'nl', 'fr'] as const;
 function LanguageChoice({ row }: { row: MailDomainRow }) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const choose = useMutation({
-    mutationFn: (language: MailDomainRow['language']) =>
+  const choose = useAction(
+    (language: MailDomainRow['language']) =>
       api.people.setDomainLanguage.mutate({ domain: row.domain, language }),
-    onSuccess: () => client.invalidateQueries({ queryKey: DOMAINS_KEY }),
-  });
+    { invalidates: [DOMAINS_KEY] },
+  );
   return (
     <Select
       w={130}
@@ -128,12 +125,11 @@ const CHECKS = ['mail-server', 'people', 'none'] as const;
 function RecipientCheckChoice({ row }: { row: MailDomainRow }) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const choose = useMutation({
-    mutationFn: (check: MailDomainRow['recipientCheck']) =>
+  const choose = useAction(
+    (check: MailDomainRow['recipientCheck']) =>
       api.people.setRecipientCheck.mutate({ domain: row.domain, check }),
-    onSuccess: () => client.invalidateQueries({ queryKey: DOMAINS_KEY }),
-  });
+    { invalidates: [DOMAINS_KEY] },
+  );
   return (
     <Select
       w={210}
@@ -151,10 +147,8 @@ function RecipientCheckChoice({ row }: { row: MailDomainRow }) {
 function PublicationChoice({ domain, published }: { domain: string; published: boolean }) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const choose = useMutation({
-    mutationFn: (value: boolean) => api.people.setPublished.mutate({ domain, published: value }),
-    onSuccess: () => client.invalidateQueries({ queryKey: DOMAINS_KEY }),
+  const choose = useAction((value: boolean) => api.people.setPublished.mutate({ domain, published: value }), {
+    invalidates: [DOMAINS_KEY],
   });
   return (
     <Select
@@ -174,7 +168,6 @@ function PublicationChoice({ domain, published }: { domain: string; published: b
 
 function AddDomain() {
   const { t } = useTranslation();
-  const client = useQueryClient();
   const [domain, setDomain] = useState('');
   const [organisation, setOrganisation] = useState('');
   const add = useMutation({
@@ -182,9 +175,7 @@ function AddDomain() {
       api.people.addDomain.mutate({ domain: domain.trim(), ...(organisation !== '' && { organisation }) }),
     onSuccess: async () => {
       setDomain('');
-      await Promise.all(
-        [DOMAINS_KEY, ['organisations']].map((queryKey) => client.invalidateQueries({ queryKey })),
-      );
+      await invalidate(DOMAINS_KEY, ['organisations']);
     },
   });
   const submit = (event: FormEvent): void => {

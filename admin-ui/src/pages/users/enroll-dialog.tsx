@@ -1,17 +1,16 @@
 /** Gives a person a seat: from now on their mail is signed and their keys are made at first need. */
 import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { invalidate } from '../../api/query-client.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { toast } from '../../components/toast.tsx';
 
 export function EnrollDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
   const [address, setAddress] = useState('');
   const [name, setName] = useState('');
   const close = (): void => {
@@ -24,7 +23,7 @@ export function EnrollDialog({ opened, onClose }: { opened: boolean; onClose(): 
     mutationFn: () => api.people.enroll.mutate({ address: address.trim(), name: name.trim() }),
     onSuccess: async () => {
       toast(t('people.added', { address: address.trim() }));
-      await client.invalidateQueries({ queryKey: ['people'] });
+      await invalidate(['people']);
       close();
     },
   });

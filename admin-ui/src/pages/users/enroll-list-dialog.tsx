@@ -1,6 +1,5 @@
 /** Everybody in a CSV or LDIF file gets a seat; who was refused stands there with the reason. */
 import { Box, Button, FileInput, Group, Stack, Text } from '@mantine/core';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
@@ -9,15 +8,15 @@ import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { fileAsBase64 } from '../../components/save-file.ts';
 import { Surface } from '../../components/surface.tsx';
+import { useAction } from '../../components/use-action.ts';
 
 export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
-  const client = useQueryClient();
   const [file, setFile] = useState<File | null>(null);
-  const enroll = useMutation({
-    mutationFn: async (list: File) => api.people.enrollList.mutate({ base64: await fileAsBase64(list) }),
-    onSuccess: () => client.invalidateQueries({ queryKey: ['people'] }),
-  });
+  const enroll = useAction(
+    async (list: File) => api.people.enrollList.mutate({ base64: await fileAsBase64(list) }),
+    { invalidates: [['people']] },
+  );
   const close = (): void => {
     setFile(null);
     enroll.reset();

@@ -11,6 +11,7 @@ import { RowList } from '../../components/row-list.tsx';
 import { saveFile } from '../../components/save-file.ts';
 import { Surface } from '../../components/surface.tsx';
 import { dayOf } from '../../components/time.tsx';
+import { useAction } from '../../components/use-action.ts';
 import { ErasurePreview } from './erasure-preview.tsx';
 
 type ErasureRow = Awaited<ReturnType<typeof api.erasure.list.query>>[number];
@@ -30,7 +31,7 @@ export function ErasureCard() {
 function ErasureQuestion() {
   const { t } = useTranslation();
   const [typed, setTyped] = useState('');
-  const look = useMutation({ mutationFn: () => api.erasure.preview.query({ address: typed }) });
+  const look = useAction(() => api.erasure.preview.query({ address: typed }));
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     look.mutate();

@@ -1,13 +1,13 @@
 /** What an erasure would take, cause and leave; and its confirmation, by typing the address. */
 import { Button, Checkbox, Group, Stack, Text, Title } from '@mantine/core';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { ALL_QUERIES, invalidate } from '../../api/query-client.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { toast } from '../../components/toast.tsx';
 
 interface PreviewProps {
   readonly preview: Awaited<ReturnType<typeof api.erasure.preview.query>>;
@@ -17,8 +17,6 @@ interface PreviewProps {
 export function ErasurePreview({ preview, onDone }: PreviewProps) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const [asking, setAsking] = useState(false);
   const [despiteWaiting, setDespite] = useState(false);
   const { address, isPossible, goes, follows, remains, otherAddresses, waiting } = preview;
@@ -26,7 +24,7 @@ export function ErasurePreview({ preview, onDone }: PreviewProps) {
   const erase = async (reason: string): Promise<void> => {
     await api.erasure.erase.mutate({ address, confirm: address, despiteWaiting, reason });
     toast(t('erasure.done', { address }));
-    await client.invalidateQueries(); // Nearly every list may have had something of it.
+    await invalidate(ALL_QUERIES); // Nearly every list may have had something of it.
   };
   return (
     <Stack gap="sm">

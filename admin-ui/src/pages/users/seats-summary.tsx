@@ -1,24 +1,19 @@
 /** How many people have a seat, and the number at which operators want to be warned. */
 import { Button, Group, NumberInput, Text } from '@mantine/core';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 
 export function SeatsLine() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [opened, setOpened] = useState(false);
   const [limit, setLimit] = useState<number | string>('');
   const { data } = useQuery({ queryKey: ['people', 'seats'], queryFn: () => api.directory.seats.query() });
   if (!data) return null;
-  const choose = async (reason: string): Promise<void> => {
-    await api.directory.limitSeats.mutate({ limit: limit === '' ? null : Number(limit), reason });
-    await client.invalidateQueries({ queryKey: ['people', 'seats'] });
-  };
   return (
     <Group justify="space-between" gap="sm">
       <Text size="sm">
@@ -44,7 +39,10 @@ export function SeatsLine() {
         explanation={t('seats.text')}
         action={t('seats.save')}
         onClose={() => setOpened(false)}
-        onConfirm={choose}
+        onConfirm={(reason) =>
+          api.directory.limitSeats.mutate({ limit: limit === '' ? null : Number(limit), reason })
+        }
+        invalidates={[['people', 'seats']]}
       >
         <NumberInput
           label={t('seats.limit')}

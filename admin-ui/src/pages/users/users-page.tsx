@@ -2,7 +2,6 @@
 
 import { ActionIcon, Button, Group, Text } from '@mantine/core';
 import { IconKey, IconUserMinus, IconUserPlus, IconUsers } from '@tabler/icons-react';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
@@ -10,11 +9,11 @@ import type { PersonRow } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
 import { useMay } from '../../auth/use-session.ts';
 import { Teaching } from '../../components/empty-state.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Mark } from '../../components/mark.tsx';
 import { PageHead } from '../../components/page-head.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { SearchedList } from '../../components/searched-list.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { toast } from '../../components/toast.tsx';
 import { CreateKeysDialog } from './create-keys-dialog.tsx';
 import { DeputiesCard } from './delegates-card.tsx';
 import { DirectoriesCard } from './directories/directories-card.tsx';
@@ -64,15 +63,12 @@ export function PeoplePage() {
 function PeopleList() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const [leaving, setLeaving] = useState<PersonRow | null>(null);
   const [equipping, setEquipping] = useState<string | null>(null);
   const withdraw = async (reason: string): Promise<void> => {
     if (leaving === null) return;
     await api.people.withdraw.mutate({ address: leaving.address, reason });
     toast(t('people.withdrawn', { address: leaving.address }));
-    await client.invalidateQueries({ queryKey: ['people'] });
   };
   return (
     <>
@@ -111,6 +107,7 @@ function PeopleList() {
         dangerous
         onClose={() => setLeaving(null)}
         onConfirm={withdraw}
+        invalidates={[['people']]}
       />
     </>
   );

@@ -1,9 +1,8 @@
 /** Closes an account, or removes the second step of its owner: after a reason. */
-import { useQueryClient } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { toast } from '../../components/toast.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 const CHANGES = {
@@ -20,14 +19,11 @@ interface ChangeDialogProps {
 
 export function ChangeDialog({ action, address, onClose }: ChangeDialogProps) {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
   return (
     <ReasonDialog
       opened={address !== null}
       title={t(`webmail.action.${action}`)}
       explanation={t(`webmail.explain.${action}`, { address })}
-      action={t(`webmail.action.${action}`)}
       dangerous
       onClose={onClose}
       onConfirm={async (reason) => {
@@ -35,8 +31,8 @@ export function ChangeDialog({ action, address, onClose }: ChangeDialogProps) {
         const { call, done } = CHANGES[action];
         await call.mutate({ address, reason });
         toast(t(done, { address }));
-        await client.invalidateQueries({ queryKey: WEBMAIL_KEY });
       }}
+      invalidates={[WEBMAIL_KEY]}
     />
   );
 }

@@ -1,12 +1,11 @@
 /** A new password for a partner, whose account may be closed: after a reason, shown once. */
 import { Stack } from '@mantine/core';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Dialog } from '../../components/dialog.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { ShownPassword } from '../../components/shown-password.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
@@ -19,14 +18,12 @@ interface PasswordDialogProps {
 
 export function PasswordDialog({ action, address, onClose }: PasswordDialogProps) {
   const { t } = useTranslation();
-  const client = useQueryClient();
   const [shown, setShown] = useState<{ address: string; password: string } | null>(null);
   const make = async (reason: string): Promise<void> => {
     if (address === null) return;
     const call = action === 'reset' ? api.webmail.resetPassword : api.webmail.reopen;
     const { password } = await call.mutate({ address, reason });
     setShown({ address, password });
-    await client.invalidateQueries({ queryKey: WEBMAIL_KEY });
   };
   return (
     <>
@@ -34,9 +31,9 @@ export function PasswordDialog({ action, address, onClose }: PasswordDialogProps
         opened={address !== null}
         title={t(`webmail.action.${action}`)}
         explanation={t(`webmail.explain.${action}`, { address })}
-        action={t(`webmail.action.${action}`)}
         onClose={onClose}
         onConfirm={make}
+        invalidates={[WEBMAIL_KEY]}
       />
       <Dialog
         opened={shown !== null}

@@ -1,14 +1,15 @@
 /** One more webmail server: what to do on its machine, then the token that it has shown. */
 import { Button, Code, Group, List, Stack, Text, Textarea, TextInput } from '@mantine/core';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { invalidate } from '../../api/query-client.ts';
 import { useSession } from '../../auth/use-session.ts';
 import { CopyTextButton } from '../../components/copy-text-button.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { toast } from '../../components/toast.tsx';
 import { useWebmailPolicy, WEBMAIL_KEY } from './use-webmail.ts';
 
 const LINK_PORT = 8446;
@@ -34,8 +35,6 @@ webmail:
 
 export function ServerDialog({ isFirst, onClose }: { isFirst: boolean; onClose(): void }) {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
   const isTryOut = useSession().mailbox;
   const url = useWebmailPolicy().data?.url;
   const [name, setName] = useState(isFirst ? 'dmz' : 'dmz-2');
@@ -45,7 +44,7 @@ export function ServerDialog({ isFirst, onClose }: { isFirst: boolean; onClose()
     mutationFn: () => api.webmail.addServer.mutate({ name, token, reason: '' }),
     async onSuccess() {
       toast(t('webmail.server.added', { name }));
-      await client.invalidateQueries({ queryKey: WEBMAIL_KEY });
+      await invalidate(WEBMAIL_KEY);
       onClose();
     },
   });

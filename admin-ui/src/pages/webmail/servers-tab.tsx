@@ -2,7 +2,6 @@
 
 import { Button, Group, Stack, Text } from '@mantine/core';
 import { IconPlus, IconServer2, IconTrash } from '@tabler/icons-react';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
@@ -10,11 +9,11 @@ import { AT } from '../../api/past.ts';
 import type { WebmailServerRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { Teaching } from '../../components/empty-state.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { Waiting } from '../../components/query-result.tsx';
-import { ReasonDialog } from '../../components/reason-dialog.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { useToast } from '../../components/toast.tsx';
+import { toast } from '../../components/toast.tsx';
 import { ServerDialog } from './server-dialog.tsx';
 import { ServerHealth } from './server-health.tsx';
 import { useWebmailServers, WEBMAIL_KEY } from './use-webmail.ts';
@@ -22,8 +21,6 @@ import { useWebmailServers, WEBMAIL_KEY } from './use-webmail.ts';
 export function ServersTab() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const query = useWebmailServers();
   const [adding, setAdding] = useState(false);
   const [leaving, setLeaving] = useState<WebmailServerRow | null>(null);
@@ -36,7 +33,6 @@ export function ServersTab() {
     if (!leaving) return;
     await api.webmail.removeServer.mutate({ name: leaving.name, reason });
     toast(t('webmail.server.removed', { name: leaving.name }));
-    await client.invalidateQueries({ queryKey: WEBMAIL_KEY });
   };
   return (
     <Waiting query={query}>
@@ -85,11 +81,11 @@ export function ServersTab() {
             explanation={t(servers.length === 1 ? 'webmail.server.removeLast' : 'webmail.server.removeText', {
               name: leaving?.name,
             })}
-            action={t('webmail.server.remove')}
             dangerous
             {...(servers.length === 1 && leaving && { word: leaving.name })}
             onClose={() => setLeaving(null)}
             onConfirm={remove}
+            invalidates={[WEBMAIL_KEY]}
           />
         </>
       )}

@@ -2,17 +2,16 @@
 
 import { Button, Stack } from '@mantine/core';
 import { IconPlus } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { useToast } from '../../../components/toast.tsx';
 import { KeyPages } from '../certificate-tabs.tsx';
 import { AuthorityLine } from './authority-row.tsx';
 import { CompanyRootCard } from './company-root-card.tsx';
@@ -27,15 +26,8 @@ import { UndecidedCard } from './undecided-card.tsx';
 export function AuthoritiesPage() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const [isMaking, setIsMaking] = useState(false);
   const query = useQuery({ queryKey: ['authorities'], queryFn: () => api.authorities.list.query() });
-  const make = async (reason: string): Promise<void> => {
-    await api.authorities.createIssuing.mutate({ reason });
-    toast(t('authorities.make.done'));
-    await client.invalidateQueries({ queryKey: ['authorities'] });
-  };
   return (
     <>
       <PageHead
@@ -82,7 +74,9 @@ export function AuthoritiesPage() {
         explanation={t('authorities.make.text')}
         action={t('authorities.make.action')}
         onClose={() => setIsMaking(false)}
-        onConfirm={make}
+        onConfirm={(reason) => api.authorities.createIssuing.mutate({ reason })}
+        success={t('authorities.make.done')}
+        invalidates={[['authorities']]}
       />
     </>
   );

@@ -1,18 +1,16 @@
 /** An issuing authority below the company's own root: its request goes out, and the certificate comes in. */
 import { Button, FileInput, Group, Text } from '@mantine/core';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
-import { useToast } from '../../../components/toast.tsx';
+import { toast } from '../../../components/toast.tsx';
 
 export function CompanyRootCard() {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
   const [step, setStep] = useState<'ask' | 'install' | 'drop' | null>(null);
   const [file, setFile] = useState<File | null>(null);
   const requests = useQuery({
@@ -23,7 +21,6 @@ export function CompanyRootCard() {
   const close = (): void => setStep(null);
   const download = (pem: string): void =>
     saveFile({ fileName: 'issuing-ca.csr', mediaType: 'application/pkcs10', base64: btoa(pem) });
-  const refresh = () => client.invalidateQueries({ queryKey: ['authorities'] });
   return (
     <Surface title={t('authorities.company.title')}>
       <Text size="sm" mb="md">
@@ -50,18 +47,16 @@ export function CompanyRootCard() {
         opened={step === 'ask'}
         title={t('authorities.company.ask.action')}
         explanation={t('authorities.company.ask.text')}
-        action={t('authorities.company.ask.action')}
         onClose={close}
         onConfirm={async (reason) => {
           download((await api.authorities.requestAuthority.mutate({ reason })).pem);
-          await refresh();
         }}
+        invalidates={[['authorities']]}
       />
       <ReasonDialog
         opened={step === 'install'}
         title={t('authorities.company.install.action')}
         explanation={t('authorities.company.install.text')}
-        action={t('authorities.company.install.action')}
         blocked={file === null}
         onClose={close}
         onConfirm={async (reason) => {
@@ -69,8 +64,8 @@ export function CompanyRootCard() {
           await api.authorities.installAuthority.mutate({ base64: await fileAsBase64(file), reason });
           setFile(null);
           toast(t('authorities.make.done'));
-          await refresh();
         }}
+        invalidates={[['authorities']]}
       >
         <FileInput
           label={t('authorities.company.file')}
@@ -85,14 +80,13 @@ export function CompanyRootCard() {
         opened={step === 'drop'}
         title={t('authorities.company.drop.action')}
         explanation={t('authorities.company.drop.text')}
-        action={t('authorities.company.drop.action')}
         dangerous
         onClose={close}
         onConfirm={async (reason) => {
           const authorityId = waiting?.authorityId ?? '';
           await api.authorities.dropRequest.mutate({ authorityId, reason });
-          await refresh();
         }}
+        invalidates={[['authorities']]}
       />
     </Surface>
   );

@@ -1,17 +1,18 @@
 /** Keys of whole mail domains, for partners who have a gateway, and the key of the company: until when, and their public parts. */
 import { Button, Group, Stack, Text } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { SharedKeys } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
 import { dayOf } from '../../../components/time.tsx';
+import { useAction } from '../../../components/use-action.ts';
 
 const TECHNOLOGIES = ['smime', 'openpgp'] as const;
 type Technology = (typeof TECHNOLOGIES)[number];
@@ -19,7 +20,6 @@ type Step = { readonly domain: string; readonly does: Technology | 'retire' };
 
 export function DomainKeysCard() {
   const { t } = useTranslation();
-  const client = useQueryClient();
   const mayChange = useMay()('domainKeys.renew');
   const [step, setStep] = useState<Step | null>(null);
   const query = useQuery({ queryKey: ['domain-keys'], queryFn: () => api.domainKeys.list.query() });
@@ -27,7 +27,6 @@ export function DomainKeysCard() {
     const { domain = '', does = 'retire' } = step ?? {};
     if (does === 'retire') await api.domainKeys.retire.mutate({ domain, reason });
     else await api.domainKeys.renew.mutate({ domain, technology: does, reason });
-    await client.invalidateQueries({ queryKey: ['domain-keys'] });
   };
   const { company = null, domains = [] } = query.data ?? {};
   const text = step?.does === 'retire' ? 'retire' : 'renew';
@@ -98,6 +97,7 @@ export function DomainKeysCard() {
         action={t(`domainKeys.${text}.action`)}
         onClose={() => setStep(null)}
         onConfirm={confirm}
+        invalidates={[['domain-keys']]}
       />
     </Surface>
   );
@@ -109,9 +109,7 @@ function KeyLine({ shared, owner }: { shared: SharedKey; owner: string }) {
   const { t, i18n } = useTranslation();
   const { id, technology, endsAtMs } = shared;
   const format = technology === 'smime' ? 'pem' : 'openpgp-armored';
-  const saving = useMutation({
-    mutationFn: async () => saveFile(await api.certificates.export.query({ id, format })),
-  });
+  const saving = useAction(async () => saveFile(await api.certificates.export.query({ id, format })));
   const name = t(`technology.${technology}`);
   return (
     <Group gap="sm">

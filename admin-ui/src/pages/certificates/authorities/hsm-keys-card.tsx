@@ -1,15 +1,16 @@
 /** Which private keys are made in the hardware security module, and who reaches those that are there. */
 import { Button, Checkbox, Group, Stack, Text } from '@mantine/core';
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ResidentKeys } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { useToast } from '../../../components/toast.tsx';
+import { toast } from '../../../components/toast.tsx';
+import { useAction } from '../../../components/use-action.ts';
 
 const KINDS = ['authorities', 'signing', 'decryption', 'dkim'] as const;
 
@@ -30,8 +31,6 @@ export function ResidentKeysCard() {
 function Choice({ found: { residence, keys } }: { found: ResidentKeys }) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const [wanted, setWanted] = useState<ResidentKeys['residence'] | null>(null);
   const [saving, setSaving] = useState(false);
   const shown = wanted ?? residence;
@@ -45,7 +44,6 @@ function Choice({ found: { residence, keys } }: { found: ResidentKeys }) {
     await api.residentKeys.choose.mutate({ ...shown, reason });
     toast(t('residentKeys.done'));
     setWanted(null);
-    await client.invalidateQueries({ queryKey: ['resident-keys'] });
   };
   return (
     <Stack gap="sm">
@@ -82,6 +80,7 @@ function Choice({ found: { residence, keys } }: { found: ResidentKeys }) {
         action={t('residentKeys.save')}
         onClose={() => setSaving(false)}
         onConfirm={save}
+        invalidates={[['resident-keys']]}
       />
     </Stack>
   );
@@ -91,11 +90,7 @@ function Choice({ found: { residence, keys } }: { found: ResidentKeys }) {
 function Find() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const find = useMutation({
-    mutationFn: () => api.residentKeys.find.mutate(),
-    onSuccess: () => client.invalidateQueries({ queryKey: ['resident-keys'] }),
-  });
+  const find = useAction(() => api.residentKeys.find.mutate(), { invalidates: [['resident-keys']] });
   if (!may('residentKeys.find')) return null;
   const { data } = find;
   return (

@@ -5,16 +5,15 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { IssuerRow } from '../../../api/types.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 
 interface DialogProps {
   /** Null: a new one. */
   readonly row: IssuerRow | null;
   onClose(): void;
-  onSaved(): Promise<unknown>;
 }
 
-export function IssuerDialog({ row, onClose, onSaved }: DialogProps) {
+export function IssuerDialog({ row, onClose }: DialogProps) {
   const { t } = useTranslation();
   const [domain, setDomain] = useState(row?.domain ?? '*');
   const [protocol, setProtocol] = useState<IssuerRow['protocol']>(row?.protocol ?? 'est');
@@ -28,7 +27,6 @@ export function IssuerDialog({ row, onClose, onSaved }: DialogProps) {
   const isAcme = protocol === 'acme';
   return (
     <ReasonDialog
-      opened
       title={t('issuers.connect')}
       explanation={t(isAcme ? 'issuers.acmeText' : 'issuers.dialogText')}
       action={t('issuers.save')}
@@ -46,8 +44,8 @@ export function IssuerDialog({ row, onClose, onSaved }: DialogProps) {
           trust: file ? await file.text() : (row?.trust ?? null),
           reason,
         });
-        await onSaved();
       }}
+      invalidates={[['issuers']]}
     >
       <Select
         label={t('profiles.for')}

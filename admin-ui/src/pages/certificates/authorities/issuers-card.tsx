@@ -1,13 +1,13 @@
 /** Authorities of others that issue our people's certificates by themselves. */
 import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { IssuerOutcome, IssuerRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { dayOf, fullTime } from '../../../components/time.tsx';
@@ -17,13 +17,11 @@ import { IssuerDialog } from './issuer-dialog.tsx';
 export function IssuersCard() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [edited, setEdited] = useState<IssuerRow | 'new' | null>(null);
   const [removed, setRemoved] = useState<string | null>(null);
   const [asked, setAsked] = useState<string | null>(null);
   const [outcome, setOutcome] = useState<IssuerOutcome | null>(null);
   const query = useQuery({ queryKey: ['issuers'], queryFn: () => api.issuers.list.query() });
-  const refresh = () => client.invalidateQueries({ queryKey: ['issuers'] });
   const mayChange = may('issuers.set');
   return (
     <Surface title={t('issuers.title')}>
@@ -72,13 +70,7 @@ export function IssuersCard() {
           </Group>
         )}
       </Stack>
-      {edited && (
-        <IssuerDialog
-          row={edited === 'new' ? null : edited}
-          onClose={() => setEdited(null)}
-          onSaved={refresh}
-        />
-      )}
+      {edited && <IssuerDialog row={edited === 'new' ? null : edited} onClose={() => setEdited(null)} />}
       <ReasonDialog
         opened={asked !== null}
         title={t('issuers.try.title')}
@@ -88,8 +80,8 @@ export function IssuersCard() {
         onClose={() => setAsked(null)}
         onConfirm={async (reason) => {
           setOutcome(await api.issuers.request.mutate({ address: asked?.trim() ?? '', reason }));
-          await refresh();
         }}
+        invalidates={[['issuers']]}
       >
         <TextInput
           type="email"
@@ -105,10 +97,8 @@ export function IssuersCard() {
         explanation={t('issuers.remove.text')}
         action={t('issuers.remove.action')}
         onClose={() => setRemoved(null)}
-        onConfirm={async (reason) => {
-          await api.issuers.remove.mutate({ domain: removed ?? '', reason });
-          await refresh();
-        }}
+        onConfirm={(reason) => api.issuers.remove.mutate({ domain: removed ?? '', reason })}
+        invalidates={[['issuers']]}
       />
     </Surface>
   );

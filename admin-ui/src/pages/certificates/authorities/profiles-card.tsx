@@ -1,14 +1,14 @@
 /** How new certificates of people look, by mail domain. */
 import { ActionIcon, Button, Group, Select, Stack, Text, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ProfileRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 
@@ -32,11 +32,9 @@ const NO_ORGANIZATION = { name: '', identifier: '', country: '' };
 export function ProfilesCard() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [edited, setEdited] = useState<ProfileRow | null>(null);
   const [removed, setRemoved] = useState<string | null>(null);
   const query = useQuery({ queryKey: ['profiles'], queryFn: () => api.issuance.profiles.query() });
-  const refresh = () => client.invalidateQueries({ queryKey: ['profiles'] });
   const nameOf = (domain: string): string => (domain === '*' ? t('profiles.all') : domain);
   const mayChange = may('issuance.setProfile');
   return (
@@ -87,17 +85,15 @@ export function ProfilesCard() {
           </Group>
         )}
       </Stack>
-      {edited && <ProfileDialog row={edited} onClose={() => setEdited(null)} onSaved={refresh} />}
+      {edited && <ProfileDialog row={edited} onClose={() => setEdited(null)} />}
       <ReasonDialog
         opened={removed !== null}
         title={t('profiles.removeTitle')}
         explanation={t('profiles.removeText')}
         action={t('profiles.removeAction')}
         onClose={() => setRemoved(null)}
-        onConfirm={async (reason) => {
-          await api.issuance.removeProfile.mutate({ domain: removed ?? '', reason });
-          await refresh();
-        }}
+        onConfirm={(reason) => api.issuance.removeProfile.mutate({ domain: removed ?? '', reason })}
+        invalidates={[['profiles']]}
       />
     </Surface>
   );
@@ -117,10 +113,9 @@ function factsOf({ profile }: ProfileRow, t: ReturnType<typeof useTranslation>['
 interface ProfileDialogProps {
   readonly row: ProfileRow;
   onClose(): void;
-  onSaved(): Promise<unknown>;
 }
 
-function ProfileDialog({ row, onClose, onSaved }: ProfileDialogProps) {
+function ProfileDialog({ row, onClose }: ProfileDialogProps) {
   const { t } = useTranslation();
   const [domain, setDomain] = useState(row.domain);
   const [profile, setProfile] = useState(row.profile);
@@ -129,7 +124,6 @@ function ProfileDialog({ row, onClose, onSaved }: ProfileDialogProps) {
   const isNamed = named.name.trim() !== '';
   return (
     <ReasonDialog
-      opened
       title={t('profiles.title')}
       explanation={t('profiles.later')}
       action={t('profiles.save')}
@@ -137,8 +131,8 @@ function ProfileDialog({ row, onClose, onSaved }: ProfileDialogProps) {
       onConfirm={async (reason) => {
         const changed = { ...profile, organization: isNamed ? named : null };
         await api.issuance.setProfile.mutate({ domain, profile: changed, reason });
-        await onSaved();
       }}
+      invalidates={[['profiles']]}
     >
       <Select
         label={t('profiles.for')}

@@ -1,13 +1,13 @@
 /** Certificates of many people issued anew: begin, watch, pause, and the report. */
 import { Button, Group, Progress, Stack, Text } from '@mantine/core';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { AuthorityRow, ReissueProgress } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { ReissueDialog } from './reissue-dialog.tsx';
 
@@ -17,7 +17,6 @@ type Step = 'pause' | 'resume' | 'cancel';
 export function ReissueCard({ authorities }: { authorities: readonly AuthorityRow[] }) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [isBeginning, setIsBeginning] = useState(false);
   const [step, setStep] = useState<Step | null>(null);
   const query = useQuery({
@@ -27,12 +26,10 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
   });
   const progress = query.data ?? null;
   const isOpen = progress !== null && progress.state !== 'ended';
-  const refresh = () => client.invalidateQueries({ queryKey: ['reissue'] });
   const perform = async (reason: string): Promise<void> => {
     if (step === 'pause') await api.issuance.pauseReissue.mutate({ reason });
     else if (step === 'cancel') await api.issuance.cancelReissue.mutate({ reason });
     else await api.issuance.resumeReissue.mutate({ perMinute: progress?.plan.perMinute ?? null, reason });
-    await refresh();
   };
   return (
     <Surface title={t('reissue.title')}>
@@ -61,17 +58,15 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
           </Group>
         )}
       </Stack>
-      {isBeginning && (
-        <ReissueDialog authorities={authorities} onClose={() => setIsBeginning(false)} onBegun={refresh} />
-      )}
+      {isBeginning && <ReissueDialog authorities={authorities} onClose={() => setIsBeginning(false)} />}
       <ReasonDialog
         opened={step !== null}
         title={t(`reissue.${step ?? 'pause'}`)}
         explanation={t(`reissue.explain.${step ?? 'pause'}`)}
-        action={t(`reissue.${step ?? 'pause'}`)}
         dangerous={step === 'cancel'}
         onClose={() => setStep(null)}
         onConfirm={perform}
+        invalidates={[['reissue']]}
       />
     </Surface>
   );

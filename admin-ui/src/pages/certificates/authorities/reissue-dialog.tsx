@@ -6,8 +6,8 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../../api/client.ts';
 import type { AuthorityRow } from '../../../api/types.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
-import { useToast } from '../../../components/toast.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { toast } from '../../../components/toast.tsx';
 
 type Plan = Parameters<typeof api.issuance.beginReissue.mutate>[0];
 const REVOKE = ['at-end', 'at-once', 'never'] as const;
@@ -16,7 +16,6 @@ const WHY = ['superseded', 'cACompromise', 'keyCompromise', 'affiliationChanged'
 interface ReissueDialogProps {
   readonly authorities: readonly AuthorityRow[];
   onClose(): void;
-  onBegun(): Promise<unknown>;
 }
 
 function scopeOf(value: string): Plan['scope'] {
@@ -25,10 +24,9 @@ function scopeOf(value: string): Plan['scope'] {
   return kind === 'authority' ? { kind, authorityId: name } : { kind: 'all' };
 }
 
-export function ReissueDialog({ authorities, onClose, onBegun }: ReissueDialogProps) {
+export function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
   const { t } = useTranslation();
   const navigate = useNavigate();
-  const toast = useToast();
   const [whom, setWhom] = useState('all');
   const [keepKeys, setKeepKeys] = useState(false);
   const [revoke, setRevoke] = useState<(typeof REVOKE)[number]>('at-end');
@@ -50,20 +48,18 @@ export function ReissueDialog({ authorities, onClose, onBegun }: ReissueDialogPr
       toast(t('approvals.asked'));
       void navigate({ to: '/approvals' });
     }
-    await onBegun();
   };
   const old = authorities.filter(
     ({ purpose, issues }) => purpose !== 'servers' && !issues.includes('people'),
   );
   return (
     <ReasonDialog
-      opened
       title={t('reissue.begin')}
       explanation={t('reissue.beginText')}
-      action={t('reissue.begin')}
       blocked={count.data === 0}
       onClose={onClose}
       onConfirm={begin}
+      invalidates={[['reissue']]}
     >
       <Select
         label={t('reissue.whom')}

@@ -1,15 +1,15 @@
 /** Where the root's private key is: on the gateways, or in a safe and here for an hour. */
 import { Button, Group, PasswordInput, Text } from '@mantine/core';
-import { useQueryClient } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../../api/client.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { invalidate } from '../../../api/query-client.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
 import { fullTime } from '../../../components/time.tsx';
-import { useToast } from '../../../components/toast.tsx';
+import { toast } from '../../../components/toast.tsx';
 import { KeyFileDialog } from './key-file-dialog.tsx';
 
 const PASSWORD_CHARS_MIN = 12; // The server's own limit for this file.
@@ -17,9 +17,7 @@ type Step = 'save' | 'remove' | 'lend';
 
 export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
   const { t, i18n } = useTranslation();
-  const client = useQueryClient();
   const navigate = useNavigate();
-  const toast = useToast();
   const [step, setStep] = useState<Step | null>(null);
   const [password, setPassword] = useState('');
   const close = (): void => setStep(null);
@@ -34,7 +32,6 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
     }
     setPassword('');
   };
-  const refresh = () => client.invalidateQueries({ queryKey: ['authorities'] });
   return (
     <Surface title={t('authorities.key.title')}>
       <Text size="sm" mb="md">
@@ -84,7 +81,7 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
         onConfirm={async (request) => {
           await api.authorities.removeKey.mutate(request);
           toast(t('authorities.key.remove.done'));
-          await refresh();
+          await invalidate(['authorities']);
         }}
       />
       <KeyFileDialog
@@ -96,7 +93,7 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
         onConfirm={async (request) => {
           const { untilMs } = await api.authorities.lendKey.mutate(request);
           toast(t('authorities.key.lend.done', { time: fullTime(untilMs, i18n.language) }));
-          await refresh();
+          await invalidate(['authorities']);
         }}
       />
     </Surface>

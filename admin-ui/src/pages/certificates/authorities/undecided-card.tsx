@@ -1,17 +1,17 @@
 /** Authorities that came with signed mail and that nobody has decided on: trusted or refused here. */
 
 import { Button, Group, Text } from '@mantine/core';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { UndecidedAuthority } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Ago, dayOf } from '../../../components/time.tsx';
-import { useToast } from '../../../components/toast.tsx';
+import { toast } from '../../../components/toast.tsx';
 import { shortName } from '../short-name.ts';
 
 interface Deciding {
@@ -21,8 +21,6 @@ interface Deciding {
 
 export function UndecidedCard() {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
   const [deciding, setDeciding] = useState<Deciding | null>(null);
   const query = useQuery({
     queryKey: ['authorities', 'undecided'],
@@ -33,8 +31,6 @@ export function UndecidedCard() {
     const { row, trust } = deciding;
     await api.authorities.decide.mutate({ id: row.id, trust, reason });
     toast(t(`undecided.${trust}.done`));
-    await client.invalidateQueries({ queryKey: ['authorities'] });
-    await client.invalidateQueries({ queryKey: ['certificates'] });
   };
   if (!query.data?.length) return null;
   const shown = deciding?.trust ?? 'trusted';
@@ -59,6 +55,7 @@ export function UndecidedCard() {
         action={t(`undecided.${shown}.action`)}
         onClose={() => setDeciding(null)}
         onConfirm={decide}
+        invalidates={[['authorities'], ['certificates']]}
       >
         {deciding && <Fingerprint id={deciding.row.id} />}
       </ReasonDialog>

@@ -1,8 +1,9 @@
 /** Sends a large file in parts, which a lost connection only holds up, and follows its job. */
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { api } from '../../../api/client.ts';
 import { TextError } from '../../../api/error-text.ts';
+import { invalidate } from '../../../api/query-client.ts';
 import type { ImportJob } from '../../../api/types.ts';
 import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
 
@@ -20,7 +21,6 @@ interface Order {
 }
 
 export function useImportJob() {
-  const client = useQueryClient();
   const [id, setId] = useState<string | null>(null);
   const [sent, setSent] = useState<number | null>(null);
   const begin = useMutation({
@@ -46,7 +46,7 @@ export function useImportJob() {
     queryFn: async (): Promise<ImportJob> => {
       const state = await api.imports.state.query({ id: id ?? '' });
       if (state.state === 'gone') throw new TextError('importMany.gone');
-      if (state.state === 'done') await client.invalidateQueries({ queryKey: ['certificates'] });
+      if (state.state === 'done') await invalidate(['certificates']);
       return state;
     },
     enabled: id !== null,

@@ -1,21 +1,20 @@
 /** The switch for mails to people whose certificate ends and cannot be renewed here. */
 import { Switch } from '@mantine/core';
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
+import { useAction } from '../../../components/use-action.ts';
 
 const KEY = ['certificates', 'owner-notices'];
 
 export function OwnerNotices() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const query = useQuery({ queryKey: KEY, queryFn: () => api.certificates.ownerNotices.query() });
-  const choose = useMutation({
-    mutationFn: (wanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted }),
-    onSuccess: () => client.invalidateQueries({ queryKey: KEY }),
+  const choose = useAction((wanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted }), {
+    invalidates: [KEY],
   });
   if (!query.data) return null;
   return (

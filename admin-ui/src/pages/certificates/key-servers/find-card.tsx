@@ -1,23 +1,22 @@
 /** A search by hand: what each server has for an address, and what of it is imported. */
 import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { FoundKey, SourceFindings } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { useToast } from '../../../components/toast.tsx';
+import { toast } from '../../../components/toast.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { About } from '../report-list.tsx';
 
 export function FindCard() {
   const { t } = useTranslation();
-  const toast = useToast();
   const [address, setAddress] = useState('');
   const [taking, setTaking] = useState<{ source: string; key: FoundKey } | null>(null);
-  const find = useMutation({ mutationFn: () => api.keySearch.find.mutate({ address: address.trim() }) });
+  const find = useAction(() => api.keySearch.find.mutate({ address: address.trim() }));
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     if (address.trim() !== '') find.mutate();
@@ -70,7 +69,6 @@ export function FindCard() {
         opened={taking !== null}
         title={t('keyServers.import')}
         explanation={t('keyServers.importText')}
-        action={t('keyServers.import')}
         onClose={() => setTaking(null)}
         onConfirm={take}
       >

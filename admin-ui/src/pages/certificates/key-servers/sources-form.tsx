@@ -1,19 +1,17 @@
 /** The list of servers in their order, and the limits; saved together, with a reason. */
 import { Button, Group, Menu, Stack, Text, TextInput } from '@mantine/core';
 import { IconPlus, IconWorldSearch } from '@tabler/icons-react';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { KeySearchState, KeySource } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { Teaching } from '../../../components/empty-state.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { useToast } from '../../../components/toast.tsx';
 import { newSource, SOURCE_KINDS, splitPatterns } from './new-source.ts';
 import { SourceDialog } from './source-dialog.tsx';
 import { SourceLine } from './source-row.tsx';
@@ -26,8 +24,6 @@ const SECOND_MS = 1000;
 export function SourcesForm({ state }: { state: KeySearchState }) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const [draft, setDraft] = useState(state.search);
   const [never, setNever] = useState(state.search.never.join(', '));
   /** The place in the list; behind the last one: a new source. */
@@ -42,11 +38,6 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
     const moved = sources.filter((_, i) => i !== from);
     moved.splice(to, 0, sources[from] as KeySource);
     put(moved);
-  };
-  const save = async (reason: string): Promise<void> => {
-    await api.keySearch.set.mutate({ search: wanted, reason });
-    toast(t('keyServers.saved'));
-    await client.invalidateQueries({ queryKey: KEY_SEARCH });
   };
   const add = (
     <Menu position="bottom-end">
@@ -163,9 +154,10 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
         opened={saving}
         title={t('keyServers.save')}
         explanation={t('keyServers.saveText')}
-        action={t('keyServers.save')}
         onClose={() => setSaving(false)}
-        onConfirm={save}
+        onConfirm={(reason) => api.keySearch.set.mutate({ search: wanted, reason })}
+        success={t('keyServers.saved')}
+        invalidates={[KEY_SEARCH]}
       />
     </>
   );

@@ -1,17 +1,15 @@
 /** All that a search has found, as one file. */
 import { Button, Group } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
-import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { saveFile } from '../../../components/save-file.ts';
+import { useAction } from '../../../components/use-action.ts';
 
 export function SaveMany({ kind, search }: { kind: 'own' | 'partner'; search: string }) {
   const { t } = useTranslation();
-  const saving = useMutation({
-    mutationFn: async () => saveFile(await api.certificates.exportMany.query({ kind, search })),
-  });
+  const saving = useAction(async () => saveFile(await api.certificates.exportMany.query({ kind, search })));
   return (
     <>
       <ErrorNotice error={saving.error} />

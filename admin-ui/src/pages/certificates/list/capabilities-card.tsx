@@ -1,15 +1,13 @@
 /** What a partner's mail program reads, and the algorithms that are used because of it; an operator may choose others. */
 import { Button, DataList, Select, Stack } from '@mantine/core';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { fullTime } from '../../../components/time.tsx';
-import { useToast } from '../../../components/toast.tsx';
 
 type Abilities = CertificateDetail['abilities'][number];
 type Profile = Abilities['profile'];
@@ -66,8 +64,6 @@ export function AbilitiesCard({ abilities: a }: { abilities: Abilities }) {
 
 function ProfileDialog(props: { abilities: Abilities; opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
   const { address } = props.abilities;
   const domain = address.slice(address.lastIndexOf('@') + 1);
   const [target, setTarget] = useState(address);
@@ -75,11 +71,6 @@ function ProfileDialog(props: { abilities: Abilities; opened: boolean; onClose()
   const { form } = props.abilities;
   const [signForm, setSignForm] = useState<(typeof SIGN_FORMS)[number]>(form.signForm ?? BY_RULES);
   const [headers, setHeaders] = useState<(typeof HEADERS)[number]>(form.headers ?? BY_RULES);
-  const choose = async (reason: string): Promise<void> => {
-    await api.certificates.chooseProfile.mutate({ address: target, profile, signForm, headers, reason });
-    toast(t('abilities.chosen', { address: target }));
-    await client.invalidateQueries({ queryKey: ['certificates'] });
-  };
   return (
     <ReasonDialog
       opened={props.opened}
@@ -87,7 +78,11 @@ function ProfileDialog(props: { abilities: Abilities; opened: boolean; onClose()
       explanation={t(`profile.${profile}.text`, '')}
       action={t('abilities.save')}
       onClose={props.onClose}
-      onConfirm={choose}
+      onConfirm={(reason) =>
+        api.certificates.chooseProfile.mutate({ address: target, profile, signForm, headers, reason })
+      }
+      success={t('abilities.chosen', { address: target })}
+      invalidates={[['certificates']]}
     >
       <Select
         label={t('abilities.target')}

@@ -1,13 +1,13 @@
 /** The formats a certificate or key can be saved in. */
 import { Button, Menu } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
-import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { saveFile } from '../../../components/save-file.ts';
+import { useAction } from '../../../components/use-action.ts';
 
 type Format = CertificateDetail['exports'][number];
 type PrivateFormat = 'p12' | 'openpgp-secret';
@@ -29,9 +29,9 @@ export function ExportMenu({
   const { t } = useTranslation();
   const may = useMay();
   const { id } = certificate;
-  const saving = useMutation({
-    mutationFn: async (format: PublicFormat) => saveFile(await api.certificates.export.query({ id, format })),
-  });
+  const saving = useAction(async (format: PublicFormat) =>
+    saveFile(await api.certificates.export.query({ id, format })),
+  );
   const formats = certificate.exports.filter(isPublic);
   const secret = may('certificates.exportPrivate') && certificate.exports.find(isPrivate);
   const revokes = may('certificates.exportRevocation') && certificate.exports.includes('openpgp-revocation');

@@ -1,14 +1,12 @@
 /** Whom a certificate or key is used for beside the addresses that it names, and what tags in those addresses mean. */
 import { Button, Group, List, Select, Stack, Text, TextInput } from '@mantine/core';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { useToast } from '../../../components/toast.tsx';
 
 type Tags = CertificateDetail['reach']['tags'][number];
 
@@ -82,8 +80,6 @@ interface ReachDialogProps {
 
 function ReachDialog({ certificate: { id, kind }, asked, onClose }: ReachDialogProps) {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
   const [to, setTo] = useState('');
   const [mark, setMark] = useState(asked.kind === 'tags' ? asked.mark : '+');
   const change = async (reason: string): Promise<void> => {
@@ -91,19 +87,18 @@ function ReachDialog({ certificate: { id, kind }, asked, onClose }: ReachDialogP
     if (asked.kind === 'unassign') await api.certificates.unassign.mutate({ id, to: asked.to, reason });
     if (asked.kind === 'tags')
       await api.certificates.chooseTagMark.mutate({ domain: asked.domain, mark, reason });
-    toast(t('reach.done'));
-    await client.invalidateQueries({ queryKey: ['certificates'] });
   };
   const explained = kind === 'own' && asked.kind !== 'tags' ? (`${asked.kind}Own` as const) : asked.kind;
   return (
     <ReasonDialog
-      opened
       title={t(`reach.${asked.kind === 'tags' ? 'change' : asked.kind}`)}
       explanation={t(`reach.explained.${explained}`)}
       action={t('reach.save')}
       blocked={asked.kind === 'assign' && to.trim() === ''}
       onClose={onClose}
       onConfirm={change}
+      success={t('reach.done')}
+      invalidates={[['certificates']]}
     >
       {asked.kind === 'assign' && (
         <TextInput

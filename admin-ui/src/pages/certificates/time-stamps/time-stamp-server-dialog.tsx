@@ -4,17 +4,16 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TimeStampServerRow } from '../../../api/types.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64 } from '../../../components/save-file.ts';
 
 interface DialogProps {
   /** Null: a new one. */
   readonly server: TimeStampServerRow | null;
   onClose(): void;
-  onDone(): Promise<void>;
 }
 
-export function TimeStampServerDialog({ server, onClose, onDone }: DialogProps) {
+export function TimeStampServerDialog({ server, onClose }: DialogProps) {
   const { t } = useTranslation();
   const [url, setUrl] = useState(server?.url ?? '');
   const [user, setUser] = useState(server?.user ?? '');
@@ -30,17 +29,16 @@ export function TimeStampServerDialog({ server, onClose, onDone }: DialogProps) 
       ...(file && { trusted: { base64: await fileAsBase64(file) } }),
       reason,
     });
-    await onDone();
   };
   return (
     <ReasonDialog
-      opened
       title={t(server ? 'timeStamps.editTitle' : 'timeStamps.add')}
       explanation={t('timeStamps.dialogText')}
       action={t('timeStamps.save')}
       blocked={url.trim() === ''}
       onClose={onClose}
       onConfirm={save}
+      invalidates={[['time-stamps']]}
     >
       <TextInput
         type="url"

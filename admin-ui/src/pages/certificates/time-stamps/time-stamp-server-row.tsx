@@ -1,12 +1,12 @@
 /** One time stamp server: how it is asked, whom it has to lead to, and whether it answers now. */
 import { Button, Group, Stack, Text } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TimeStampServerRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { dayOf, fullTime } from '../../../components/time.tsx';
+import { useAction } from '../../../components/use-action.ts';
 
 interface LineProps {
   readonly server: TimeStampServerRow;
@@ -18,7 +18,7 @@ export function TimeStampServerLine({ server, onEdit, onRemove }: LineProps) {
   const { t, i18n } = useTranslation();
   const may = useMay();
   const { url, user, policy, trusted } = server;
-  const trial = useMutation({ mutationFn: () => api.timeStamps.try.mutate({ url }) });
+  const trial = useAction(() => api.timeStamps.try.mutate({ url }));
   const facts = [
     ...(user === null ? [] : [t('timeStamps.signsIn', { user })]),
     ...(policy === null ? [] : [t('timeStamps.byPolicy', { policy })]),

@@ -2,16 +2,16 @@
 
 import { Button, Stack, Text } from '@mantine/core';
 import { IconClockCheck, IconPlus } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TimeStampServerRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { Teaching } from '../../../components/empty-state.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { KeyPages } from '../certificate-tabs.tsx';
@@ -19,20 +19,12 @@ import { LogStampsCard } from './log-stamps-card.tsx';
 import { TimeStampServerDialog } from './time-stamp-server-dialog.tsx';
 import { TimeStampServerLine } from './time-stamp-server-row.tsx';
 
-const SERVERS_KEY = ['time-stamps'];
-
 export function TimeStampsPage() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [editing, setEditing] = useState<TimeStampServerRow | 'new' | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
-  const query = useQuery({ queryKey: SERVERS_KEY, queryFn: () => api.timeStamps.servers.query() });
-  const changed = (): Promise<void> => client.invalidateQueries({ queryKey: SERVERS_KEY });
-  const remove = async (reason: string): Promise<void> => {
-    await api.timeStamps.remove.mutate({ url: removing ?? '', reason });
-    await changed();
-  };
+  const query = useQuery({ queryKey: ['time-stamps'], queryFn: () => api.timeStamps.servers.query() });
   const add = (
     <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setEditing('new')}>
       {t('timeStamps.add')}
@@ -83,11 +75,7 @@ export function TimeStampsPage() {
       </Waiting>
       {may('checkpointStamps.state') && <LogStampsCard />}
       {editing !== null && (
-        <TimeStampServerDialog
-          server={editing === 'new' ? null : editing}
-          onClose={() => setEditing(null)}
-          onDone={changed}
-        />
+        <TimeStampServerDialog server={editing === 'new' ? null : editing} onClose={() => setEditing(null)} />
       )}
       <ReasonDialog
         opened={removing !== null}
@@ -96,7 +84,8 @@ export function TimeStampsPage() {
         action={t('timeStamps.remove.action')}
         dangerous
         onClose={() => setRemoving(null)}
-        onConfirm={remove}
+        onConfirm={(reason) => api.timeStamps.remove.mutate({ url: removing ?? '', reason })}
+        invalidates={[['time-stamps']]}
       />
     </>
   );

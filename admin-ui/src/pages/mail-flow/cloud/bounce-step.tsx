@@ -1,13 +1,13 @@
 /** Reports of mail systems have no sender, so that they pass the way back only by who the gateway is: tried before all other mail. */
 import { Button, Group, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
-import { useCloudChanged } from './use-cloud.ts';
+import { CLOUD_KEY } from './use-cloud.ts';
 
 type BounceTest = 'bounce-in' | 'bounce-out';
 
@@ -33,11 +33,9 @@ export function BounceStep({ number, server: { name, settings, passed, certifica
 function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isReady: boolean }) {
   const { t } = useTranslation();
   const may = useMay();
-  const changed = useCloudChanged();
   const [address, setAddress] = useState('');
-  const send = useMutation({
-    mutationFn: () => api.cloud.sendBounce.mutate({ name, test, address: address.trim() }),
-    onSuccess: changed,
+  const send = useAction(() => api.cloud.sendBounce.mutate({ name, test, address: address.trim() }), {
+    invalidates: [CLOUD_KEY],
   });
   const submit = (event: FormEvent): void => {
     event.preventDefault();

@@ -3,20 +3,20 @@ import { Button, FileButton, Group, Text } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { invalidate } from '../../../api/query-client.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { dayOf } from '../../../components/time.tsx';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
-import { useCloudChanged } from './use-cloud.ts';
+import { CLOUD_KEY } from './use-cloud.ts';
 
 export function CertificateStep({ number, server: { name, certificate } }: StepProps) {
   const { t, i18n } = useTranslation();
   const may = useMay();
-  const changed = useCloudChanged();
   const set = useMutation({
     async mutationFn(file: File) {
       await api.cloud.setCertificate.mutate({ name, pem: await file.text() });
-      await changed();
+      await invalidate(CLOUD_KEY);
     },
   });
   return (

@@ -4,11 +4,12 @@ import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { invalidate } from '../../../api/query-client.ts';
 import type { CloudServerRow, CloudSettings } from '../../../api/types.ts';
 import { Dialog } from '../../../components/dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
-import { useCloudChanged } from './use-cloud.ts';
+import { CLOUD_KEY } from './use-cloud.ts';
 
 interface CloudDialogProps {
   /** Null: a new one. */
@@ -44,7 +45,6 @@ const listOf = (text: string): string[] =>
 
 export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
   const { t } = useTranslation();
-  const changed = useCloudChanged();
   const [name, setName] = useState(server?.name ?? '');
   const [draft, setDraft] = useState<CloudSettings>(server?.settings ?? NEW);
   const [domains, setDomains] = useState(draft.domains.join(', '));
@@ -62,7 +62,7 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
       const settings = { ...wanted, ...hosts, tenantId: isExchange ? draft.tenantId : null };
       if (server) await api.cloud.change.mutate({ name, settings, reason });
       else await api.cloud.add.mutate({ name, settings });
-      await changed();
+      await invalidate(CLOUD_KEY);
     },
     onSuccess() {
       onClose();

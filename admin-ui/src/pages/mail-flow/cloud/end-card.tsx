@@ -5,24 +5,19 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import type { StepProps } from './cloud-step.tsx';
 import { Commands, ScriptButton } from './script-button.tsx';
-import { useCloudChanged } from './use-cloud.ts';
+import { CLOUD_KEY } from './use-cloud.ts';
 
 export function EndCard({ server: { name, settings }, guide }: Omit<StepProps, 'number'>) {
   const { t } = useTranslation();
   const may = useMay();
   const navigate = useNavigate();
-  const changed = useCloudChanged();
   const [removing, setRemoving] = useState(false);
   const isExchange = settings.kind === 'exchange-online';
   const file = `.\\sealgate-${name}-undo.ps1`;
-  const remove = async (reason: string): Promise<void> => {
-    await api.cloud.remove.mutate({ name, reason });
-    await changed();
-  };
   if (!may('cloud.remove')) return null;
   return (
     <Surface title={t('cloud.end.title')}>
@@ -40,10 +35,10 @@ export function EndCard({ server: { name, settings }, guide }: Omit<StepProps, '
         opened={removing}
         title={t('cloud.end.remove')}
         explanation={t('cloud.end.removeText')}
-        action={t('cloud.end.remove')}
         dangerous
         onClose={() => setRemoving(false)}
-        onConfirm={remove}
+        onConfirm={(reason) => api.cloud.remove.mutate({ name, reason })}
+        invalidates={[CLOUD_KEY]}
         onDone={() => void navigate({ to: '/mail-flow/cloud' })}
       />
     </Surface>

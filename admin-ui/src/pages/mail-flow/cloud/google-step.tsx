@@ -1,10 +1,10 @@
 /** The settings of Google's admin console, with the values to copy. They hold secret words, so that they are shown when asked for. */
 import { Button, Code, CopyButton, DataList, Group, Stack, Text, Title, UnstyledButton } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 
 type GoogleSettings = Awaited<ReturnType<typeof api.cloudGuide.googleSteps.mutate>>[number];
@@ -12,7 +12,7 @@ type GoogleSettings = Awaited<ReturnType<typeof api.cloudGuide.googleSteps.mutat
 export function GoogleStep({ number, server: { name } }: StepProps) {
   const { t } = useTranslation();
   const may = useMay();
-  const steps = useMutation({ mutationFn: () => api.cloudGuide.googleSteps.mutate({ name }) });
+  const steps = useAction(() => api.cloudGuide.googleSteps.mutate({ name }));
   return (
     <CloudStep number={number} title={t('cloud.google.title')} text={t('cloud.google.text')} done={null}>
       {may('cloudGuide.googleSteps') && !steps.data && (

@@ -1,6 +1,6 @@
 /** Tries the way of mail with a real one: the operator sends it, and reads here what became of it. */
 import { Anchor, Button, Code, Group, Text, TextInput } from '@mantine/core';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { type FormEvent, useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -8,8 +8,9 @@ import { api } from '../../../api/client.ts';
 import type { TestFinding } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
-import { useCloudChanged } from './use-cloud.ts';
+import { CLOUD_KEY } from './use-cloud.ts';
 
 type TestMail = 'out' | 'in';
 
@@ -82,15 +83,13 @@ interface FoundProps {
 
 function Found({ name, test, address, sinceMs, isRecorded }: FoundProps) {
   const may = useMay();
-  const changed = useCloudChanged();
   const query = useQuery({
     queryKey: ['test-mail', name, test, address, sinceMs],
     queryFn: () => api.cloudGuide.find.query({ name, test, address, sinceMs }),
     refetchInterval: ({ state }) => (IS_OPEN.has(state.data?.state ?? 'nothing') ? POLL_MS : false),
   });
-  const { mutate: record, error } = useMutation({
-    mutationFn: () => api.cloud.checkArrival.mutate({ name }),
-    onSuccess: changed,
+  const { mutate: record, error } = useAction(() => api.cloud.checkArrival.mutate({ name }), {
+    invalidates: [CLOUD_KEY],
   });
   const state = query.data?.state ?? 'nothing';
   const isProven = test === 'out' && state !== 'nothing' && state !== 'not-proven';

@@ -1,9 +1,3 @@
-/** Changes of a mail server in a cloud: afterwards the page shows what is true then. */
-import { useQueryClient } from '@tanstack/react-query';
+/** Query key of the cloud mail servers. */
 
 export const CLOUD_KEY = ['cloud'];
-
-export function useCloudChanged(): () => Promise<void> {
-  const client = useQueryClient();
-  return () => client.invalidateQueries({ queryKey: CLOUD_KEY });
-}

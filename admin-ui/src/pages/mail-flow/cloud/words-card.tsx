@@ -6,11 +6,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { ShownPassword } from '../../../components/shown-password.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { useCloudChanged } from './use-cloud.ts';
+import { CLOUD_KEY } from './use-cloud.ts';
 
 type WordUse = CloudServerRow['oldWords'][number];
 
@@ -22,7 +22,6 @@ const USES: Readonly<Record<CloudServerRow['settings']['kind'], readonly WordUse
 export function WordsCard({ server: { name, settings, oldWords } }: { server: CloudServerRow }) {
   const { t } = useTranslation();
   const may = useMay();
-  const changed = useCloudChanged();
   const [use, setUse] = useState<WordUse | null>(null);
   const words = useMutation({ mutationFn: () => api.cloud.words.mutate({ name }), gcTime: 0 });
   if (!may('cloud.changeWord')) return null;
@@ -32,7 +31,6 @@ export function WordsCard({ server: { name, settings, oldWords } }: { server: Cl
     if (use === null) return;
     await (isOld ? api.cloud.dropOldWord : api.cloud.changeWord).mutate({ name, use, reason });
     words.reset();
-    await changed();
   };
   return (
     <Surface title={t('cloud.words.title')}>
@@ -66,10 +64,10 @@ export function WordsCard({ server: { name, settings, oldWords } }: { server: Cl
         opened={use !== null}
         title={act}
         explanation={t(isOld ? 'cloud.words.dropText' : `cloud.words.changeText.${settings.kind}`)}
-        action={act}
         dangerous={isOld}
         onClose={() => setUse(null)}
         onConfirm={confirm}
+        invalidates={[CLOUD_KEY]}
       />
     </Surface>
   );

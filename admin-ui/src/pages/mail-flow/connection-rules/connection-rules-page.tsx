@@ -1,5 +1,5 @@
 /** Who may connect and what they may say: rules, limits for all, a dry run, and what was refused. */
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { PageHead } from '../../../components/page-head.tsx';
@@ -10,13 +10,9 @@ import { DoorRefusedCard } from './rejections-card.tsx';
 import { DoorRulesCard } from './rules-card.tsx';
 import { DoorTryCard } from './test-card.tsx';
 
-const DOOR_KEY = ['door'];
-
 export function DoorPage() {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const query = useQuery({ queryKey: DOOR_KEY, queryFn: () => api.door.state.query() });
-  const changed = (): Promise<void> => client.invalidateQueries({ queryKey: DOOR_KEY });
+  const query = useQuery({ queryKey: ['door'], queryFn: () => api.door.state.query() });
   return (
     <>
       <PageHead title={t('door.title')} lead={t('door.lead')} />
@@ -24,9 +20,9 @@ export function DoorPage() {
       <Waiting query={query}>
         {(state) => (
           <>
-            <DoorRulesCard state={state} onDone={changed} />
+            <DoorRulesCard state={state} />
             <DoorTryCard listeners={state.listeners.map(({ name }) => name)} />
-            <DoorLimitsCard limits={state.limits} onDone={changed} />
+            <DoorLimitsCard limits={state.limits} />
           </>
         )}
       </Waiting>

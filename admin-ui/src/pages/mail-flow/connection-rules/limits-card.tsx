@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DoorState } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
 
 type Limit = DoorState['limits'][number];
@@ -18,7 +18,7 @@ const CHECKS = ['peerName', 'heloName', 'senderDomain', 'recipientDomain'] as co
 const FOLLOWS = ['off', 'later', 'refuse'] as const;
 const SESSION_LOGS = ['none', 'sessions', 'commands'] as const;
 
-export function DoorLimitsCard({ limits, onDone }: { limits: readonly Limit[]; onDone(): Promise<void> }) {
+export function DoorLimitsCard({ limits }: { limits: readonly Limit[] }) {
   const { t, i18n } = useTranslation();
   const may = useMay();
   const [editing, setEditing] = useState<Limit | null>(null);
@@ -55,7 +55,7 @@ export function DoorLimitsCard({ limits, onDone }: { limits: readonly Limit[]; o
           </Group>
         </div>
       ))}
-      {editing && <LimitDialog limit={editing} onClose={() => setEditing(null)} onDone={onDone} />}
+      {editing && <LimitDialog limit={editing} onClose={() => setEditing(null)} />}
     </Surface>
   );
 }
@@ -63,26 +63,21 @@ export function DoorLimitsCard({ limits, onDone }: { limits: readonly Limit[]; o
 interface DialogProps {
   readonly limit: Limit;
   onClose(): void;
-  onDone(): Promise<void>;
 }
 
-function LimitDialog({ limit: { name, value }, onClose, onDone }: DialogProps) {
+function LimitDialog({ limit: { name, value }, onClose }: DialogProps) {
   const { t } = useTranslation();
   const unit = UNITS[name] ?? 1;
   const [draft, setDraft] = useState(value);
-  const save = async (reason: string): Promise<void> => {
-    await api.door.setLimits.mutate({ limits: { [name]: draft } as Change, reason });
-    await onDone();
-  };
   const checks = typeof draft === 'object' && draft !== null ? draft : {};
   return (
     <ReasonDialog
-      opened
       title={t(`door.limit.${name}`)}
       explanation={t('door.limitText')}
       action={t('door.save')}
       onClose={onClose}
-      onConfirm={save}
+      onConfirm={(reason) => api.door.setLimits.mutate({ limits: { [name]: draft } as Change, reason })}
+      invalidates={[['door']]}
     >
       {typeof value === 'number' && (
         <NumberInput

@@ -12,10 +12,9 @@ import { DoorRulesDialog } from './rules-dialog.tsx';
 
 interface CardProps {
   readonly state: DoorState;
-  onDone(): Promise<void>;
 }
 
-export function DoorRulesCard({ state, onDone }: CardProps) {
+export function DoorRulesCard({ state }: CardProps) {
   const { t } = useTranslation();
   const may = useMay();
   const [editing, setEditing] = useState(false);
@@ -51,7 +50,7 @@ export function DoorRulesCard({ state, onDone }: CardProps) {
           ))}
         </div>
       ))}
-      {editing && <DoorRulesDialog state={state} onClose={() => setEditing(false)} onDone={onDone} />}
+      {editing && <DoorRulesDialog state={state} onClose={() => setEditing(false)} />}
     </Surface>
   );
 }

@@ -1,17 +1,16 @@
 /** The connection rules as text: checked first, with the mails of the last days that they would have refused; then set. */
 import { Button, Checkbox, Group, Textarea } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DoorChanged, DoorState } from '../../../api/types.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { useAction } from '../../../components/use-action.ts';
 
 interface DialogProps {
   readonly state: DoorState;
   onClose(): void;
-  onDone(): Promise<void>;
 }
 
 const EXAMPLE = `- name: Scanner in the hall
@@ -22,28 +21,24 @@ const EXAMPLE = `- name: Scanner in the hall
   connect: refuse
 `;
 
-export function DoorRulesDialog({ state, onClose, onDone }: DialogProps) {
+export function DoorRulesDialog({ state, onClose }: DialogProps) {
   const { t } = useTranslation();
   const [source, setSource] = useState(state.source);
   const [anyway, setAnyway] = useState(false);
-  const check = useMutation({
-    mutationFn: () => api.door.setRules.mutate({ source, dryRun: true, reason: 'dry run' }),
-  });
+  const check = useAction(() => api.door.setRules.mutate({ source, dryRun: true, reason: 'dry run' }));
   const found = check.data;
   const isGood = found !== undefined && found.problems.length === 0 && (found.missed.length === 0 || anyway);
-  const save = async (reason: string): Promise<void> => {
-    await api.door.setRules.mutate({ source, version: state.version, anyway: true, reason });
-    await onDone();
-  };
   return (
     <ReasonDialog
-      opened
       title={t('door.editTitle')}
       explanation={t('door.editText')}
       action={t('door.save')}
       blocked={!isGood}
       onClose={onClose}
-      onConfirm={save}
+      onConfirm={(reason) =>
+        api.door.setRules.mutate({ source, version: state.version, anyway: true, reason })
+      }
+      invalidates={[['door']]}
     >
       <Textarea
         label={t('door.source')}

@@ -1,12 +1,12 @@
 /** What a client would be told: a dry run of the rules in force. */
 import { Button, Group, NativeSelect, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DoorAnswer } from '../../../api/types.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { useAction } from '../../../components/use-action.ts';
 
 export function DoorTryCard({ listeners }: { listeners: readonly string[] }) {
   const { t } = useTranslation();
@@ -14,15 +14,14 @@ export function DoorTryCard({ listeners }: { listeners: readonly string[] }) {
   const [listener, setListener] = useState('');
   const [sender, setSender] = useState('');
   const [recipient, setRecipient] = useState('');
-  const trial = useMutation({
-    mutationFn: () =>
-      api.door.explain.mutate({
-        peer: peer.trim(),
-        ...(listener && { listener }),
-        ...(sender.trim() && { sender: sender.trim() === '<>' ? '' : sender.trim() }),
-        ...(recipient.trim() && { recipient: recipient.trim() }),
-      }),
-  });
+  const trial = useAction(() =>
+    api.door.explain.mutate({
+      peer: peer.trim(),
+      ...(listener && { listener }),
+      ...(sender.trim() && { sender: sender.trim() === '<>' ? '' : sender.trim() }),
+      ...(recipient.trim() && { recipient: recipient.trim() }),
+    }),
+  );
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     trial.mutate();

@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DeviceRow } from '../../../api/types.ts';
 import { Dialog } from '../../../components/dialog.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
 import { ShownPassword } from '../../../components/shown-password.tsx';
 import { certificateWords } from './certificate-text.ts';
@@ -16,10 +16,9 @@ interface ActProps {
   readonly act: DeviceAct;
   readonly device: DeviceRow;
   onClose(): void;
-  onDone(): Promise<void>;
 }
 
-export function DeviceActDialog({ act, device, onClose, onDone }: ActProps) {
+export function DeviceActDialog({ act, device, onClose }: ActProps) {
   const { t } = useTranslation();
   const { name } = device;
   const isMade = useRef(false);
@@ -55,7 +54,6 @@ export function DeviceActDialog({ act, device, onClose, onDone }: ActProps) {
       if (chosen) await api.devices.distrust.mutate({ name, certificate: chosen, reason });
     } else if (act === 'remove') await api.devices.remove.mutate({ name, reason });
     else await api.devices.switch.mutate({ name, on: act === 'enable', reason });
-    await onDone();
   };
   if (password !== null) {
     return (
@@ -72,7 +70,6 @@ export function DeviceActDialog({ act, device, onClose, onDone }: ActProps) {
   }
   return (
     <ReasonDialog
-      opened
       title={t(`devices.act.${act}.title`, { name })}
       explanation={t(`devices.act.${act}.text`, { name })}
       action={t(`devices.act.${act}.action`)}
@@ -83,6 +80,7 @@ export function DeviceActDialog({ act, device, onClose, onDone }: ActProps) {
         if (!isMade.current) onClose(); // Else the password is shown now.
       }}
       onConfirm={run}
+      invalidates={[['devices']]}
     >
       {act === 'password' && device.passwords.length > 0 && (
         <NumberInput

@@ -4,20 +4,19 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DeviceRow } from '../../../api/types.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 
 interface DialogProps {
   /** Null: a new one. */
   readonly device: DeviceRow | null;
   onClose(): void;
-  onDone(): Promise<void>;
 }
 
 const listOf = (text: string): string[] => text.split(/[,;\s]+/).filter((part) => part !== '');
 const dayText = (atMs: number | null): string =>
   atMs === null ? '' : new Date(atMs).toISOString().slice(0, 10);
 
-export function DeviceDialog({ device, onClose, onDone }: DialogProps) {
+export function DeviceDialog({ device, onClose }: DialogProps) {
   const { t } = useTranslation();
   const before = device?.settings;
   const [name, setName] = useState(device?.name ?? '');
@@ -38,11 +37,9 @@ export function DeviceDialog({ device, onClose, onDone }: DialogProps) {
     };
     const change = { name: name.trim().toLowerCase(), settings, reason };
     await (device ? api.devices.change.mutate(change) : api.devices.add.mutate(change));
-    await onDone();
   };
   return (
     <ReasonDialog
-      opened
       title={t(device ? 'devices.editTitle' : 'devices.add')}
       explanation={t('devices.dialogText')}
       action={t('devices.save')}
@@ -50,6 +47,7 @@ export function DeviceDialog({ device, onClose, onDone }: DialogProps) {
       blocked={name.trim() === '' || senders.trim() === '' || (byAddress && peers.trim() === '')}
       onClose={onClose}
       onConfirm={save}
+      invalidates={[['devices']]}
     >
       <TextInput
         data-autofocus

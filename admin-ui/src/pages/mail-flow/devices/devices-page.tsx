@@ -2,7 +2,7 @@
 
 import { Button, Text } from '@mantine/core';
 import { IconPlus, IconPrinter } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -20,16 +20,12 @@ import { type DeviceAct, DeviceActDialog } from './device-action-dialog.tsx';
 import { DeviceDialog } from './device-dialog.tsx';
 import { DeviceLine } from './device-row.tsx';
 
-const DEVICES_KEY = ['devices'];
-
 export function DevicesPage() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [editing, setEditing] = useState<DeviceRow | 'new' | null>(null);
   const [act, setAct] = useState<{ act: DeviceAct; device: DeviceRow } | null>(null);
-  const query = useQuery({ queryKey: DEVICES_KEY, queryFn: () => api.devices.list.query() });
-  const changed = (): Promise<void> => client.invalidateQueries({ queryKey: DEVICES_KEY });
+  const query = useQuery({ queryKey: ['devices'], queryFn: () => api.devices.list.query() });
   const add = may('devices.add') ? (
     <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setEditing('new')}>
       {t('devices.add')}
@@ -82,13 +78,9 @@ export function DevicesPage() {
         )}
       </Waiting>
       {editing !== null && (
-        <DeviceDialog
-          device={editing === 'new' ? null : editing}
-          onClose={() => setEditing(null)}
-          onDone={changed}
-        />
+        <DeviceDialog device={editing === 'new' ? null : editing} onClose={() => setEditing(null)} />
       )}
-      {act !== null && <DeviceActDialog {...act} onClose={() => setAct(null)} onDone={changed} />}
+      {act !== null && <DeviceActDialog {...act} onClose={() => setAct(null)} />}
     </>
   );
 }

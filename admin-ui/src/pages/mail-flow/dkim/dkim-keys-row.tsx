@@ -1,6 +1,5 @@
 /** A pair of DKIM keys: what it does, its records for DNS, and whether they are there. */
 import { Button, Group, Stack, Text } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DkimState } from '../../../api/types.ts';
@@ -9,6 +8,7 @@ import { CopyTextButton } from '../../../components/copy-text-button.tsx';
 import { Mark, type Tone } from '../../../components/mark.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { dayOf } from '../../../components/time.tsx';
+import { useAction } from '../../../components/use-action.ts';
 
 type Keys = DkimState['domains'][number]['keys'][number];
 
@@ -35,7 +35,7 @@ export function DkimKeysLine({ keys, domain, onStep }: LineProps) {
   const { t, i18n } = useTranslation();
   const may = useMay();
   const { name, status, records, recordsUntilMs } = keys;
-  const look = useMutation({ mutationFn: () => api.dkim.look.mutate({ domain, name }) });
+  const look = useAction(() => api.dkim.look.mutate({ domain, name }));
   const found = (record: string) => look.data?.find((one) => one.name === record)?.found;
   const isMissing = look.data?.some((one) => one.found !== 'ours') ?? false;
   const step = (does: DkimStep['does']) => () => onStep({ does, domain, name });

@@ -1,13 +1,13 @@
 /** DKIM keys of the mail domains, and what is checked of mail from outside. */
 import { IconSignature } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { Teaching } from '../../../components/empty-state.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { FlowPages } from '../mail-flow-tabs.tsx';
@@ -15,14 +15,10 @@ import { DkimDomainCard } from './dkim-domain-card.tsx';
 import type { DkimStep } from './dkim-keys-row.tsx';
 import { MailChecksCard } from './mail-checks-card.tsx';
 
-const DKIM_KEY = ['dkim'];
-
 export function DkimPage() {
   const { t } = useTranslation();
-  const client = useQueryClient();
   const [step, setStep] = useState<DkimStep | null>(null);
-  const query = useQuery({ queryKey: DKIM_KEY, queryFn: () => api.dkim.state.query() });
-  const changed = (): Promise<void> => client.invalidateQueries({ queryKey: DKIM_KEY });
+  const query = useQuery({ queryKey: ['dkim'], queryFn: () => api.dkim.state.query() });
   const confirm = async (reason: string): Promise<void> => {
     const { does = 'stop', domain = '', name = '' } = step ?? {};
     if (does === 'make') await api.dkim.make.mutate({ domain, reason });
@@ -30,7 +26,6 @@ export function DkimPage() {
     if (does === 'useUnchecked') await api.dkim.use.mutate({ domain, name, unchecked: true, reason });
     if (does === 'stop') await api.dkim.stop.mutate({ domain, reason });
     if (does === 'revoke') await api.dkim.revoke.mutate({ domain, name, reason });
-    await changed();
   };
   const does = step?.does ?? 'stop';
   return (
@@ -62,7 +57,7 @@ export function DkimPage() {
               ]}
               line={(one) => <DkimDomainCard key={one.domain} row={one} onStep={setStep} />}
             />
-            <MailChecksCard state={state} onDone={changed} />
+            <MailChecksCard state={state} />
           </>
         )}
       </Waiting>
@@ -74,6 +69,7 @@ export function DkimPage() {
         dangerous={does === 'revoke' || does === 'stop'}
         onClose={() => setStep(null)}
         onConfirm={confirm}
+        invalidates={[['dkim']]}
       />
     </>
   );

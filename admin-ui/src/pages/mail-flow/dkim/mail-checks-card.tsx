@@ -5,15 +5,14 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DkimState } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
 
 interface CardProps {
   readonly state: DkimState;
-  onDone(): Promise<void>;
 }
 
-export function MailChecksCard({ state, onDone }: CardProps) {
+export function MailChecksCard({ state }: CardProps) {
   const { t } = useTranslation();
   const mayChange = useMay()('dkim.chooseChecks');
   const [asks, setAsks] = useState(false);
@@ -22,14 +21,6 @@ export function MailChecksCard({ state, onDone }: CardProps) {
   const checked = listeners === 'all' ? state.listeners : listeners;
   const choose = (names: string[]): void =>
     setChosen({ ...chosen, listeners: state.listeners.every((one) => names.includes(one)) ? 'all' : names });
-  const save = async (reason: string): Promise<void> => {
-    await api.dkim.chooseChecks.mutate({
-      ...chosen,
-      listeners: listeners === 'all' ? 'all' : [...listeners],
-      reason,
-    });
-    await onDone();
-  };
   const signing = state.domains.filter(({ keys }) => keys.some(({ status }) => status === 'signing'));
   return (
     <Surface title={t('dkim.checks.title')}>
@@ -78,7 +69,14 @@ export function MailChecksCard({ state, onDone }: CardProps) {
         explanation={t('dkim.checks.why')}
         action={t('dkim.checks.save')}
         onClose={() => setAsks(false)}
-        onConfirm={save}
+        onConfirm={(reason) =>
+          api.dkim.chooseChecks.mutate({
+            ...chosen,
+            listeners: listeners === 'all' ? 'all' : [...listeners],
+            reason,
+          })
+        }
+        invalidates={[['dkim']]}
       />
     </Surface>
   );

@@ -1,12 +1,11 @@
 /** What an operator can do with all mail that waits for a domain, on all gateways. */
 import { Button, Group } from '@mantine/core';
-import { useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
-import { useToast } from '../../../components/toast.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { toast } from '../../../components/toast.tsx';
 import { WordsForSender } from '../../../components/words-for-sender.tsx';
 
 const ACTS = ['retry', 'stop', 'resume', 'giveBack', 'remove'] as const;
@@ -15,8 +14,6 @@ type Act = (typeof ACTS)[number];
 export function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boolean }) {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const [act, setAct] = useState<Act | null>(null);
   const [text, setText] = useState('');
   if (!may('queue.applyToDomain')) return null;
@@ -33,7 +30,6 @@ export function DomainActions({ domain, hasStopped }: { domain: string; hasStopp
     if (done > 0) toast(t(`queue.act.${shown}.done`, { domain, count: done }));
     if (found.length > 0) toast(found.join(' '), 'warn');
     else if (done === 0) toast(t('queue.outcome.none'), 'warn');
-    await client.invalidateQueries({ queryKey: ['queue'] });
   };
   return (
     <Group gap="xs" mt="xs">
@@ -50,6 +46,7 @@ export function DomainActions({ domain, hasStopped }: { domain: string; hasStopp
         dangerous={shown === 'remove' || shown === 'giveBack'}
         onClose={() => setAct(null)}
         onConfirm={perform}
+        invalidates={[['queue']]}
       >
         {shown === 'giveBack' && <WordsForSender value={text} onType={setText} />}
       </ReasonDialog>

@@ -1,17 +1,17 @@
 /** Which way mail for an address takes, by the mailer table of the gateway that serves this page. */
 import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { RouteExplained } from '../../../api/types.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { useAction } from '../../../components/use-action.ts';
 
 export function RouteCard() {
   const { t } = useTranslation();
   const [address, setAddress] = useState('');
-  const ask = useMutation({ mutationFn: () => api.queue.explainRoute.query({ address: address.trim() }) });
+  const ask = useAction(() => api.queue.explainRoute.query({ address: address.trim() }));
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     ask.mutate();

@@ -1,6 +1,5 @@
 /** A look at one domain: which servers take its mail, and what protects the way to each. */
 import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -8,6 +7,7 @@ import type { HostWay, WayCheck } from '../../../api/types.ts';
 import { Mark, type Tone } from '../../../components/mark.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { useAction } from '../../../components/use-action.ts';
 
 const TONES: Readonly<Record<WayCheck['safety'], Tone>> = {
   proven: 'good',
@@ -21,7 +21,7 @@ const TONES: Readonly<Record<WayCheck['safety'], Tone>> = {
 export function CheckCard() {
   const { t } = useTranslation();
   const [domain, setDomain] = useState('');
-  const check = useMutation({ mutationFn: () => api.tlsOut.check.query({ domain: domain.trim() }) });
+  const check = useAction(() => api.tlsOut.check.query({ domain: domain.trim() }));
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     if (domain.trim() !== '') check.mutate();

@@ -3,12 +3,13 @@ import { Button, Group, NativeSelect, Text, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { ALL_QUERIES } from '../../../api/query-client.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Mark } from '../../../components/mark.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { type SignInState, useRefresh } from './sign-in-state.ts';
+import type { SignInState } from './sign-in-state.ts';
 
 type Account = SignInState['accounts'][number];
 type Act = 'removeFactor' | 'bind';
@@ -78,23 +79,20 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
 
 function AccountDialog({ act, account, onClose }: { act: Act; account: Account; onClose(): void }) {
   const { t } = useTranslation();
-  const refresh = useRefresh();
   const [subject, setSubject] = useState(account.subject ?? '');
   const [factor, setFactor] = useState('all');
   const { id } = account;
   const perform = async (reason: string): Promise<void> => {
     if (act === 'bind') await api.signIn.bind.mutate({ id, subject: subject.trim() || null, reason });
     else await api.signIn.removeFactor.mutate({ id, factor, reason });
-    await refresh();
   };
   return (
     <ReasonDialog
-      opened
       title={t(`accounts.${act}`)}
       explanation={t(`accounts.${act}Text`, { id })}
-      action={t(`accounts.${act}`)}
       onClose={onClose}
       onConfirm={perform}
+      invalidates={[ALL_QUERIES]}
     >
       {act === 'bind' ? (
         <TextInput

@@ -3,20 +3,20 @@ import { Button, Group, Stack, Text } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { ALL_QUERIES } from '../../../api/query-client.ts';
 import { useMay, useSession } from '../../../auth/use-session.ts';
 import { Dialog } from '../../../components/dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Mark } from '../../../components/mark.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { ShownPassword } from '../../../components/shown-password.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { fullTime } from '../../../components/time.tsx';
-import { type SignInState, useRefresh } from './sign-in-state.ts';
+import type { SignInState } from './sign-in-state.ts';
 
 export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: { state: SignInState }) {
   const { t, i18n } = useTranslation();
   const may = useMay();
-  const refresh = useRefresh();
   const isItself = useSession().method === 'break-glass';
   const [act, setAct] = useState<'make' | 'renew' | 'acknowledge' | null>(null);
   const [made, setMade] = useState<{ id: string; password: string } | null>(null);
@@ -24,7 +24,6 @@ export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: 
     const sessions = uses.map(({ id }) => id);
     if (act === 'acknowledge') await api.signIn.acknowledgeBreakGlass.mutate({ sessions, reason });
     else setMade(await api.signIn.makeBreakGlass.mutate({ reason }));
-    await refresh();
   };
   const making = breakGlass?.enabled ? 'renew' : 'make';
   const mark = (
@@ -56,9 +55,9 @@ export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: 
         opened={act !== null}
         title={t(`breakGlass.${act ?? making}`)}
         explanation={t(`breakGlass.${act ?? making}Text`)}
-        action={t(`breakGlass.${act ?? making}`)}
         onClose={() => setAct(null)}
         onConfirm={perform}
+        invalidates={[ALL_QUERIES]}
       />
       <Dialog opened={made !== null} title={t('breakGlass.title')} onClose={() => setMade(null)}>
         <Stack>

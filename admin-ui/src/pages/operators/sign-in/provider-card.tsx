@@ -4,11 +4,12 @@ import { useQuery } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { ALL_QUERIES } from '../../../api/query-client.ts';
 import { useMay } from '../../../auth/use-session.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { ROLES, rolesQuery } from '../own-roles.ts';
-import { type SignInState, useRefresh } from './sign-in-state.ts';
+import type { SignInState } from './sign-in-state.ts';
 
 type Provider = NonNullable<SignInState['provider']>;
 type Meanings = Provider['roles'];
@@ -16,7 +17,6 @@ type Meanings = Provider['roles'];
 export function ProviderCard({ provider }: Pick<SignInState, 'provider'>) {
   const { t } = useTranslation();
   const may = useMay();
-  const refresh = useRefresh();
   const [act, setAct] = useState<'set' | 'remove' | null>(null);
   const onClose = () => setAct(null);
   return (
@@ -48,10 +48,10 @@ export function ProviderCard({ provider }: Pick<SignInState, 'provider'>) {
         opened={act === 'remove'}
         title={t('provider.remove')}
         explanation={t('provider.removeText')}
-        action={t('provider.remove')}
         dangerous
         onClose={onClose}
-        onConfirm={(reason) => api.signIn.removeProvider.mutate({ reason }).then(refresh)}
+        onConfirm={(reason) => api.signIn.removeProvider.mutate({ reason })}
+        invalidates={[ALL_QUERIES]}
       />
     </Surface>
   );
@@ -61,7 +61,6 @@ const NEW = { name: '', issuer: '', clientId: '', trust: '', scopes: 'profile', 
 
 function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & { onClose(): void }) {
   const { t } = useTranslation();
-  const refresh = useRefresh();
   const [typed, setTyped] = useState({
     ...NEW,
     ...provider,
@@ -86,17 +85,16 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
       roles: meanings,
       reason,
     });
-    await refresh();
   };
   const returns = pages.map((page) => `${page.replace(/\/$/, '')}/sign-in/return`).join(', ');
   return (
     <ReasonDialog
-      opened
       title={t('provider.title')}
       explanation={<span className="sg-long">{t('provider.setText', { returns })}</span>}
       action={t('provider.save')}
       onClose={onClose}
       onConfirm={save}
+      invalidates={[ALL_QUERIES]}
     >
       <TextInput required data-autofocus {...field('name')} />
       <TextInput required {...field('issuer')} />

@@ -4,20 +4,21 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { ALL_QUERIES } from '../../../api/query-client.ts';
 import { SessionList } from '../../../auth/session-list.tsx';
 import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { PolicyForm } from '../../../components/policy-form.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { useToast } from '../../../components/toast.tsx';
+import { toast } from '../../../components/toast.tsx';
 import { OperatorTabs } from '../operator-tabs.tsx';
 import { AccountList } from './account-list.tsx';
 import { BreakGlassCard } from './break-glass-card.tsx';
 import { ProviderCard } from './provider-card.tsx';
-import { SIGN_IN_KEY, type SignInState, useRefresh } from './sign-in-state.ts';
+import { SIGN_IN_KEY, type SignInState } from './sign-in-state.ts';
 
 export function SignInSettingsPage() {
   const { t } = useTranslation();
@@ -78,8 +79,6 @@ function Policy({ policy }: Pick<SignInState, 'policy'>) {
 function AllSessions() {
   const { t } = useTranslation();
   const may = useMay();
-  const toast = useToast();
-  const refresh = useRefresh();
   const [ending, setEnding] = useState<{ id: string; operator: string } | null>(null);
   const query = useQuery({
     queryKey: [...SIGN_IN_KEY, 'sessions'],
@@ -88,7 +87,6 @@ function AllSessions() {
   const end = async (reason: string): Promise<void> => {
     const { isEverywhere } = await api.signIn.endSession.mutate({ id: ending?.id ?? '', reason });
     toast(t(isEverywhere ? 'sessions.ended' : 'sessions.endedHere'));
-    await refresh();
   };
   return (
     <Surface title={t('sessions.title')} flush>
@@ -99,9 +97,9 @@ function AllSessions() {
         opened={ending !== null}
         title={t('sessions.end')}
         explanation={t('sessions.endText', { id: ending?.operator })}
-        action={t('sessions.end')}
         onClose={() => setEnding(null)}
         onConfirm={end}
+        invalidates={[ALL_QUERIES]}
       />
     </Surface>
   );

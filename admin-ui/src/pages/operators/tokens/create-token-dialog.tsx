@@ -4,6 +4,7 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { invalidate } from '../../../api/query-client.ts';
 import { Dialog } from '../../../components/dialog.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
@@ -23,7 +24,7 @@ interface Wish {
   readonly organisation: string;
 }
 
-export function MakeTokenDialog({ onClose, onMade }: { onClose(): void; onMade(): Promise<unknown> }) {
+export function MakeTokenDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   const [wish, setWish] = useState<Wish>({
     name: '',
@@ -37,7 +38,7 @@ export function MakeTokenDialog({ onClose, onMade }: { onClose(): void; onMade()
   const make = useMutation({
     mutationFn: () =>
       api.tokens.make.mutate({ name, scope, days, ...(organisation !== '' && { organisation }) }),
-    onSuccess: onMade,
+    onSuccess: () => invalidate(['tokens']),
     gcTime: 0, // The token leaves the browser's memory with the dialog.
   });
   const submit = (event: FormEvent): void => {

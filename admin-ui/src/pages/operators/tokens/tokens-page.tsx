@@ -1,18 +1,18 @@
 /** The tokens with which programs call the gateway: whose they are, what they may do, and until when. */
 import { Anchor, Button, Group, Text } from '@mantine/core';
 import { IconApi } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TokenRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { Teaching } from '../../../components/empty-state.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import type { Column } from '../../../components/list-view.ts';
 import { Mark } from '../../../components/mark.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { dayOf } from '../../../components/time.tsx';
@@ -24,11 +24,9 @@ const makerOf = ({ maker }: TokenRow): string => maker.replace('operator/', '');
 export function TokensPage() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [making, setMaking] = useState(false);
   const [revoking, setRevoking] = useState<string | null>(null);
   const query = useQuery({ queryKey: ['tokens'], queryFn: () => api.tokens.list.query() });
-  const refresh = () => client.invalidateQueries({ queryKey: ['tokens'] });
   const columns: Column<TokenRow>[] = [
     { label: t('tokens.name'), value: (row) => row.id },
     { label: t('tokens.maker'), value: makerOf, filter: true },
@@ -64,18 +62,15 @@ export function TokensPage() {
           </Surface>
         )}
       </Waiting>
-      {making && <MakeTokenDialog onClose={() => setMaking(false)} onMade={refresh} />}
+      {making && <MakeTokenDialog onClose={() => setMaking(false)} />}
       <ReasonDialog
         opened={revoking !== null}
         title={t('tokens.revoke')}
         explanation={t('tokens.revokeText', { id: revoking ?? '' })}
-        action={t('tokens.revoke')}
         dangerous
         onClose={() => setRevoking(null)}
-        onConfirm={async (reason) => {
-          await api.tokens.revoke.mutate({ id: revoking ?? '', reason });
-          await refresh();
-        }}
+        onConfirm={(reason) => api.tokens.revoke.mutate({ id: revoking ?? '', reason })}
+        invalidates={[['tokens']]}
       />
     </>
   );

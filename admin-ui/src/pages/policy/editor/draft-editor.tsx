@@ -3,7 +3,7 @@ import { Button, Group, SegmentedControl, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { RuleBook } from '../../../api/types.ts';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { useToast } from '../../../components/toast.tsx';
+import { toast } from '../../../components/toast.tsx';
 import { BookCards } from './rule-set-cards.tsx';
 import { SourceEditor } from './source-editor.tsx';
 import { useDraft } from './use-draft.ts';
@@ -16,7 +16,6 @@ interface DraftEditorProps {
 
 export function DraftEditor({ book, version, onClose }: DraftEditorProps) {
   const { t } = useTranslation();
-  const toast = useToast();
   const draft = useDraft(book, version, () => {
     toast(t('rules.saved'));
     onClose();

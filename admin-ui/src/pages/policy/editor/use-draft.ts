@@ -1,14 +1,15 @@
 /** A draft under edit in two forms, cards and source, kept the same by the gateway's own reader. */
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { api } from '../../../api/client.ts';
+import { invalidate } from '../../../api/query-client.ts';
 import type { RuleBook, SourceProblem } from '../../../api/types.ts';
+import { useAction } from '../../../components/use-action.ts';
 import { useWhoseRules } from './policy-scope.ts';
 
 type View = 'cards' | 'source';
 
 export function useDraft(start: RuleBook, version: number, onSaved: () => void) {
-  const client = useQueryClient();
   const whose = useWhoseRules();
   const [view, setView] = useState<View>('cards');
   const [book, setBook] = useState(start);
@@ -29,13 +30,11 @@ export function useDraft(start: RuleBook, version: number, onSaved: () => void) 
     setProblems([...answer.problems, ...answer.doubts]);
     return answer.problems.length === 0;
   };
-  const show = useMutation({
-    mutationFn: async (wanted: View) => {
-      if (wanted === view) return;
-      if (wanted === 'source') await writeSource();
-      else if ((await readSource()) === null) return;
-      setView(wanted);
-    },
+  const show = useAction(async (wanted: View) => {
+    if (wanted === view) return;
+    if (wanted === 'source') await writeSource();
+    else if ((await readSource()) === null) return;
+    setView(wanted);
   });
   const save = useMutation({
     mutationFn: async () => {
@@ -46,7 +45,7 @@ export function useDraft(start: RuleBook, version: number, onSaved: () => void) 
     },
     onSuccess: async (saved) => {
       if (!saved) return;
-      await client.invalidateQueries({ queryKey: ['policy'] });
+      await invalidate(['policy']);
       onSaved();
     },
   });

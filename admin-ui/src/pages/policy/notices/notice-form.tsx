@@ -1,13 +1,14 @@
 /** Subject and text of one notice in one language, with what people will read beside it; an empty field is the built-in text. */
 import { Button, Group, NativeSelect, SimpleGrid, Stack, Text, Textarea, TextInput } from '@mantine/core';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { invalidate } from '../../../api/query-client.ts';
 import type { NoticeKind, NoticeTemplate, NoticeWords } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { useToast } from '../../../components/toast.tsx';
+import { toast } from '../../../components/toast.tsx';
 import { NoticePreview } from './notice-preview.tsx';
 
 type Language = keyof NoticeTemplate;
@@ -27,13 +28,11 @@ export function NoticeForm(props: NoticeFormProps) {
   const { domain, own, words, kind, language, setKind, setLanguage } = props;
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
-  const toast = useToast();
   const kinds = Object.keys(words) as NoticeKind[];
   const [draft, setDraft] = useState(() => own ?? emptyTemplate(kinds));
   const done = async (): Promise<void> => {
     toast(t('notices.saved'));
-    await client.invalidateQueries({ queryKey: ['notices', 'templates'] });
+    await invalidate(['notices', 'templates']);
   };
   const save = useMutation({
     mutationFn: () => api.notices.setTemplate.mutate({ domain, template: draft }),

@@ -1,15 +1,15 @@
 /** Who is told of alarms, and the alarms that this gateway has had. */
 import { Button, Stack } from '@mantine/core';
 import { IconBell, IconPlus } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { Teaching } from '../../../components/empty-state.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
@@ -17,21 +17,18 @@ import { AlarmHistory } from './alert-history.tsx';
 import { ChannelDialog } from './channel-dialog.tsx';
 import { type Channel, ChannelLine } from './channel-row.tsx';
 
-const KEY = ['alarms', 'channels'];
 const REFRESH_MS = 15_000;
 
 export function AlarmsPage() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [editing, setEditing] = useState<Channel | 'new' | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
   const query = useQuery({
-    queryKey: KEY,
+    queryKey: ['alarms', 'channels'],
     queryFn: () => api.alarms.channels.query(),
     refetchInterval: REFRESH_MS,
   });
-  const changed = (): Promise<void> => client.invalidateQueries({ queryKey: KEY });
   const add = may('alarms.setChannel') ? (
     <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setEditing('new')}>
       {t('alarms.add')}
@@ -48,7 +45,6 @@ export function AlarmsPage() {
       channel={one}
       onEdit={() => setEditing(one)}
       onRemove={() => setRemoving(one.name)}
-      onTried={changed}
     />
   );
   const empty = (
@@ -73,7 +69,6 @@ export function AlarmsPage() {
           channel={editing === 'new' ? null : editing}
           taken={query.data ?? []}
           onClose={() => setEditing(null)}
-          onDone={changed}
         />
       )}
       <ReasonDialog
@@ -83,9 +78,8 @@ export function AlarmsPage() {
         action={t('alarms.remove')}
         dangerous
         onClose={() => setRemoving(null)}
-        onConfirm={(reason) =>
-          api.alarms.removeChannel.mutate({ name: removing ?? '', reason }).then(changed)
-        }
+        onConfirm={(reason) => api.alarms.removeChannel.mutate({ name: removing ?? '', reason })}
+        invalidates={[['alarms', 'channels']]}
       />
     </>
   );

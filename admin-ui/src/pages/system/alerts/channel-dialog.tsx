@@ -3,8 +3,8 @@ import { FileInput, PasswordInput, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { fileAsBase64 } from '../../../components/save-file.ts';
 import type { Channel } from './channel-row.tsx';
 
@@ -13,10 +13,9 @@ interface DialogProps {
   readonly channel: Channel | null;
   readonly taken: readonly Channel[];
   onClose(): void;
-  onDone(): Promise<void>;
 }
 
-export function ChannelDialog({ channel, taken, onClose, onDone }: DialogProps) {
+export function ChannelDialog({ channel, taken, onClose }: DialogProps) {
   const { t } = useTranslation();
   const isSealed = channel?.kind === 'webhook'; // Its whole address never comes back.
   const [name, setName] = useState(channel?.name ?? '');
@@ -33,7 +32,6 @@ export function ChannelDialog({ channel, taken, onClose, onDone }: DialogProps) 
   const save = async (reason: string): Promise<void> => {
     const trusted = kind === 'webhook' && file && { trusted: { base64: await fileAsBase64(file) } };
     await api.alarms.setChannel.mutate({ name, kind, least, ...given, ...trusted, reason });
-    await onDone();
   };
   const kinds = {
     mail: t('alarms.kind.mail'),
@@ -42,13 +40,13 @@ export function ChannelDialog({ channel, taken, onClose, onDone }: DialogProps) 
   };
   return (
     <ReasonDialog
-      opened
       title={t(channel ? 'alarms.editTitle' : 'alarms.add')}
       explanation={t('alarms.dialogText')}
       action={t('alarms.save')}
       blocked={name === '' || isTaken || (!isSealed && target.trim() === '')}
       onClose={onClose}
       onConfirm={save}
+      invalidates={[['alarms', 'channels']]}
     >
       <TextInput
         data-autofocus

@@ -1,12 +1,12 @@
 /** One channel of alarms: where it leads, whether it works, and a test. */
 import { Button, Group, Stack, Text } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { Mark } from '../../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { fullTime } from '../../../components/time.tsx';
+import { useAction } from '../../../components/use-action.ts';
 
 export type Channel = Awaited<ReturnType<typeof api.alarms.channels.query>>[number];
 
@@ -14,14 +14,13 @@ interface LineProps {
   readonly channel: Channel;
   onEdit(): void;
   onRemove(): void;
-  onTried(): Promise<void>;
 }
 
-export function ChannelLine({ channel, onEdit, onRemove, onTried }: LineProps) {
+export function ChannelLine({ channel, onEdit, onRemove }: LineProps) {
   const { t, i18n } = useTranslation();
   const may = useMay();
   const { name, kind, target, least, sentAtMs, failure } = channel;
-  const test = useMutation({ mutationFn: () => api.alarms.test.mutate({ name }), onSuccess: onTried });
+  const test = useAction(() => api.alarms.test.mutate({ name }), { invalidates: [['alarms', 'channels']] });
   const button = (needs: string, text: string, onClick: () => void, loading = false) =>
     may(needs) && (
       <Button size="compact-sm" variant="default" aria-label={`${text}: ${name}`} {...{ onClick, loading }}>

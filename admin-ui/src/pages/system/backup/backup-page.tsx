@@ -1,19 +1,19 @@
 /** Backups: their plan, the last ones, how to restore; and the support bundle. */
 import { Button, Code, Group, Stack, Text } from '@mantine/core';
 import { IconArchive } from '@tabler/icons-react';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { CopyTextButton } from '../../../components/copy-text-button.tsx';
 import { Teaching } from '../../../components/empty-state.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { SystemTabs } from '../system-tabs.tsx';
 import { RunList, StoredList } from './backup-lists.tsx';
 import { BackupStanding } from './backup-status.tsx';
@@ -23,10 +23,8 @@ import { BACKUPS_KEY, type BackupPlan, useBackups } from './use-backups.ts';
 export function BackupPage() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const query = useBackups();
   const [open, setOpen] = useState<'plan' | 'start' | null>(null);
-  const changed = (): Promise<void> => client.invalidateQueries({ queryKey: BACKUPS_KEY });
   const plan = query.data?.plan ?? null;
   const edit = may('backups.set') && (
     <Button {...(plan && { variant: 'default', size: 'compact-sm' })} onClick={() => setOpen('plan')}>
@@ -70,14 +68,15 @@ export function BackupPage() {
           </Stack>
         )}
       </Waiting>
-      {open === 'plan' && <PlanDialog plan={plan} onClose={() => setOpen(null)} onDone={changed} />}
+      {open === 'plan' && <PlanDialog plan={plan} onClose={() => setOpen(null)} />}
       <ReasonDialog
         opened={open === 'start'}
         title={t('backup.now')}
         explanation={t('backup.nowText')}
         action={t('backup.begin')}
         onClose={() => setOpen(null)}
-        onConfirm={(reason) => api.backups.start.mutate({ reason }).then(changed)}
+        onConfirm={(reason) => api.backups.start.mutate({ reason })}
+        invalidates={[BACKUPS_KEY]}
       />
     </>
   );
@@ -139,7 +138,7 @@ function RestoreCard({ plan: { target }, signer }: { plan: BackupPlan; signer: s
 
 function SupportCard() {
   const { t } = useTranslation();
-  const bundle = useMutation({ mutationFn: () => api.backups.supportBundle.query().then(saveFile) });
+  const bundle = useAction(() => api.backups.supportBundle.query().then(saveFile));
   return (
     <Surface title={t('backup.support.title')}>
       <Stack gap="sm">

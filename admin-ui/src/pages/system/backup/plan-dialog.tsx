@@ -5,13 +5,14 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { TextError } from '../../../api/error-text.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { newAgeKey } from './age-key.ts';
 import type { BackupPlan } from './use-backups.ts';
+import { BACKUPS_KEY } from './use-backups.ts';
 
 const INTERVALS_HOURS = [1, 6, 12, 24, 168, 0] as const;
 
@@ -46,10 +47,9 @@ interface FieldsProps {
 interface DialogProps {
   readonly plan: BackupPlan | null;
   onClose(): void;
-  onDone(): Promise<void>;
 }
 
-export function PlanDialog({ plan, onClose, onDone }: DialogProps) {
+export function PlanDialog({ plan, onClose }: DialogProps) {
   const { t } = useTranslation();
   const [form, setForm] = useState(() => formOf(plan));
   const change = (part: Partial<Form>): void => setForm((before) => ({ ...before, ...part }));
@@ -65,17 +65,16 @@ export function PlanDialog({ plan, onClose, onDone }: DialogProps) {
       everyHours: everyHours as (typeof INTERVALS_HOURS)[number],
       ...{ atHourUtc, keepDays, reason },
     });
-    await onDone();
   };
   return (
     <ReasonDialog
-      opened
       title={t(plan ? 'backup.change' : 'backup.setUp')}
       explanation={t('backup.planText')}
       action={t('backup.save')}
       blocked={form.keys.trim() === ''}
       onClose={onClose}
       onConfirm={save}
+      invalidates={[BACKUPS_KEY]}
     >
       <KeyFields form={form} change={change} />
       <TargetFields form={form} change={change} hasSecret={plan?.target.kind === 's3'} />

@@ -3,9 +3,8 @@ import { NativeSelect } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { durationText } from '../../../components/time.tsx';
-import { useToast } from '../../../components/toast.tsx';
 
 type RunLevel = Parameters<typeof api.system.setRunLevel.mutate>[0]['level'];
 type ProcessName = Parameters<typeof api.system.restart.mutate>[0]['process'];
@@ -22,13 +21,11 @@ const MINUTES = [10, 30, 120, 1440];
 
 export function MachineDialog({ act, ...props }: DialogProps & { readonly act: MachineAct }) {
   const { t } = useTranslation();
-  const toast = useToast();
   const { gateway, ...ends } = props;
   if (act === 'log') return <LogLevelDialog {...props} />;
   if ('level' in act)
     return (
       <ReasonDialog
-        opened
         title={`${gateway}: ${t(`machines.level.${act.level}.action`)}`}
         explanation={t(`machines.level.${act.level}.text`)}
         action={t(`machines.level.${act.level}.action`)}
@@ -40,14 +37,11 @@ export function MachineDialog({ act, ...props }: DialogProps & { readonly act: M
   const isSpecial = act.process === 'web' || act.process === 'hsm';
   return (
     <ReasonDialog
-      opened
       title={t('machines.restart.title', { gateway, process: act.process })}
       explanation={t(`machines.restart.${isSpecial ? act.process : 'text'}`)}
       action={t('machines.restart.action')}
-      onConfirm={async (reason) => {
-        await api.system.restart.mutate({ gateway, ...act, reason });
-        toast(t(act.process === 'web' ? 'machines.restart.follows' : 'machines.restart.done'));
-      }}
+      onConfirm={(reason) => api.system.restart.mutate({ gateway, ...act, reason })}
+      success={t(act.process === 'web' ? 'machines.restart.follows' : 'machines.restart.done')}
       {...ends}
     />
   );
@@ -59,7 +53,6 @@ function LogLevelDialog({ gateway, ...ends }: DialogProps) {
   const [minutes, setMinutes] = useState(30);
   return (
     <ReasonDialog
-      opened
       needed={false}
       title={`${gateway}: ${t('machines.log.action')}`}
       explanation={t('machines.log.text')}

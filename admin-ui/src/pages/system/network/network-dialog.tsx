@@ -3,7 +3,7 @@ import { Checkbox, NativeSelect, Textarea, TextInput } from '@mantine/core';
 import { type ChangeEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { durationText } from '../../../components/time.tsx';
 
 export type NetworkView = Awaited<ReturnType<typeof api.network.view.query>>;
@@ -71,7 +71,6 @@ export function NetworkDialog(props: DialogProps) {
   });
   return (
     <ReasonDialog
-      opened
       title={link?.name ?? t('network.names')}
       explanation={t('network.tryText')}
       action={t('network.try')}

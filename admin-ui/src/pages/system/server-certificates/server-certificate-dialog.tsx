@@ -3,9 +3,9 @@ import { Checkbox, FileInput, PasswordInput, TextInput } from '@mantine/core';
 import { type ChangeEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64 } from '../../../components/save-file.ts';
-import { useToast } from '../../../components/toast.tsx';
+import { toast } from '../../../components/toast.tsx';
 
 export type ServerRow = Awaited<ReturnType<typeof api.serverCertificates.list.query>>['rows'][number];
 export type Way = 'upload' | 'acme' | 'own' | 'stop';
@@ -23,7 +23,6 @@ const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory';
 /** What all four say and do alike. */
 function useFrame({ row, way, onClose, onDone }: DialogProps) {
   const { t } = useTranslation();
-  const toast = useToast();
   return {
     opened: true,
     title: `${t(`servers.name.${row.server}`)}: ${t(`servers.${way}.action`)}`,

@@ -1,11 +1,11 @@
 /** Changes one entry: the new value, its difference to the present one, and why. */
 import { Button, Group, Text, Textarea } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { SettingsDifference } from './settings-difference.tsx';
 import { type SettingsEntry, useFollowChange } from './use-settings.ts';
 
@@ -16,7 +16,7 @@ export function EntryDialog({ entry, onClose }: { entry: SettingsEntry; onClose(
   const follow = useFollowChange();
   const [text, setText] = useState(entry.value);
   const entries = [{ name: entry.name, value: text.trim() === '' ? null : text }];
-  const preview = useMutation({ mutationFn: () => api.settings.preview.mutate({ entries }) });
+  const preview = useAction(() => api.settings.preview.mutate({ entries }));
   const difference = preview.data?.difference;
 
   async function change(reason: string): Promise<void> {
@@ -31,7 +31,6 @@ export function EntryDialog({ entry, onClose }: { entry: SettingsEntry; onClose(
 
   return (
     <ReasonDialog
-      opened
       title={entry.name}
       explanation={t(`settings.does.${entry.name.replaceAll('.', '_')}`)}
       action={t('settings.apply')}

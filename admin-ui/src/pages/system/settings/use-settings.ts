@@ -1,6 +1,7 @@
 /** `sealgate.yaml` of this gateway, followed through the restart that a change brings. */
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { api } from '../../../api/client.ts';
+import { invalidate } from '../../../api/query-client.ts';
 
 export type SettingsState = Awaited<ReturnType<typeof api.settings.state.query>>;
 export type SettingsEntry = SettingsState['entries'][number];
@@ -22,6 +23,6 @@ export function useFollowChange(): (outcome: { kind: string } | undefined) => Pr
   return (outcome) => {
     if (outcome?.kind === 'restarting')
       client.setQueryData<SettingsState>(SETTINGS_KEY, (state) => state && { ...state, isRestarting: true });
-    return client.invalidateQueries({ queryKey: SETTINGS_KEY });
+    return invalidate(SETTINGS_KEY);
   };
 }

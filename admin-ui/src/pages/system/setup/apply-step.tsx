@@ -1,9 +1,10 @@
 /** What the answers change, whether the try-out ends, and doing it. */
 import { Button, Group, List, Stack, TextInput } from '@mantine/core';
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { ALL_QUERIES, invalidate } from '../../../api/query-client.ts';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
@@ -40,7 +41,6 @@ function Changes({ plan }: { plan: Plan }) {
 
 export function ApplyStep({ state, onNext }: StepProps) {
   const { t } = useTranslation();
-  const client = useQueryClient();
   const follow = useFollowChange();
   const [mode, setMode] = useState<string>('stay');
   const [reason, setReason] = useState(() => t('setup.title'));
@@ -64,8 +64,8 @@ export function ApplyStep({ state, onNext }: StepProps) {
     if (outcome === undefined || outcome === 'written') return;
     reset();
     // All of it: the menu, too, is another one without the try-out.
-    void client.invalidateQueries().then(() => hasWorked && onNext());
-  }, [outcome, hasWorked, reset, client, onNext]);
+    void invalidate(ALL_QUERIES).then(() => hasWorked && onNext());
+  }, [outcome, hasWorked, reset, onNext]);
   if (settings && isRestarting) return <RestartNotice state={settings} />;
   const modes = { stay: t('setup.mode.stay'), leave: t('setup.mode.leave') };
   return (

@@ -1,11 +1,13 @@
 /** One question: its fields, the test of the answer, and on to the next. */
 import { Button, Group, Stack, TextInput } from '@mantine/core';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useMutation } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { invalidate } from '../../../api/query-client.ts';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { Findings } from './findings.tsx';
 import { CHOICES, type Form, QUESTIONS } from './questions.ts';
 import { type Answers, type Asked, SETUP_KEY, type StepProps } from './use-setup.ts';
@@ -40,17 +42,16 @@ const isTestable = ({ mailServer, authority, rules }: Answers): boolean =>
 
 export function QuestionStep({ name, state, onNext }: StepProps & { name: Asked }) {
   const { t } = useTranslation();
-  const client = useQueryClient();
   const question = QUESTIONS[name];
   const [form, setForm] = useState<Form>(() => question.begin(state));
   const answers = question.answer(form, state);
-  const check = useMutation({
-    mutationFn: () => api.setup.check.mutate({ answers, partner: form.partner?.trim() || undefined }),
-  });
+  const check = useAction(() =>
+    api.setup.check.mutate({ answers, partner: form.partner?.trim() || undefined }),
+  );
   const keep = useMutation({
     async mutationFn(given: Answers) {
       await api.setup.answer.mutate({ answers: given });
-      await client.invalidateQueries({ queryKey: SETUP_KEY });
+      await invalidate(SETUP_KEY);
     },
     onSuccess: onNext,
   });

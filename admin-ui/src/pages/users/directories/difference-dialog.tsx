@@ -1,22 +1,19 @@
 /** What reading a directory would change now, and the word that lets it. */
 import { Checkbox, Stack, Text } from '@mantine/core';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ClientCertificatesPreview, PublishedPreview, SeatsPreview } from '../../../api/types.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
-import { useToast } from '../../../components/toast.tsx';
 import { haltWords } from './directory-row.tsx';
 import { ImportPreviewView, Some } from './import-preview.tsx';
 import { NotAsked } from './test-result.tsx';
 
 export function DifferenceDialog({ name, onClose }: { name: string; onClose(): void }) {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
   const [confirmed, setConfirmed] = useState(false);
   const preview = useQuery({
     queryKey: ['directories-difference', name],
@@ -30,22 +27,17 @@ export function DifferenceDialog({ name, onClose }: { name: string; onClose(): v
     // It is read again: what would vanish only since the preview is not let through unseen.
     const isSeen = preview.data?.isStarted === false || halts.length > 0;
     await api.directories.sync.mutate({ name, confirmed: isSeen, reason });
-    toast(t('directories.done', { name }));
-    await Promise.all(
-      ['directories', 'directory', 'people', 'certificates'].map((key) =>
-        client.invalidateQueries({ queryKey: [key] }),
-      ),
-    );
   };
   return (
     <ReasonDialog
-      opened
       title={t('directories.difference', { name })}
       explanation={t('directories.differenceText')}
       action={t('directories.take')}
       blocked={!preview.data || preview.isFetching || (halts.length > 0 && !confirmed)}
       onClose={onClose}
       onConfirm={sync}
+      success={t('directories.done', { name })}
+      invalidates={[['directories'], ['directory'], ['people'], ['certificates']]}
     >
       <Waiting query={preview}>
         {({ people, groups, seats, certificates, published, notAsked }) => (

@@ -1,14 +1,14 @@
 /** Directories of the company that the gateway reads by itself: how each of them is, and what can be done. */
 import { Button, Group, Stack, Text } from '@mantine/core';
 import { IconPlugConnected } from '@tabler/icons-react';
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DirectoryRow, DirectorySettings } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { DifferenceDialog } from './difference-dialog.tsx';
@@ -20,17 +20,12 @@ import { OnceDialog } from './one-time-import-dialog.tsx';
 export function DirectoriesCard() {
   const { t } = useTranslation();
   const may = useMay();
-  const client = useQueryClient();
   const [editing, setEditing] = useState<DirectorySettings | null>(null);
   const [looking, setLooking] = useState<string | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
   const [isOnce, setOnce] = useState(false);
   const query = useQuery({ queryKey: ['directories'], queryFn: () => api.directories.list.query() });
   const rows: readonly DirectoryRow[] = query.data ?? [];
-  const remove = async (reason: string): Promise<void> => {
-    await api.directories.remove.mutate({ name: removing ?? '', reason });
-    await client.invalidateQueries({ queryKey: ['directories'] });
-  };
   return (
     <Surface title={t('directories.title')}>
       <Stack gap="sm">
@@ -101,7 +96,8 @@ export function DirectoriesCard() {
         action={t('directories.remove')}
         dangerous
         onClose={() => setRemoving(null)}
-        onConfirm={remove}
+        onConfirm={(reason) => api.directories.remove.mutate({ name: removing ?? '', reason })}
+        invalidates={[['directories']]}
       />
     </Surface>
   );

@@ -1,13 +1,13 @@
 /** Connects a directory step by step; what was typed can be tried on the way, and nothing is recorded before the last step. */
 import { Button, Group, Stack, Text } from '@mantine/core';
-import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DirectorySettings } from '../../../api/types.ts';
 import { Dialog } from '../../../components/dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { CertificatesStep } from './certificates-step.tsx';
 import { LookupStep } from './lookup-step.tsx';
 import { isServer } from './new-directory.ts';
@@ -38,10 +38,9 @@ const TESTED: readonly string[] = ['server', 'user', 'people'];
 
 export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryDialogProps) {
   const { t } = useTranslation();
-  const client = useQueryClient();
   const [draft, setDraft] = useState(settings);
   const [at, setAt] = useState(0);
-  const test = useMutation({ mutationFn: () => api.directories.test.mutate({ settings: draft }) });
+  const test = useAction(() => api.directories.test.mutate({ settings: draft }));
   const put: StepProps['put'] = (change) => {
     setDraft({ ...draft, ...change });
     test.reset(); // It was said of other settings.
@@ -49,19 +48,15 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
   const title = isNew ? t('directories.connect') : t('directories.changeOf', { name: settings.name });
   const isReady = draft.name.trim() !== '' && draft.servers.length > 0 && draft.servers.every(isServer);
   const step = STEPS[at];
-  const save = async (reason: string): Promise<void> => {
-    await api.directories.set.mutate({ settings: draft, reason });
-    await client.invalidateQueries({ queryKey: ['directories'] });
-  };
   if (step === undefined)
     return (
       <ReasonDialog
-        opened
         title={title}
         explanation={t('directories.saveText')}
         action={t('directories.save')}
         onClose={onClose}
-        onConfirm={save}
+        onConfirm={(reason) => api.directories.set.mutate({ settings: draft, reason })}
+        invalidates={[['directories']]}
         onDone={() => onDone(draft.name.trim())}
       >
         <Group justify="space-between">

@@ -1,14 +1,13 @@
 /** A file of people or groups for rules: what it changes is shown before it is imported. */
 import { Autocomplete, Checkbox, FileInput, Select, Stack, TagsInput } from '@mantine/core';
-import { keepPreviousData, useQuery, useQueryClient } from '@tanstack/react-query';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ImportedList, ImportPreview } from '../../../api/types.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
 import { packedAsBase64 } from '../../../components/save-file.ts';
-import { useToast } from '../../../components/toast.tsx';
 import { ImportPreviewView } from './import-preview.tsx';
 import { NotAsked } from './test-result.tsx';
 
@@ -29,8 +28,6 @@ interface ImportListDialogProps {
 
 export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
   const { t } = useTranslation();
-  const client = useQueryClient();
-  const toast = useToast();
   const [file, setFile] = useState<File | null>(null);
   const [options, setOptions] = useState({ ...BEGIN, columns: read?.columns ?? [] });
   const [confirmed, setConfirmed] = useState(false);
@@ -51,18 +48,17 @@ export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
   };
   const take = async (reason: string): Promise<void> => {
     await api.directory.import.mutate({ ...options, base64: await content(), confirmed, reason });
-    toast(t('directory.imported', { list: shown?.list ?? '' }));
-    await client.invalidateQueries({ queryKey: ['directory'] });
   };
   return (
     <ReasonDialog
-      opened
       title={t('directory.import')}
       explanation={t(read ? 'once.importText' : 'directory.importText')}
       action={t('directory.take')}
       blocked={shown === null || preview.isFetching || (shown.mustConfirm && !confirmed)}
       onClose={onClose}
       onConfirm={take}
+      success={t('directory.imported', { list: shown?.list ?? '' })}
+      invalidates={[['directory']]}
     >
       <Stack>
         {read ? (

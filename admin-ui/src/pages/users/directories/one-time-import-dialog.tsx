@@ -6,10 +6,10 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { TextError } from '../../../api/error-text.ts';
 import { Dialog } from '../../../components/dialog.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
-import { ReasonDialog } from '../../../components/reason-dialog.tsx';
-import { useToast } from '../../../components/toast.tsx';
+import { toast } from '../../../components/toast.tsx';
 import { Published } from './difference-dialog.tsx';
 import { ImportListDialog } from './import-list-dialog.tsx';
 import { Some } from './import-preview.tsx';
@@ -91,7 +91,6 @@ function WriteDialog({
   onClose(): void;
 }) {
   const { t } = useTranslation();
-  const toast = useToast();
   const [refused, setRefused] = useState<Preview['refused'] | null>(null);
   const write = async (reason: string): Promise<void> => {
     setRefused(null);
@@ -102,10 +101,8 @@ function WriteDialog({
   };
   return (
     <ReasonDialog
-      opened
       title={t('once.write')}
       explanation={t('directories.published.help')}
-      action={t('once.write')}
       onClose={onClose}
       onConfirm={write}
     >

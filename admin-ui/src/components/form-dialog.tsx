@@ -1,0 +1,142 @@
+/** Dialogs that submit a form. They own the buttons, the pending state and the error message. */
+import { Button, Group, Stack, Text, Textarea, TextInput } from '@mantine/core';
+import type { FormEvent, KeyboardEvent, ReactNode } from 'react';
+import { useTranslation } from 'react-i18next';
+import { Dialog } from './dialog.tsx';
+import { ErrorNotice } from './notice.tsx';
+import { type ActionEffects, useAction } from './use-action.ts';
+import { useForm } from './use-form.ts';
+
+interface FormDialogProps<Result> extends ActionEffects {
+  /** Omit if the dialog is only rendered while it is open. */
+  readonly opened?: boolean;
+  readonly title: string;
+  readonly size?: 'md' | 'lg';
+  readonly explanation?: ReactNode;
+  /** Label of the submit button. Defaults to the title. */
+  readonly action?: string;
+  readonly dangerous?: boolean;
+  /** Prevents submitting, for example while the input is incomplete. */
+  readonly blocked?: boolean;
+  /** Reset when the dialog closes. */
+  readonly form?: { reset(): void };
+  /** Do not close on success, because the caller replaces the dialog with another one. */
+  readonly staysOpen?: boolean;
+  readonly children?: ReactNode;
+  /** If this throws, the dialog stays open and shows the error. */
+  onSubmit(): Result | Promise<Result>;
+  /** Replaces the form on success, instead of closing the dialog. */
+  renderResult?(result: Result, close: () => void): ReactNode;
+  onClose(): void;
+  /** Called after a successful submit has closed the dialog. */
+  onDone?(): void;
+}
+
+export function FormDialog<Result>(props: FormDialogProps<Result>) {
+  const { opened = true, title, size, explanation, blocked, success, invalidates, renderResult } = props;
+  const { t } = useTranslation();
+  const close = (): void => {
+    props.form?.reset();
+    action.reset();
+    props.onClose();
+  };
+  const onSuccess = (): void => {
+    if (renderResult || props.staysOpen) return;
+    close();
+    props.onDone?.();
+  };
+  const action = useAction<Result>(props.onSubmit, { success, invalidates, onSuccess });
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    if (!blocked && !action.isPending) action.mutate();
+  };
+  return (
+    <Dialog opened={opened} onClose={close} title={title} size={size}>
+      {renderResult && action.isSuccess ? (
+        renderResult(action.data, close)
+      ) : (
+        <form onSubmit={submit}>
+          <Stack>
+            {explanation !== undefined && <Text size="sm">{explanation}</Text>}
+            {props.children}
+            <ErrorNotice error={action.error} />
+            <Group justify="flex-end">
+              <Button variant="default" onClick={close}>
+                {t('cancel')}
+              </Button>
+              <Button
+                type="submit"
+                color={props.dangerous ? 'red.9' : 'seal'}
+                disabled={blocked}
+                loading={action.isPending}
+              >
+                {props.action ?? title}
+              </Button>
+            </Group>
+          </Stack>
+        </form>
+      )}
+    </Dialog>
+  );
+}
+
+interface ReasonDialogProps extends Omit<FormDialogProps<unknown>, 'onSubmit' | 'renderResult'> {
+  /** Set to false if the reason is optional. */
+  readonly needed?: boolean;
+  /** Text that the user must type to confirm a change that is hard to undo. */
+  readonly word?: string;
+  onConfirm(reason: string): Promise<unknown>;
+}
+
+const REASON_CHARS_MIN = 3;
+
+export const singleLine = (text: string): string => text.replace(/[\r\n]+/g, ' ');
+
+/** A reason is a single line. The field is a text area only so that a long reason wraps. */
+function submitOnEnter(event: KeyboardEvent<HTMLTextAreaElement>): void {
+  if (event.key !== 'Enter' || event.nativeEvent.isComposing) return;
+  event.preventDefault();
+  // A repeated key is the one that opened the dialog and is still held down.
+  if (!event.repeat) event.currentTarget.form?.requestSubmit();
+}
+
+/** A form dialog that also asks for a reason, which is recorded in the audit log. */
+export function ReasonDialog({ needed = true, word, onConfirm, children, ...props }: ReasonDialogProps) {
+  const { t } = useTranslation();
+  const form = useForm({ reason: '', confirmation: '' });
+  const reason = form.values.reason.trim();
+  const isConfirmed = word === undefined || form.values.confirmation.trim() === word;
+  const reset = (): void => {
+    form.reset();
+    props.form?.reset();
+  };
+  return (
+    <FormDialog
+      {...props}
+      form={{ reset }}
+      blocked={props.blocked || !isConfirmed || (needed && reason.length < REASON_CHARS_MIN)}
+      onSubmit={() => onConfirm(reason)}
+    >
+      {children}
+      <Textarea
+        label={t('reason.label')}
+        description={`${t('reason.help')}${needed ? ` ${t('reason.short')}` : ''}`}
+        {...form.parsed('reason', singleLine)}
+        onKeyDown={submitOnEnter}
+        required={needed}
+        maxLength={500}
+        autosize
+        minRows={2}
+        data-autofocus
+      />
+      {word !== undefined && (
+        <TextInput
+          label={t('reason.word', { word })}
+          {...form.field('confirmation')}
+          autoComplete="off"
+          required
+        />
+      )}
+    </FormDialog>
+  );
+}

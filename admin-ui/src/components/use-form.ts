@@ -1,0 +1,61 @@
+/** Form state: Mantine's `useForm`, with input bindings that the compiler checks against the form's values. */
+import { type UseFormReturnType, useForm as useMantineForm } from '@mantine/form';
+import type { ChangeEvent } from 'react';
+
+/** The name of a value, or `parent.child` for one that is nested. */
+type Path<Values> = Values extends unknown
+  ? {
+      [Key in keyof Values & string]: Values[Key] extends readonly unknown[] | string | number | boolean
+        ? Key
+        : Key | `${Key}.${keyof NonNullable<Values[Key]> & string}`;
+    }[keyof Values & string]
+  : never;
+
+type ValueAt<Values, At> = Values extends unknown
+  ? At extends keyof Values
+    ? Values[At]
+    : At extends `${infer Parent extends keyof Values & string}.${infer Child}`
+      ? ValueAt<Values[Parent], Child>
+      : never
+  : never;
+
+/** Accepts a change event or the new value, whichever the input provides. */
+type OnChange = (change: unknown) => void;
+type TextChange = ChangeEvent<HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement>;
+
+export interface Form<Values extends object>
+  extends Pick<UseFormReturnType<Values>, 'values' | 'setValues' | 'reset' | 'onSubmit'> {
+  /** Props that bind an input to a value. */
+  field<At extends Path<Values>>(path: At): { value: ValueAt<Values, At>; onChange: OnChange };
+  /** Props for a text input or native select whose text is converted on each change. Null is shown as empty. */
+  parsed<At extends Path<Values>>(
+    path: At,
+    parse: (text: string) => ValueAt<Values, At>,
+  ): { value: string; onChange(event: TextChange): void };
+  /** Props that bind a checkbox or switch to a value. */
+  checkbox(path: Path<Values>): { checked: boolean; onChange: OnChange };
+}
+
+/** `onEdit` runs after every change, for example to discard a result that no longer matches the input. */
+export function useForm<Values extends object>(initialValues: Values, onEdit?: () => void): Form<Values> {
+  const form = useMantineForm<Values>({ initialValues, onValuesChange: () => onEdit?.() });
+  const field = (path: string) => {
+    const { value, onChange } = form.getInputProps(path);
+    return { value, onChange };
+  };
+  return {
+    ...form,
+    field,
+    parsed(path, parse) {
+      const { value, onChange } = field(path);
+      return { value: String(value ?? ''), onChange: (event) => onChange(parse(event.currentTarget.value)) };
+    },
+    checkbox(path) {
+      const { value, onChange } = field(path);
+      return { checked: value === true, onChange };
+    },
+  };
+}
+
+/** Splits text at commas, semicolons and white space. */
+export const splitList = (text: string): string[] => text.split(/[\s,;]+/).filter(Boolean);
