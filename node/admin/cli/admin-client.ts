@@ -9,8 +9,12 @@
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { request } from 'node:http';
-import { AT_HEADER } from '#node/admin/server/api/past-answers.ts';
-import { CODE_HEADER, REQUEST_HEADER, SYSTEM_USER_HEADER } from '#node/admin/server/api/request-guard.ts';
+import {
+  AT_HEADER,
+  CODE_HEADER,
+  REQUEST_HEADER,
+  SYSTEM_USER_HEADER,
+} from '#node/admin/server/api/request-guard.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
 import { startCommandOf } from '#node/platform/runtime/unit.ts';

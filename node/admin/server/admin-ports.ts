@@ -94,6 +94,7 @@ import type { validateClient } from '#node/pki/revocation/client.ts';
 import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
 import type { fetchClient } from '#node/platform/fetch/client.ts';
 import type { openJournal } from '#node/storage/trace/journal.ts';
+import { ACCESS_RULES } from './admin-router.ts';
 
 /** What the ports are made of: one set of read models, one clock, and the clients that the process keeps open. */
 export interface PortSources extends PortParts {
@@ -149,7 +150,7 @@ function adminPorts(parts: PortSources, past: AdminPorts['past']) {
     alarms: alarmsPort(parts),
     certificates: certificatesPort({ ...parts, judge, authority }),
     imports: importsPort(parts),
-    approvals: approvalsPort({ ...parts, nowMs }),
+    approvals: approvalsPort(parts, ACCESS_RULES),
     keySearch: keySearchPort({ ...parts, fetch }),
     authorities: authoritiesPort({ ...parts, authority, askGateways: askTraces }),
     issuance: issuancePort(parts),

@@ -50,8 +50,8 @@ import { directoriesProcedures } from '#node/admin/features/users/directory-sync
 import { erasureProcedures } from '#node/admin/features/users/erasure/erasure-procedures.ts';
 import { deputiesProcedures } from '#node/admin/features/users/users/deputies-procedures.ts';
 import { peopleProcedures } from '#node/admin/features/users/users/people-procedures.ts';
+import { AccessRules, listProcedures, type Procedure } from '#node/admin/server/api/access-rules.ts';
 import { router } from '#node/admin/server/api/trpc.ts';
-import { type ListedProcedure, procedureList } from '#node/admin/server/rest/procedure-list.ts';
 import { tokensProcedures } from '#node/admin/server/rest/tokens-procedures.ts';
 
 export const adminRouter = router({
@@ -93,7 +93,7 @@ export const adminRouter = router({
   setup: setupProcedures,
   operators: operatorsProcedures,
   roles: rolesProcedures,
-  tokens: tokensProcedures((): readonly ListedProcedure[] => ADMIN_PROCEDURES),
+  tokens: tokensProcedures,
   organisations: organisationsProcedures,
   audit: auditProcedures,
   cloud: cloudProcedures,
@@ -106,6 +106,7 @@ export const adminRouter = router({
   webmail: webmailProcedures,
 });
 
-export const ADMIN_PROCEDURES: readonly ListedProcedure[] = procedureList(adminRouter);
+export const ADMIN_PROCEDURES: readonly Procedure[] = listProcedures(adminRouter);
+export const ACCESS_RULES = new AccessRules(ADMIN_PROCEDURES);
 
 export type AdminRouter = typeof adminRouter;

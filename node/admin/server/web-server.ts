@@ -14,10 +14,9 @@ import { serveLogDownload } from '#node/admin/features/audit/log-export/log-down
 import type { AllTraces } from '#node/admin/features/mail/messages/all-traces.ts';
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
 import type { AdminContext, AdminPorts, Caller } from '#node/admin/server/api/context.ts';
-import { proceduresOf } from '#node/admin/server/api/may-call.ts';
-import { AT_HEADER } from '#node/admin/server/api/past-answers.ts';
 import {
   ANONYMOUS_BODY_BYTES_MAX,
+  AT_HEADER,
   BODY_BYTES_MAX,
   CODE_HEADER,
   IDLE_HEADER,
@@ -32,7 +31,7 @@ import { OpenConnections } from '#node/pki/tls/open-connections.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';
 import { ownSocket } from '#node/platform/ipc/own-socket.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { ADMIN_PROCEDURES, adminRouter } from './admin-router.ts';
+import { ACCESS_RULES, adminRouter } from './admin-router.ts';
 import { serveHealth } from './health.ts';
 import { NO_ROUTE_SCHEMAS } from './no-route-schemas.ts';
 import { servePage } from './page.ts';
@@ -68,7 +67,7 @@ const COMMAND_LINE: Caller = {
   actor: 'cli',
   name: 'cli',
   roles: ['administrator'],
-  procedures: proceduresOf({ roles: ['administrator'], organisation: null }),
+  procedures: ACCESS_RULES.allowedFor({ roles: ['administrator'], organisation: null }),
   organisation: null,
   mustChange: false,
 };
@@ -87,7 +86,7 @@ interface Entrance {
 
 export async function startWebServer(context: ProcessContext, parts: WebParts): Promise<WebServer> {
   const { settings, layout, log } = context;
-  const signIn = new SignIn(parts.signIn, parts.ports.operators);
+  const signIn = new SignIn(parts.signIn, parts.ports.operators, ACCESS_RULES);
   const { address, port, trustedProxies } = settings.web;
   const certificate = await listenerCertificate(context, 'web');
   const https = certificate.first && { ...certificate.first, minVersion: 'TLSv1.2' as const };
@@ -172,7 +171,7 @@ function serveApi(
     flow,
     signIn,
     isSignedIn: async (request) =>
-      (await mayReadMetrics(ports, request.headers.authorization)) ||
+      (await mayReadMetrics(ports, ACCESS_RULES, request.headers.authorization)) ||
       seesWholeGateway(await entrance.callerOf(request)),
   });
   app.register(async (api) => {
@@ -200,6 +199,7 @@ function serveApi(
           const organisation = caller?.organisation ?? null;
           return {
             ...(organisation === null ? { ports, trace } : within(organisation)),
+            access: ACCESS_RULES,
             signIn,
             log,
             caller,
@@ -234,12 +234,12 @@ function serveTokenApi(
   { ports, trace, within }: WebParts,
 ): void {
   serveMachines(app, {
-    ...{ procedures: ADMIN_PROCEDURES, ports, log },
+    ...{ access: ACCESS_RULES, ports, log },
     describe: async () => (await import('./describe-api.ts')).describeApi(),
     isSignedIn: async (request) => (await entrance.callerOf(request)) !== null,
     contextOf: (caller, { ip, headers }) => ({
       ...(caller.organisation === null ? { ports, trace } : within(caller.organisation)),
-      ...{ signIn, log, caller, address: ip, token: null, setToken: () => {} },
+      ...{ access: ACCESS_RULES, signIn, log, caller, address: ip, token: null, setToken: () => {} },
       at: headers[AT_HEADER]?.toString(),
     }),
   });

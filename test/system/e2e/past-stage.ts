@@ -4,21 +4,20 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { generateKey } from 'openpgp';
 import { type AdminClient, adminClient } from '#node/admin/cli/admin-client.ts';
-import { DISCLOSING } from '#node/admin/server/api/disclosures.ts';
-import { AS_IT_WAS } from '#node/admin/server/api/past-answers.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/try-out-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Cli, cli } from '../../support/node/admin/cli/cli-run.ts';
+import { AS_IT_WAS, procedureNames } from '../../support/node/admin/server/declared-procedures.ts';
 import { softHsm } from '../../support/node/pki/hsm/softhsm.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { changeEverything, type Hands, PAUL, prepare, type Things, WAIT_MS } from './past-changes.ts';
 import { type Answers, answersOf, headOf } from './past-questions.ts';
 
 /** Each of these is an event itself. */
-const EXPORTS = [...AS_IT_WAS].filter((name) => name in DISCLOSING);
+const EXPORTS = procedureNames(({ past, discloses }) => past === true && discloses !== 'nothing');
 const OTHERS = [...AS_IT_WAS].filter((name) => !EXPORTS.includes(name));
 
 interface Seen {

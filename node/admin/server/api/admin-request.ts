@@ -51,6 +51,12 @@ export class AdminRefusal extends Error {
   }
 }
 
+export const needsConfirmation = (): AdminRefusal =>
+  new AdminRefusal(
+    'needs-confirmation',
+    'Confirm that it is you (session.confirm, or sign in again), then repeat the call.',
+  );
+
 export interface Page<T> {
   readonly rows: readonly T[];
   readonly total: number;

@@ -4,8 +4,12 @@
  * Each topic adds what its procedures ask for (`declare module`, beside them): so a topic can be read, added and removed in
  * its own folder, and the compiler still asks whoever starts the management for all of them.
  */
+
+import type { Disclosure } from '#domain/admin/audit/disclosure.ts';
 import type { Role } from '#domain/admin/operators/role.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import type { AccessRules } from './access-rules.ts';
+import type { Actor } from './admin-request.ts';
 
 /** Who calls a procedure. */
 export interface Caller {
@@ -29,16 +33,19 @@ export interface Caller {
     readonly id: string;
     /** The operator has proven who they are within the last minutes. */
     readonly isRecent: boolean;
-    /** The policy asks for that before the procedures of `dangerous.ts`. */
+    /** The policy asks for that before procedures declared as `dangerous`. */
     readonly confirmsDangerous: boolean;
   };
 }
 
-// biome-ignore lint/suspicious/noEmptyInterface: the topics fill it.
-export interface AdminPorts {}
+export interface AdminPorts {
+  /** Records that a secret or an export was disclosed. If it rejects, the response is not sent. */
+  readonly disclose: (disclosure: Omit<Disclosure, 'at'>, by: Actor) => Promise<void>;
+}
 
 export interface AdminContext {
   readonly ports: AdminPorts;
+  readonly access: AccessRules;
   readonly log: Log;
   /** Of a change: the ids that its events are recorded under, for its line in the operators' log. */
   readonly requestIds?: string[];

@@ -13,6 +13,8 @@ export const REQUEST_HEADER = 'x-sealgate-request';
 export const IDLE_HEADER = 'x-sealgate-idle';
 /** Of the command line, for an operator with a second factor: a random name of this run, a space, and the code. */
 export const CODE_HEADER = 'x-sealgate-code';
+/** The past moment that a request asks about: a log position or a time (node/admin/audit/moment.ts). */
+export const AT_HEADER = 'x-sealgate-at';
 
 /** The command line says who sits at it; believed on its socket only. */
 export const SYSTEM_USER_HEADER = 'x-sealgate-system-user';

@@ -1,19 +1,15 @@
 /**
- * The base of all procedures: context, access by `roles.ts`, errors as the page and the command line get them.
+ * The builders of all procedures, and the middleware that enforces what a procedure declares (procedure-meta.ts).
  *
- * A procedure is made with `read` or `change`; both refuse whoever may not call it. A `change` carries an actor for the
- * events and one line in the operators' log.
+ * `read` and `change` both reject callers without access. A `change` also writes one log line per call.
  */
 
 import { randomUUID } from 'node:crypto';
 import { initTRPC, TRPCError } from '@trpc/server';
 import { z } from 'zod';
-import { type Actor, AdminRefusal, type RefusalCode } from './admin-request.ts';
-import type { AdminContext } from './context.ts';
-import { refuseUnconfirmed } from './dangerous.ts';
-import { disclosureOf } from './disclosures.ts';
-import { mayCall } from './may-call.ts';
-import { AS_IT_WAS, AT_ANY_TIME } from './past-answers.ts';
+import { type Actor, AdminRefusal, needsConfirmation, type RefusalCode } from './admin-request.ts';
+import type { AdminContext, AdminPorts } from './context.ts';
+import type { ChangeDeclaration, ProcedureMeta, ReadDeclaration } from './procedure-meta.ts';
 
 const HTTP_LIKE: Readonly<Record<RefusalCode, TRPCError['code']>> = {
   unknown: 'NOT_FOUND',
@@ -35,11 +31,6 @@ const HTTP_LIKE: Readonly<Record<RefusalCode, TRPCError['code']>> = {
   unavailable: 'SERVICE_UNAVAILABLE',
   'not-writable': 'SERVICE_UNAVAILABLE',
 };
-
-/** What a procedure does to the gateway's state; the test of roles reads it. */
-interface ProcedureMeta {
-  readonly changes: boolean;
-}
 
 const t = initTRPC
   .context<AdminContext>()
@@ -71,8 +62,8 @@ const withRefusals = t.middleware(async ({ next }) => {
   return result;
 });
 
-const withAccess = t.middleware(({ path, ctx, next }) => {
-  if (!(ctx.caller ? ctx.caller.procedures.has(path) : mayCall(path, null))) {
+const withAccess = t.middleware(({ path, ctx, meta, next }) => {
+  if (!(ctx.caller ? ctx.caller.procedures.has(path) : meta?.access === 'public')) {
     if (ctx.caller)
       ctx.log.warn({ actor: ctx.caller.actor, address: ctx.address, procedure: path }, 'call refused');
     throw ctx.caller
@@ -91,18 +82,20 @@ const withAccess = t.middleware(({ path, ctx, next }) => {
       message: 'Sign in to the admin page first, and set up a second factor.',
     });
   }
-  if (ctx.caller) refuseUnconfirmed(path, ctx.caller);
+  // The CLI and API tokens have no session and are never asked to authenticate again.
+  const session = ctx.caller?.session;
+  if (meta?.dangerous && session?.confirmsDangerous && !session.isRecent) throw needsConfirmation();
   return next();
 });
 
 /** A request that names a past moment changes nothing, and gets the ports of that moment. Who calls is judged as of today. */
-const withMoment = t.middleware(async ({ path, ctx, meta, next }) => {
+const withMoment = t.middleware(async ({ ctx, meta, next }) => {
   const { at, caller } = ctx;
-  if (at === undefined || AT_ANY_TIME.has(path)) return next();
+  if (at === undefined || meta?.past === 'ignored') return next();
   if (meta?.changes) throw new AdminRefusal('only-now', 'Nothing can be changed in the past.');
   if (!caller?.procedures.has('audit.moment'))
     throw new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow a look at the past' });
-  if (!AS_IT_WAS.has(path))
+  if (!meta?.past)
     throw new AdminRefusal('only-now', 'This is not in the log, so it is known for the present only.');
   return ctx.ports.past.visit(at, caller.organisation, ({ ports, trace }) => next({ ctx: { ports, trace } }));
 });
@@ -148,25 +141,39 @@ const withLogLine = t.middleware(async ({ path, ctx, next }) => {
   return result;
 });
 
-/** Before `withMoment`: what is taken out of the past is recorded in the present. */
-const withDisclosure = t.middleware(async ({ path, ctx, getRawInput, next }) => {
+/** Runs before `withMoment`, so that an export from the past is recorded in the present. */
+const withDisclosure = t.middleware(async ({ path, ctx, meta, getRawInput, next }) => {
   const result = await next();
-  const told = result.ok ? disclosureOf(path, await getRawInput()) : null;
-  if (told) await ctx.ports.disclose(told.disclosure, actorOf(ctx, told.reason));
+  if (!result.ok || typeof meta?.discloses !== 'object' || !('type' in meta.discloses)) return result;
+  const { type, fields } = meta.discloses;
+  const input = (await getRawInput()) as Record<string, unknown> | null | undefined;
+  const text = (field: string): string => {
+    const value = input?.[field];
+    return typeof value === 'string' ? value.replace(/\p{Cc}/gu, ' ').trim() : '';
+  };
+  const about = fields.map(text).filter((value) => value !== '');
+  await ctx.ports.disclose({ type, what: path, about: about.join(' ') }, actorOf(ctx, text('reason')));
   return result;
 });
 
 export const router = t.router;
-export const read = t.procedure
-  .meta({ changes: false })
-  .use(withRefusals)
-  .use(withAccess)
-  .use(withDisclosure)
-  .use(withMoment);
-export const change = t.procedure
-  .meta({ changes: true })
-  .use(withLogLine)
-  .use(withRefusals)
-  .use(withAccess)
-  .use(withDisclosure)
-  .use(withMoment);
+
+const checked = t.procedure.use(withRefusals).use(withAccess).use(withDisclosure).use(withMoment);
+const logged = t.procedure.use(withLogLine).concat(checked);
+
+/** Starts a procedure that changes nothing. */
+export const read = (declaration: ReadDeclaration) => checked.meta({ ...declaration, changes: false });
+
+/** Starts a procedure that changes something. */
+export const change = (declaration: ChangeDeclaration) =>
+  logged.meta({ ...declaration, changes: true, past: false });
+
+/** A handler that calls a port's method with the input, minus its `reason`, and with the actor for the resulting events. */
+export function forwardTo<Request, Result>(
+  method: (ports: AdminPorts) => (request: Request, by: Actor) => Result,
+) {
+  return ({ ctx, input }: { ctx: AdminContext; input: NoInfer<Request> & { reason: string } }): Result => {
+    const { reason, ...request } = input;
+    return method(ctx.ports)(request as Request, actorOf(ctx, reason));
+  };
+}

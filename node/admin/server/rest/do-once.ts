@@ -16,7 +16,6 @@ import {
 import { foldStream } from '#domain/kernel/decider.ts';
 import { type PortParts, unavailable } from '#node/admin/server/api/port-parts.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { KEPT_ANSWERS } from './kept-answers.ts';
 import { Problem, problemOf } from './problem.ts';
 import type { KeyedRequest, TokensPort } from './tokens-port.ts';
 
@@ -77,7 +76,7 @@ export function doOnce(parts: Parts): TokensPort['once'] {
     });
     const answer = sealed(request, json);
     memory.keep(stream, answer);
-    const mayStay = (json === 'null' || KEPT_ANSWERS.has(procedure)) && answer.length <= SEALED_CHARS_MAX;
+    const mayStay = (json === 'null' || request.storesResponse) && answer.length <= SEALED_CHARS_MAX;
     await end('done', mayStay ? answer : null);
     return { json, isReplay: false };
   };

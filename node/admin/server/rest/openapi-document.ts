@@ -1,10 +1,9 @@
 /** The API for machines as an OpenAPI 3.1 document, made from the schemas that check the procedures' input and those of their answers. */
 import assert from 'node:assert/strict';
 import { z } from 'zod';
-import { PROCEDURE_ACCESS } from '#node/admin/server/api/roles.ts';
+import { type Procedure, rolesOf } from '#node/admin/server/api/access-rules.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { problemSchema } from './problem.ts';
-import type { ListedProcedure } from './procedure-list.ts';
 import { isOpenToTokens, scopeWordsFor } from './token-scope.ts';
 
 export const API_ROOT = '/api/v1';
@@ -27,7 +26,7 @@ const ABOUT =
   'The gateway checks more than a schema can say, and trims text first. Answers may gain fields, and their enums values. ' +
   'Patterns are those of ECMAScript with the flag u.';
 
-export function openApiDocument(procedures: readonly ListedProcedure[], told: AnswerSchemas): object {
+export function openApiDocument(procedures: readonly Procedure[], told: AnswerSchemas): object {
   const schemas: Record<string, Schema> = { ...told.components };
   const named = (name: string, schema: z.ZodType | Schema): Schema => {
     assert(!Object.hasOwn(schemas, name), `two schemas are called ${name}`);
@@ -73,7 +72,7 @@ export function openApiDocument(procedures: readonly ListedProcedure[], told: An
 }
 
 function operation(
-  procedure: ListedProcedure,
+  procedure: Procedure,
   answer: Schema | undefined,
   named: (name: string, schema: z.ZodType | Schema) => Schema,
 ): object {
@@ -81,8 +80,8 @@ function operation(
   assert(answer, `the answer of ${name} is not described`);
   const [topic, ...steps] = name.split('.');
   const operationId = name.replace(/\.(.)/g, (_dot, letter: string) => letter.toUpperCase());
-  const access = PROCEDURE_ACCESS[name] ?? [];
-  const roles = typeof access === 'string' ? 'all' : ['administrator', ...access].join(', ');
+  const access = rolesOf(procedure);
+  const roles = access === 'all' ? 'all' : ['administrator', ...access].join(', ');
   const json = (schema: Schema) => ({ 'application/json': { schema } });
   const problem = { $ref: '#/components/responses/Problem' };
   return {

@@ -6,17 +6,17 @@
 import { STATUS_CODES } from 'node:http';
 import { TRPCError } from '@trpc/server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { AccessRules, Procedure } from '#node/admin/server/api/access-rules.ts';
 import type { AdminContext, AdminPorts, Caller } from '#node/admin/server/api/context.ts';
 import { BODY_BYTES_MAX } from '#node/admin/server/api/request-guard.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { API_ROOT, IDEMPOTENCY_KEY } from './openapi-document.ts';
 import { Problem, problemOf } from './problem.ts';
-import type { ListedProcedure } from './procedure-list.ts';
 import { type TokenCaller, tokenCaller } from './token-caller.ts';
 import { isOpenToTokens } from './token-scope.ts';
 
 export interface MachineParts {
-  readonly procedures: readonly ListedProcedure[];
+  readonly access: AccessRules;
   /** The OpenAPI document. */
   describe(): Promise<object>;
   readonly ports: AdminPorts;
@@ -27,10 +27,10 @@ export interface MachineParts {
 }
 
 export function serveMachines(app: FastifyInstance, parts: MachineParts): void {
-  const byPath = new Map(parts.procedures.map((one) => [one.name.replaceAll('.', '/'), one]));
-  const admitted = new WeakMap<FastifyRequest, { holder: TokenCaller; procedure: ListedProcedure }>();
+  const byPath = new Map(parts.access.procedures.map((one) => [one.name.replaceAll('.', '/'), one]));
+  const admitted = new WeakMap<FastifyRequest, { holder: TokenCaller; procedure: Procedure }>();
   const holderOf = async ({ headers }: FastifyRequest): Promise<TokenCaller> => {
-    const holder = await tokenCaller(parts.ports, parts.procedures, headers.authorization);
+    const holder = await tokenCaller(parts.ports, parts.access, headers.authorization);
     if (holder instanceof Problem) throw holder;
     return holder;
   };
@@ -78,7 +78,7 @@ export function serveMachines(app: FastifyInstance, parts: MachineParts): void {
 async function answer(
   parts: MachineParts,
   { caller, token }: TokenCaller,
-  procedure: ListedProcedure,
+  procedure: Procedure,
   request: FastifyRequest,
 ): Promise<{ json: string; isReplay: boolean }> {
   const input = request.body ?? {};
@@ -96,7 +96,17 @@ async function answer(
   // A slip in the input does not use up the key.
   const checked = await procedure.input?.safeParseAsync(input);
   if (checked?.error) throw new TRPCError({ code: 'BAD_REQUEST', cause: checked.error });
-  return parts.ports.tokens.once({ token, key, actor: caller.actor, procedure: procedure.name, input }, run);
+  return parts.ports.tokens.once(
+    {
+      token,
+      key,
+      actor: caller.actor,
+      procedure: procedure.name,
+      storesResponse: procedure.storesResponse,
+      input,
+    },
+    run,
+  );
 }
 
 function sendProblem(error: Error, request: FastifyRequest, reply: FastifyReply, log: Log): FastifyReply {

@@ -1,9 +1,9 @@
 /** Who calls with a token (RFC 6750 §2.1): its maker as of now, narrowed by the token's scope and organisation. */
 import { tokenActor } from '#domain/admin/api-tokens/token-actor.ts';
+import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import type { AdminPorts, Caller } from '#node/admin/server/api/context.ts';
-import { proceduresOf } from '#node/admin/server/api/may-call.ts';
 import { Problem } from './problem.ts';
-import { METRICS_SCOPE, type ScopedProcedure, scopeWordsFor } from './token-scope.ts';
+import { METRICS_SCOPE, scopeWordsFor } from './token-scope.ts';
 import type { TokenRow } from './tokens-port.ts';
 
 export interface TokenCaller {
@@ -23,7 +23,7 @@ const MACHINE = { roles: ['administrator'], organisation: null, enabled: true } 
 /** A Problem says why nobody calls. */
 export async function tokenCaller(
   ports: Pick<AdminPorts, 'tokens' | 'operators'>,
-  procedures: readonly ScopedProcedure[],
+  access: AccessRules,
   authorization: string | undefined,
 ): Promise<TokenCaller | Problem> {
   const token = /^Bearer +(\S+) *$/i.exec(authorization ?? '')?.[1];
@@ -37,8 +37,8 @@ export async function tokenCaller(
   const organisation = row.organisation ?? maker.organisation;
   if (maker.organisation !== null && maker.organisation !== organisation)
     return new Problem('no-token', 'The maker of this token no longer sees its organisation.');
-  const ofMaker = proceduresOf({ ...maker, organisation });
-  const allowed = procedures.filter(
+  const ofMaker = access.allowedFor({ ...maker, organisation });
+  const allowed = access.procedures.filter(
     (one) => ofMaker.has(one.name) && scopeWordsFor(one).some((word) => row.scope.includes(word)),
   );
   return {
@@ -59,8 +59,9 @@ export async function tokenCaller(
 /** For `/metrics`, which is no procedure. */
 export async function mayReadMetrics(
   ports: Pick<AdminPorts, 'tokens' | 'operators'>,
+  access: AccessRules,
   authorization: string | undefined,
 ): Promise<boolean> {
-  const holder = await tokenCaller(ports, [], authorization);
+  const holder = await tokenCaller(ports, access, authorization);
   return !(holder instanceof Problem) && holder.mayReadMetrics;
 }

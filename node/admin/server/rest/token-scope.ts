@@ -1,56 +1,31 @@
 /**
- * What the words of a token's scope let it call, and what no token may call.
+ * Which procedures the entries of a token's scope allow, and which procedures no token may call.
  *
  *     all   read   people   people:read   people.enroll   metrics
  *
- * What is dangerous must be named itself: nobody can ask a token to prove again who it is.
+ * A dangerous procedure must be named explicitly, because a token cannot be asked to authenticate again.
  */
-import { DANGEROUS } from '#node/admin/server/api/dangerous.ts';
-import { PROCEDURE_ACCESS } from '#node/admin/server/api/roles.ts';
+import { type Procedure, rolesOf } from '#node/admin/server/api/access-rules.ts';
 
 export const METRICS_SCOPE = 'metrics';
-
-/** Of a person at a browser. */
-const CLOSED_TOPICS: ReadonlySet<string> = new Set(['session']);
-/** Changes of the administrator alone that give nobody rights or a way in. */
-const HARMLESS: ReadonlySet<string> = new Set([
-  'organisations.add',
-  'organisations.remove',
-  'organisations.giveDomain',
-  'tokens.revoke',
-]);
-const CLOSED_PROCEDURES: ReadonlySet<string> = new Set([
-  'approvals.decide',
-  'approvals.setPolicy',
-  // Who joins a gateway has its command line.
-  'cluster.token',
-  'cluster.replace',
-  'backups.set', // Who chooses key and place of the backups has all that the gateway has.
-]);
-
-export interface ScopedProcedure {
-  /** `topic.procedure` */
-  readonly name: string;
-  readonly changes: boolean;
-}
 
 const topicOf = (name: string): string => name.slice(0, name.indexOf('.'));
 
 /**
- * A change that belongs to no role is the administrator's (operators, roles, tokens, the sign-in) or is about the caller's own
- * account. With it a token could become an operator, so a new one is closed by itself.
+ * A change that belongs to no operator role is either the administrator's (operators, roles, tokens, sign-in) or concerns the caller's
+ * own account. A token could use it to become an operator, so it is closed by default. Sessions exist in browsers only.
  */
-export function isOpenToTokens({ name, changes }: ScopedProcedure): boolean {
-  if (CLOSED_TOPICS.has(topicOf(name)) || CLOSED_PROCEDURES.has(name)) return false;
-  const access = PROCEDURE_ACCESS[name] ?? [];
-  return !changes || HARMLESS.has(name) || (typeof access !== 'string' && access.length > 0);
+export function isOpenToTokens(procedure: Procedure): boolean {
+  if (topicOf(procedure.name) === 'session') return false;
+  const roles = rolesOf(procedure);
+  return procedure.tokens ?? (!procedure.changes || (roles !== 'all' && roles.length > 0));
 }
 
-/** Each of these lets a token call it, the narrowest first. */
-export function scopeWordsFor(procedure: ScopedProcedure): string[] {
+/** The scope entries that allow the procedure, narrowest first. */
+export function scopeWordsFor(procedure: Procedure): string[] {
   if (!isOpenToTokens(procedure)) return [];
-  const { name, changes } = procedure;
-  if (DANGEROUS.has(name)) return [name];
+  const { name, changes, dangerous } = procedure;
+  if (dangerous) return [name];
   const topic = topicOf(name);
   return changes ? [name, topic, 'all'] : [name, `${topic}:read`, topic, 'read', 'all'];
 }

@@ -20,6 +20,8 @@ export interface KeyedRequest {
   readonly key: string;
   readonly actor: string;
   readonly procedure: string;
+  /** As the procedure declares. */
+  readonly storesResponse?: true | undefined;
   readonly input: unknown;
 }
 

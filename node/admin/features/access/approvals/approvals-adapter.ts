@@ -4,8 +4,7 @@ import { personBehind } from '#domain/admin/api-tokens/token-actor.ts';
 import { approvalDecider, approvalStream, isOpen } from '#domain/admin/approvals/approval.ts';
 import { CONSENT_POLICY_STREAM, consentPolicyDecider } from '#domain/admin/approvals/consent-policy.ts';
 import { CHOSEN_ACTS, mayApprove } from '#domain/admin/approvals/guarded-acts.ts';
-import { actsOf } from '#node/admin/server/api/guarded-procedures.ts';
-import { proceduresOf } from '#node/admin/server/api/may-call.ts';
+import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import { type PortParts, perform, seen } from '#node/admin/server/api/port-parts.ts';
 import { meantBy } from '#node/admin/server/api/short-id.ts';
 import type { KnownApproval } from '#projections/approvals.ts';
@@ -14,13 +13,18 @@ import { withConsent } from './with-consent.ts';
 
 const PAST_ROWS = 50; // What was decided lately; the log has them all.
 
-export function approvalsPort(parts: PortParts & { readonly nowMs: () => number }): ApprovalsPort {
+export function approvalsPort(
+  parts: PortParts & { readonly nowMs: () => number },
+  access: AccessRules,
+): ApprovalsPort {
   const { approvals, operators, ownRoles } = parts.models;
   const persons = (): Record<string, number> => {
     const all = [...operators.all()]
       .filter(({ status }) => status === 'enabled')
       .flatMap(({ roles, ownRoles: names = [], organisation = null }) =>
-        actsOf(proceduresOf({ roles, permissions: ownRoles.permissionsOf(names), organisation })),
+        access.approvableWith(
+          access.allowedFor({ roles, permissions: ownRoles.permissionsOf(names), organisation }),
+        ),
       );
     return Object.fromEntries(CHOSEN_ACTS.map((act) => [act, all.filter((one) => one === act).length]));
   };

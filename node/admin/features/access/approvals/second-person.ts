@@ -8,7 +8,6 @@ import { personBehind } from '#domain/admin/api-tokens/token-actor.ts';
 import type { ChosenAct } from '#domain/admin/approvals/guarded-acts.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
-import { actsOf } from '#node/admin/server/api/guarded-procedures.ts';
 
 interface SecondPerson {
   readonly name: string;
@@ -41,7 +40,7 @@ export async function agreedReason(
       'The name, the password or the code of the second operator is wrong. Who has only passkeys, or signs in at the provider, cannot agree here: then use sealgate cluster recover on the machine.',
     );
   }
-  if (other.actor === first || !actsOf(other.procedures).includes(act)) {
+  if (other.actor === first || !ctx.access.approvableWith(other.procedures).includes(act)) {
     throw new AdminRefusal('not-allowed', 'The second one has to be another operator who may do this, too.');
   }
   return `${reason} (agreed by ${other.actor})`;

@@ -4,6 +4,7 @@ import { ROLES } from '#domain/admin/operators/role.ts';
 import {
   actorOf,
   change,
+  forwardTo,
   line,
   optionalReason,
   organisationName,
@@ -29,10 +30,17 @@ const OWN_ROLES_MAX = 20; // More than there are areas to permit.
 const ownRoles = z.array(line(40)).max(OWN_ROLES_MAX).optional();
 
 export const operatorsProcedures = router({
-  list: read.query(({ ctx }) => ctx.ports.operators.list()),
+  list: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.operators.list(),
+  ),
 
   /** The first password is made here and shown once. */
-  create: change
+  create: change({
+    access: 'operators',
+    scope: 'gateway',
+    discloses: { recordedAs: 'OperatorAdded' },
+    dangerous: true,
+  })
     .input(
       z.strictObject({
         id,
@@ -59,31 +67,32 @@ export const operatorsProcedures = router({
     }),
 
   /** Null: he sees all organisations, and the gateway itself. */
-  setScope: change
+  setScope: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, organisation: organisationName.nullable(), reason }))
-    .mutation(({ ctx, input: { reason: why, ...chosen } }) =>
-      ctx.ports.operators.setScope(chosen, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.operators.setScope)),
 
-  setRoles: change
+  setRoles: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, roles, ownRoles, reason }))
-    .mutation(({ ctx, input: { reason: why, ...chosen } }) =>
-      ctx.ports.operators.setRoles(chosen, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.operators.setRoles)),
 
-  resetPassword: change.input(z.strictObject({ id, reason })).mutation(async ({ ctx, input }) => {
-    const password = readablePassword();
-    const passwordHash = await hashPassword(password);
-    await ctx.ports.operators.setPassword(
-      { id: input.id, passwordHash, mustChange: true },
-      actorOf(ctx, input.reason),
-    );
-    return { password };
-  }),
+  resetPassword: change({
+    access: 'operators',
+    scope: 'gateway',
+    discloses: { recordedAs: 'OperatorPasswordChanged' },
+    dangerous: true,
+  })
+    .input(z.strictObject({ id, reason }))
+    .mutation(async ({ ctx, input }) => {
+      const password = readablePassword();
+      const passwordHash = await hashPassword(password);
+      await ctx.ports.operators.setPassword(
+        { id: input.id, passwordHash, mustChange: true },
+        actorOf(ctx, input.reason),
+      );
+      return { password };
+    }),
 
-  setEnabled: change
+  setEnabled: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, enabled: z.boolean(), reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.operators.setEnabled({ id: input.id, enabled: input.enabled }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.operators.setEnabled)),
 });

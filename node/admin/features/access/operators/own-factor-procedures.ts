@@ -5,9 +5,8 @@ import {
   credentialsDecider,
   credentialsStream,
 } from '#domain/admin/operators/credentials.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { AdminRefusal, needsConfirmation } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
-import { needsConfirmation } from '#node/admin/server/api/dangerous.ts';
 import { actorOf, change, line, read } from '#node/admin/server/api/trpc.ts';
 import { newPasskey, placeOf } from '#node/platform/auth/passkey.ts';
 import { pictureOf } from '#node/platform/auth/qr-code.ts';
@@ -54,17 +53,29 @@ function changing(ctx: AdminContext) {
 const tooLate = (): AdminRefusal => new AdminRefusal('expired', 'This took too long. Begin again.');
 
 export const ownFactorProcedures = {
-  factors: read.query(({ ctx }) => factorsOf(ctx.signIn.parts.models.signIn, ownSession(ctx).operator)),
+  factors: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
+    ({ ctx }) => factorsOf(ctx.signIn.parts.models.signIn, ownSession(ctx).operator),
+  ),
 
   /** Nothing counts until `addApp` has seen a code. `host`: what the app shall call this gateway. */
-  beginApp: change.input(z.strictObject({ host: line(253) })).mutation(async ({ ctx, input }) => {
-    const { parts, operator } = changing(ctx);
-    const secret = newTotpSecret();
-    const picture = await pictureOf(totpUri(secret, `Sealgate ${input.host}`, operator));
-    return { secret, picture, ticket: await ticketOf(parts, 'app', { operator, secret }) };
-  }),
+  beginApp: change({
+    access: 'signed-in',
+    scope: 'organisation',
+    discloses: { recordedAs: 'OperatorAppAdded' }, // The secret is worthless until the app is added.
+  })
+    .input(z.strictObject({ host: line(253) }))
+    .mutation(async ({ ctx, input }) => {
+      const { parts, operator } = changing(ctx);
+      const secret = newTotpSecret();
+      const picture = await pictureOf(totpUri(secret, `Sealgate ${input.host}`, operator));
+      return { secret, picture, ticket: await ticketOf(parts, 'app', { operator, secret }) };
+    }),
 
-  addApp: change
+  addApp: change({
+    access: 'signed-in',
+    scope: 'organisation',
+    discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
+  })
     .input(z.strictObject({ ticket, code: z.string().max(40) }))
     .mutation(async ({ ctx, input }) => {
       const { parts, operator, keeps, at, withCodes } = changing(ctx);
@@ -81,7 +92,11 @@ export const ownFactorProcedures = {
       return withCodes((digests) => ({ type: 'AddApp', secret, step, digests, keeps, at }));
     }),
 
-  addPasskey: change
+  addPasskey: change({
+    access: 'signed-in',
+    scope: 'organisation',
+    discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
+  })
     .input(passkeyAnswer.extend({ name: line(60).min(1), page: pageOrigin }))
     .mutation(async ({ ctx, input: { challenge, told, name, page } }) => {
       const { parts, keeps, at, withCodes } = changing(ctx);
@@ -98,13 +113,19 @@ export const ownFactorProcedures = {
       return withCodes((digests) => ({ type: 'AddPasskey', passkey, digests, keeps, at }));
     }),
 
-  renewRecoveryCodes: change.mutation(({ ctx }) => {
+  renewRecoveryCodes: change({
+    access: 'signed-in',
+    scope: 'organisation',
+    discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
+  }).mutation(({ ctx }) => {
     const { at, withCodes } = changing(ctx);
     return withCodes((digests) => ({ type: 'MakeRecoveryCodes', digests, at }));
   }),
 
-  removeFactor: change.input(z.strictObject({ factor: factorName })).mutation(async ({ ctx, input }) => {
-    const { keeps, at, perform } = changing(ctx);
-    await perform({ type: 'RemoveFactor', factor: input.factor, keeps, at });
-  }),
+  removeFactor: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ factor: factorName }))
+    .mutation(async ({ ctx, input }) => {
+      const { keeps, at, perform } = changing(ctx);
+      await perform({ type: 'RemoveFactor', factor: input.factor, keeps, at });
+    }),
 };

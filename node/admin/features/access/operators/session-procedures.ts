@@ -33,58 +33,71 @@ async function replaceToken(ctx: AdminContext, token: string | null): Promise<vo
 const unfit = (message: string): TRPCError => new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message });
 
 export const sessionProcedures = router({
-  current: read.query(async ({ ctx }) => {
-    if (!ctx.caller) return null;
-    return {
-      name: ctx.caller.name,
-      roles: ctx.caller.roles,
-      ownRoles: ctx.caller.ownRoles ?? [],
-      organisation: ctx.caller.organisation,
-      mustChange: ctx.caller.mustChange,
-      mustSetUpFactor: ctx.caller.mustSetUpFactor ?? false,
-      method: sessionOf(ctx.signIn.parts, ctx.caller.session?.id ?? '')?.method ?? null,
-      isRecent: ctx.caller.session?.isRecent ?? false,
-      allowed: [...ctx.caller.procedures],
-      mailbox: ctx.caller.organisation === null && ctx.ports.mailbox !== null,
-    };
-  }),
+  current: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
+    async ({ ctx }) => {
+      if (!ctx.caller) return null;
+      return {
+        name: ctx.caller.name,
+        roles: ctx.caller.roles,
+        ownRoles: ctx.caller.ownRoles ?? [],
+        organisation: ctx.caller.organisation,
+        mustChange: ctx.caller.mustChange,
+        mustSetUpFactor: ctx.caller.mustSetUpFactor ?? false,
+        method: sessionOf(ctx.signIn.parts, ctx.caller.session?.id ?? '')?.method ?? null,
+        isRecent: ctx.caller.session?.isRecent ?? false,
+        allowed: [...ctx.caller.procedures],
+        mailbox: ctx.caller.organisation === null && ctx.ports.mailbox !== null,
+      };
+    },
+  ),
 
   /** What the sign-in page offers beside the password. */
-  ways: read.query(({ ctx }) => {
-    const { signIn } = ctx.signIn.parts.models;
-    const passkeys = signIn.whoHas((has) => has.passkeys.length > 0) !== null;
-    return { provider: signIn.settings.provider?.name ?? null, passkeys };
-  }),
+  ways: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
+    ({ ctx }) => {
+      const { signIn } = ctx.signIn.parts.models;
+      const passkeys = signIn.whoHas((has) => has.passkeys.length > 0) !== null;
+      return { provider: signIn.settings.provider?.name ?? null, passkeys };
+    },
+  ),
 
   /** For a passkey to sign. */
-  challenge: change.mutation(({ ctx }) => ticketOf(ctx.signIn.parts, 'challenge', {})),
+  challenge: change({ access: 'public', scope: 'organisation', discloses: 'nothing' }).mutation(({ ctx }) =>
+    ticketOf(ctx.signIn.parts, 'challenge', {}),
+  ),
 
   /** `wrong` says neither whether the account exists nor what was wrong. */
-  signIn: change.input(proof.extend({ name: name.optional() })).mutation(async ({ ctx, input }) => {
-    const { signIn, address } = ctx;
-    const result = await signIn.proofs.whole(input, address);
-    if (result.kind !== 'proven') return result;
-    await replaceToken(ctx, await signIn.open(result.account, result.method, address, signIn.parts.nowMs()));
-    return { kind: 'signed-in', name: result.account.id } as const;
-  }),
+  signIn: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
+    .input(proof.extend({ name: name.optional() }))
+    .mutation(async ({ ctx, input }) => {
+      const { signIn, address } = ctx;
+      const result = await signIn.proofs.whole(input, address);
+      if (result.kind !== 'proven') return result;
+      await replaceToken(
+        ctx,
+        await signIn.open(result.account, result.method, address, signIn.parts.nowMs()),
+      );
+      return { kind: 'signed-in', name: result.account.id } as const;
+    }),
 
   /** Takes what a sign-in takes. */
-  confirm: change.input(proof).mutation(async ({ ctx, input }) => {
-    const { id, operator } = ownSession(ctx);
-    const result = await ctx.signIn.proofs.besideSession({ ...input, name: operator }, ctx.address);
-    if (result.kind !== 'proven') return result;
-    await ctx.signIn.confirm(id, operator, result.method);
-    return { kind: 'confirmed' } as const;
-  }),
+  confirm: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
+    .input(proof)
+    .mutation(async ({ ctx, input }) => {
+      const { id, operator } = ownSession(ctx);
+      const result = await ctx.signIn.proofs.besideSession({ ...input, name: operator }, ctx.address);
+      if (result.kind !== 'proven') return result;
+      await ctx.signIn.confirm(id, operator, result.method);
+      return { kind: 'confirmed' } as const;
+    }),
 
   /** `page`: the origin of the page. */
-  beginAtProvider: change
+  beginAtProvider: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ page: z.string().max(300), confirms: z.boolean().default(false) }))
     .mutation(({ ctx, input }) =>
       ctx.signIn.provider.begin(input.page, input.confirms ? ownSession(ctx).id : null),
     ),
 
-  finishAtProvider: change
+  finishAtProvider: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ ticket: z.string().max(2_000), query: z.string().max(8_000) }))
     .mutation(async ({ ctx, input }) => {
       const { signIn, address, caller } = ctx;
@@ -101,25 +114,31 @@ export const sessionProcedures = router({
       return { kind: 'confirmed' } as const;
     }),
 
-  signOut: change.mutation(({ ctx }) => replaceToken(ctx, null)),
+  signOut: change({ access: 'public', scope: 'organisation', discloses: 'nothing' }).mutation(({ ctx }) =>
+    replaceToken(ctx, null),
+  ),
 
-  list: read.query(async ({ ctx }) => {
-    const own = ownSession(ctx);
-    const all = await openSessions(ctx.signIn.parts, ctx.signIn.operators);
-    return all
-      .filter((row) => row.operator === own.operator)
-      .map((row) => ({ ...row, isThis: row.id === own.id }));
-  }),
+  list: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
+    async ({ ctx }) => {
+      const own = ownSession(ctx);
+      const all = await openSessions(ctx.signIn.parts, ctx.signIn.operators);
+      return all
+        .filter((row) => row.operator === own.operator)
+        .map((row) => ({ ...row, isThis: row.id === own.id }));
+    },
+  ),
 
   /** One of one's own. */
-  end: change.input(z.strictObject({ id: z.string().max(64) })).mutation(({ ctx, input: { id } }) => {
-    if (sessionOf(ctx.signIn.parts, id)?.operator !== ownSession(ctx).operator) {
-      throw new AdminRefusal('unknown', 'You have no such session.');
-    }
-    return endSession(ctx.signIn.parts, id, actorOf(ctx, ''));
-  }),
+  end: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ id: z.string().max(64) }))
+    .mutation(({ ctx, input: { id } }) => {
+      if (sessionOf(ctx.signIn.parts, id)?.operator !== ownSession(ctx).operator) {
+        throw new AdminRefusal('unknown', 'You have no such session.');
+      }
+      return endSession(ctx.signIn.parts, id, actorOf(ctx, ''));
+    }),
 
-  changePassword: change
+  changePassword: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ current: password, next: newPassword }))
     .mutation(async ({ ctx, input }) => {
       const { signIn, address } = ctx;

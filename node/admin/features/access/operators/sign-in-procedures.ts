@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { isRole } from '#domain/admin/operators/role.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
 import { factorName, pageOrigin } from './own-factor-procedures.ts';
 import { isLoopback } from './provider-client.ts';
@@ -42,9 +42,11 @@ const provider = z
   });
 
 export const signInProcedures = router({
-  state: read.query(({ ctx }) => ctx.ports.signIn.state()),
+  state: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.signIn.state(),
+  ),
 
-  setPolicy: change
+  setPolicy: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(
       z.strictObject({
         secondFactor: z.boolean().optional(),
@@ -52,46 +54,54 @@ export const signInProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...policy } }) =>
-      ctx.ports.signIn.setPolicy(policy, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.signIn.setPolicy)),
 
-  setProvider: change.input(provider).mutation(async ({ ctx, input: { reason: why, ...settings } }) => {
-    const known = (await ctx.ports.roles.list()).map(({ name }) => name);
-    const unknown = settings.roles.find(({ role }) => !isRole(role) && !known.includes(role));
-    if (unknown) throw new AdminRefusal('unknown', `There is no role ${unknown.role}.`);
-    await ctx.ports.signIn.setProvider(settings, actorOf(ctx, why));
-  }),
+  setProvider: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(provider)
+    .mutation(async ({ ctx, input: { reason: why, ...settings } }) => {
+      const known = (await ctx.ports.roles.list()).map(({ name }) => name);
+      const unknown = settings.roles.find(({ role }) => !isRole(role) && !known.includes(role));
+      if (unknown) throw new AdminRefusal('unknown', `There is no role ${unknown.role}.`);
+      await ctx.ports.signIn.setProvider(settings, actorOf(ctx, why));
+    }),
 
-  removeProvider: change
+  removeProvider: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ reason }))
     .mutation(({ ctx, input }) => ctx.ports.signIn.removeProvider(actorOf(ctx, input.reason))),
 
   /** OpenID Connect Core 1.0, section 2: a subject has 255 characters at most. */
-  bind: change
+  bind: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, subject: line(255).min(1).nullable(), reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.signIn.bind(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.signIn.bind)),
 
-  removeFactor: change
+  removeFactor: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, factor: factorName.default('all'), reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.signIn.removeFactor(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.signIn.removeFactor)),
 
-  sessions: read.query(({ ctx }) => ctx.ports.signIn.sessions()),
+  sessions: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.signIn.sessions(),
+  ),
 
-  endSession: change
+  endSession: change({ access: 'operators', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id, reason }))
     .mutation(({ ctx, input }) => ctx.ports.signIn.endSession(input.id, actorOf(ctx, input.reason))),
 
   /** The password is shown once. */
-  makeBreakGlass: change
+  makeBreakGlass: change({
+    access: 'operators',
+    scope: 'gateway',
+    discloses: { recordedAs: 'BreakGlassChosen' },
+    dangerous: true,
+  })
     .input(z.strictObject({ reason }))
     .mutation(({ ctx, input }) => ctx.ports.signIn.makeBreakGlass(actorOf(ctx, input.reason))),
 
-  acknowledgeBreakGlass: change
+  acknowledgeBreakGlass: change({
+    access: 'operators',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+  })
     .input(z.strictObject({ sessions: z.array(id).max(1_000).optional(), reason }))
     .mutation(({ ctx, input }) => ctx.ports.signIn.acknowledge(input.sessions, actorOf(ctx, input.reason))),
 });

@@ -3,8 +3,8 @@
 import { randomBytes } from 'node:crypto';
 import { hasFactor } from '#domain/admin/operators/credentials.ts';
 import { isRunning, SESSION_IDLE_MS, type SignInMethod } from '#domain/admin/operators/session.ts';
+import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import type { Caller } from '#node/admin/server/api/context.ts';
-import { proceduresOf } from '#node/admin/server/api/may-call.ts';
 import { seenInCluster } from '#node/admin/server/api/seen-in-cluster.ts';
 import type { OperatorRow, OperatorsPort } from './operators-port.ts';
 import { Proofs, type Shown } from './proofs.ts';
@@ -26,12 +26,12 @@ const TOKEN_BYTES = 32;
 const USE_RECORDED_EVERY_MS = 5 * 60_000;
 export const RECENT_MS = 10 * 60_000; // One piece of work with several dangerous steps.
 
-const callerFrom = (operator: OperatorRow): Caller => ({
+const callerFrom = (operator: OperatorRow, access: AccessRules): Caller => ({
   actor: `operator/${operator.id}`,
   name: operator.id,
   roles: operator.roles,
   ownRoles: operator.ownRoles,
-  procedures: proceduresOf(operator),
+  procedures: access.allowedFor(operator),
   organisation: operator.organisation,
   mustChange: operator.mustChange,
 });
@@ -51,10 +51,12 @@ export class SignIn {
     count: (): number =>
       knownSessions(this.parts).filter(([, session]) => isRunning(session, this.parts.nowMs())).length,
   };
+  readonly #access: AccessRules;
   /** A code is good once, and a command asks several times. */
   readonly #runs = new Map<string, { readonly isProven: Promise<boolean>; usedMs: number }>();
 
-  constructor(parts: SessionParts, operators: OperatorsPort) {
+  constructor(parts: SessionParts, operators: OperatorsPort, access: AccessRules) {
+    this.#access = access;
     this.parts = parts;
     this.operators = operators;
     this.proofs = new Proofs(parts, operators);
@@ -143,10 +145,10 @@ export class SignIn {
   #caller(account: Account, method: SignInMethod): Caller {
     // Factors are the provider's business, and the break-glass account is for the day on which they fail.
     if (method === 'provider' || method === 'break-glass')
-      return { ...callerFrom(account), mustChange: false };
+      return { ...callerFrom(account, this.#access), mustChange: false };
     const { signIn } = this.parts.models;
     const mustSetUpFactor =
       signIn.settings.policy.secondFactor && !hasFactor(signIn.credentialsOf(account.id));
-    return { ...callerFrom(account), mustSetUpFactor };
+    return { ...callerFrom(account, this.#access), mustSetUpFactor };
   }
 }

@@ -1,8 +1,8 @@
 /** Procedures about the organisations that share this cluster. */
 import { z } from 'zod';
 import {
-  actorOf,
   change,
+  forwardTo,
   line,
   optionalReason,
   organisationName,
@@ -19,23 +19,19 @@ declare module '#node/admin/server/api/context.ts' {
 }
 
 export const organisationsProcedures = router({
-  list: read.query(({ ctx }) => ctx.ports.organisations.list()),
+  list: read({ access: 'signed-in', scope: 'organisation', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.organisations.list(),
+  ),
 
-  add: change
+  add: change({ access: 'administrator', scope: 'gateway', discloses: 'nothing', tokens: true })
     .input(z.strictObject({ name: organisationName, reason: optionalReason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.organisations.add({ name: input.name }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.organisations.add)),
 
-  remove: change
+  remove: change({ access: 'administrator', scope: 'gateway', discloses: 'nothing', tokens: true })
     .input(z.strictObject({ name: organisationName, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.organisations.remove({ name: input.name }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.organisations.remove)),
 
-  giveDomain: change
+  giveDomain: change({ access: 'administrator', scope: 'gateway', discloses: 'nothing', tokens: true })
     .input(z.strictObject({ domain: line(253), organisation: organisationName, reason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.organisations.giveDomain(given, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.organisations.giveDomain)),
 });

@@ -1,6 +1,6 @@
 /**
  * What operators of one organisation reach: ports that show and change nothing of another. A topic that is not named here is not
- * there for them; which procedures they may call at all stands in node/admin/server/api/roles.ts.
+ * there for them; they may call only procedures declared with `scope: 'organisation'`.
  */
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { auditReader } from '#node/admin/features/audit/log/audit-adapter.ts';

@@ -1,8 +1,8 @@
 /** Procedures about custom roles, and the permissions that they are made of. */
 import { z } from 'zod';
 import { OWN_ROLE_NAME } from '#domain/admin/operators/own-role.ts';
-import { PERMISSIONS } from '#node/admin/server/api/permissions.ts';
-import { actorOf, change, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
+import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { RolesPort } from './roles-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -18,16 +18,18 @@ const permissions = z
   .max(PERMISSIONS.length);
 
 export const rolesProcedures = router({
-  list: read.query(async ({ ctx }) => ({
-    roles: await ctx.ports.roles.list(),
-    permissions: PERMISSIONS.map(({ procedures: _, ...permission }) => permission),
-  })),
+  list: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(
+    async ({ ctx }) => ({
+      roles: await ctx.ports.roles.list(),
+      permissions: PERMISSIONS.map((permission) => ({ ...permission })),
+    }),
+  ),
 
-  set: change
+  set: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ name, permissions, reason }))
-    .mutation(({ ctx, input: { reason: why, ...role } }) => ctx.ports.roles.set(role, actorOf(ctx, why))),
+    .mutation(forwardTo((ports) => ports.roles.set)),
 
-  remove: change
+  remove: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ name, reason }))
-    .mutation(({ ctx, input }) => ctx.ports.roles.remove({ name: input.name }, actorOf(ctx, input.reason))),
+    .mutation(forwardTo((ports) => ports.roles.remove)),
 });

@@ -1,7 +1,7 @@
 /** Procedures about the time stamps of the log. */
 import { z } from 'zod';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { actorOf, change, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
 export interface CheckpointStampsState {
   /** Null: the log is not stamped. */
@@ -28,13 +28,13 @@ declare module '#node/admin/server/api/context.ts' {
 const EVERY_MINUTES_MAX = 7 * 24 * 60;
 
 export const checkpointStampsProcedures = router({
-  state: read.query(({ ctx }) => ctx.ports.checkpointStamps.state()),
+  state: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.checkpointStamps.state(),
+  ),
 
-  choose: change
+  choose: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({ everyMinutes: z.number().int().min(1).max(EVERY_MINUTES_MAX).nullable(), reason }),
     )
-    .mutation(({ ctx, input: { everyMinutes, reason: why } }) =>
-      ctx.ports.checkpointStamps.choose({ everyMinutes }, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.checkpointStamps.choose)),
 });

@@ -1,7 +1,6 @@
 /** Procedures about the event log as an auditor reads it. */
 
 import { z } from 'zod';
-import { AS_IT_WAS, AT_ANY_TIME } from '#node/admin/server/api/past-answers.ts';
 import { organisationName, read, router } from '#node/admin/server/api/trpc.ts';
 import { type AuditPort, THINGS } from './audit-port.ts';
 import type { PastPort } from './past-port.ts';
@@ -19,16 +18,19 @@ const moment = z.string().trim().min(1).max(60);
 
 export const auditProcedures = router({
   /** Prepares a past moment, and says which procedures answer for it. Whoever may call this may look at the past. */
-  moment: read.input(z.strictObject({ at: moment })).query(async ({ ctx, input }) => {
-    const found = await ctx.ports.past.moment(input.at);
-    return found.state === 'ready' ? { ...found, answers: [...AS_IT_WAS, ...AT_ANY_TIME] } : found;
-  }),
+  moment: read({ access: 'log', scope: 'organisation', past: 'ignored', discloses: 'nothing' })
+    .input(z.strictObject({ at: moment }))
+    .query(async ({ ctx, input }) => {
+      const found = await ctx.ports.past.moment(input.at);
+      const answers = ctx.access.procedures.filter(({ past }) => past).map(({ name }) => name);
+      return found.state === 'ready' ? { ...found, answers } : found;
+    }),
 
-  difference: read
+  difference: read({ access: 'log', scope: 'gateway', past: 'ignored', discloses: 'nothing' })
     .input(z.strictObject({ from: moment, to: moment.default('now') }))
     .query(({ ctx, input }) => ctx.ports.past.difference(input.from, input.to)),
 
-  history: read
+  history: read({ access: 'log', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
         of: z.enum(THINGS),
@@ -38,7 +40,7 @@ export const auditProcedures = router({
     )
     .query(({ ctx, input }) => ctx.ports.audit.history(input)),
 
-  events: read
+  events: read({ access: 'log', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
         before: z

@@ -1,6 +1,7 @@
 /** Procedures that help to connect a mail server in the cloud. */
 import { z } from 'zod';
 import { CLOUD_KINDS } from '#domain/mail/cloud/cloud-settings.ts';
+import { secret } from '#node/admin/server/api/procedure-meta.ts';
 import { change, line, read, router } from '#node/admin/server/api/trpc.ts';
 import { CLOUD_SCRIPTS, type CloudGuidePort } from './cloud-guide-port.ts';
 import { TEST_MAILS } from './test-mail.ts';
@@ -14,21 +15,28 @@ declare module '#node/admin/server/api/context.ts' {
 const name = line(40);
 
 export const cloudGuideProcedures = router({
-  get: read.input(z.strictObject({ name })).query(({ ctx, input }) => ctx.ports.cloudGuide.get(input)),
+  get: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' })
+    .input(z.strictObject({ name }))
+    .query(({ ctx, input }) => ctx.ports.cloudGuide.get(input)),
 
-  usualHosts: read
+  usualHosts: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject({ kind: z.enum(CLOUD_KINDS), domain: line(253) }))
     .query(({ ctx, input }) => ctx.ports.cloudGuide.usualHosts(input)),
 
   // They change nothing, but what they answer is secret and belongs into no cache.
-  script: change
+  script: change({
+    access: 'mail-flow',
+    scope: 'gateway',
+    discloses: secret('name', 'what'),
+    dangerous: true,
+  })
     .input(z.strictObject({ name, what: z.enum(CLOUD_SCRIPTS) }))
     .mutation(({ ctx, input }) => ctx.ports.cloudGuide.script(input)),
-  googleSteps: change
+  googleSteps: change({ access: 'mail-flow', scope: 'gateway', discloses: secret('name'), dangerous: true })
     .input(z.strictObject({ name }))
     .mutation(({ ctx, input }) => ctx.ports.cloudGuide.googleSteps(input)),
 
-  find: read
+  find: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(
       z.strictObject({
         name,

@@ -2,7 +2,17 @@
 import { z } from 'zod';
 import { WORD_USES } from '#domain/mail/cloud/cloud-server.ts';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
-import { actorOf, change, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { secret } from '#node/admin/server/api/procedure-meta.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import type { CloudPort } from './cloud-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -17,52 +27,46 @@ const name = line(40);
 const word = z.strictObject({ name, use: z.enum(WORD_USES), reason });
 
 export const cloudProcedures = router({
-  list: read.query(({ ctx }) => ctx.ports.cloud.list()),
+  list: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.cloud.list(),
+  ),
 
-  add: change
+  add: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, settings: cloudSettingsSchema, reason: optionalReason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) => ctx.ports.cloud.add(given, actorOf(ctx, why))),
+    .mutation(forwardTo((ports) => ports.cloud.add)),
 
-  change: change
+  change: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, settings: cloudSettingsSchema, reason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.cloud.change(given, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.cloud.change)),
 
-  remove: change
+  remove: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
-    .mutation(({ ctx, input }) => ctx.ports.cloud.remove({ name: input.name }, actorOf(ctx, input.reason))),
+    .mutation(forwardTo((ports) => ports.cloud.remove)),
 
-  changeWord: change
+  changeWord: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(word)
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.cloud.changeWord(given, actorOf(ctx, why)),
-    ),
-  dropOldWord: change
+    .mutation(forwardTo((ports) => ports.cloud.changeWord)),
+  dropOldWord: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(word)
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.cloud.dropOldWord(given, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.cloud.dropOldWord)),
 
-  setCertificate: change
+  setCertificate: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, pem: z.string().max(PEM_CHARS_MAX), reason: optionalReason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.cloud.setCertificate(given, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.cloud.setCertificate)),
 
-  switchReturn: change
+  switchReturn: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, on: z.boolean(), reason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.cloud.switchReturn(given, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.cloud.switchReturn)),
 
   // It changes nothing, but what it answers is secret and belongs into no cache.
-  words: change.input(z.strictObject({ name })).mutation(({ ctx, input }) => ctx.ports.cloud.words(input)),
+  words: change({ access: 'mail-flow', scope: 'gateway', discloses: secret('name'), dangerous: true })
+    .input(z.strictObject({ name }))
+    .mutation(({ ctx, input }) => ctx.ports.cloud.words(input)),
 
-  sendBounce: change
+  sendBounce: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, test: z.enum(['bounce-in', 'bounce-out']), address: line(320) }))
     .mutation(({ ctx, input }) => ctx.ports.cloud.sendBounce(input, actorOf(ctx, ''))),
-  checkArrival: change
+  checkArrival: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name }))
     .mutation(({ ctx, input }) => ctx.ports.cloud.checkArrival(input, actorOf(ctx, ''))),
 });

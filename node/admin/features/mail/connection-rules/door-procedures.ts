@@ -1,7 +1,7 @@
 /** Procedures about who may connect and what they may say. */
 import { z } from 'zod';
 import { receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { DoorPort } from './door-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -16,9 +16,11 @@ const { shape } = receiveLimitsSchema;
 const ip = z.union([z.ipv4(), z.ipv6()], 'an IP address');
 
 export const doorProcedures = router({
-  state: read.query(({ ctx }) => ctx.ports.door.state()),
+  state: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.door.state(),
+  ),
 
-  setRules: change
+  setRules: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing', storesResponse: true })
     .input(
       z.strictObject({
         source,
@@ -28,11 +30,9 @@ export const doorProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.door.setRules(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.door.setRules)),
 
-  setLimits: change
+  setLimits: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
         limits: z.strictObject({
@@ -50,7 +50,7 @@ export const doorProcedures = router({
     )
     .mutation(({ ctx, input }) => ctx.ports.door.setLimits(input.limits, actorOf(ctx, input.reason))),
 
-  explain: read
+  explain: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
         peer: ip,
@@ -65,5 +65,7 @@ export const doorProcedures = router({
     )
     .mutation(({ ctx, input }) => ctx.ports.door.explain(input)),
 
-  refused: read.query(({ ctx }) => ctx.ports.door.refused()),
+  refused: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.door.refused(),
+  ),
 });

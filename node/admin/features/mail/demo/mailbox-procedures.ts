@@ -20,17 +20,23 @@ function mailboxOf(ctx: AdminContext): MailboxPort {
 }
 
 export const mailboxProcedures = router({
-  list: read.query(({ ctx }) => mailboxOf(ctx).list()),
-  get: read.input(z.strictObject({ id })).query(async ({ ctx, input }) => {
-    const found = await mailboxOf(ctx).get(input.id);
-    if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'no such mail' });
-    return found;
-  }),
-  sendSample: change
+  list: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    mailboxOf(ctx).list(),
+  ),
+  get: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ id }))
+    .query(async ({ ctx, input }) => {
+      const found = await mailboxOf(ctx).get(input.id);
+      if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'no such mail' });
+      return found;
+    }),
+  sendSample: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ technology: z.enum(['smime', 'openpgp']) }))
     .mutation(({ ctx, input }) => mailboxOf(ctx).sendSample(input)),
-  answerEncrypted: change
+  answerEncrypted: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id }))
     .mutation(({ ctx, input }) => mailboxOf(ctx).answerEncrypted(input)),
-  clear: change.mutation(({ ctx }) => mailboxOf(ctx).clear()),
+  clear: change({ access: 'system', scope: 'gateway', discloses: 'nothing' }).mutation(({ ctx }) =>
+    mailboxOf(ctx).clear(),
+  ),
 });

@@ -1,7 +1,15 @@
 /** Procedures about devices and relays. */
 import { z } from 'zod';
 import { deviceSettingsSchema } from '#domain/mail/devices/device-settings.ts';
-import { actorOf, change, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import type { DevicesPort } from './devices-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -21,17 +29,22 @@ const certificate = z.union([
 ]);
 
 export const devicesProcedures = router({
-  list: read.query(({ ctx }) => ctx.ports.devices.state()),
+  list: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.devices.state(),
+  ),
 
-  add: change
+  add: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, settings: deviceSettingsSchema, reason: optionalReason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) => ctx.ports.devices.add(given, actorOf(ctx, why))),
-  change: change
+    .mutation(forwardTo((ports) => ports.devices.add)),
+  change: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, settings: deviceSettingsSchema, reason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.devices.change(given, actorOf(ctx, why)),
-    ),
-  newPassword: change
+    .mutation(forwardTo((ports) => ports.devices.change)),
+  newPassword: change({
+    access: 'mail-flow',
+    scope: 'gateway',
+    discloses: { recordedAs: 'DevicePasswordSet' },
+    dangerous: true,
+  })
     .input(
       z.strictObject({
         name,
@@ -39,40 +52,31 @@ export const devicesProcedures = router({
         reason: optionalReason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.devices.newPassword(given, actorOf(ctx, why)),
-    ),
-  dropPasswords: change
+    .mutation(forwardTo((ports) => ports.devices.newPassword)),
+  dropPasswords: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.devices.dropPasswords({ name: input.name }, actorOf(ctx, input.reason)),
-    ),
-  issueCertificate: change
+    .mutation(forwardTo((ports) => ports.devices.dropPasswords)),
+  issueCertificate: change({
+    access: 'mail-flow',
+    scope: 'gateway',
+    discloses: { recordedAs: 'CertificateIssued' },
+    dangerous: true,
+  })
     .input(z.strictObject({ name, reason: optionalReason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.devices.issueCertificate({ name: input.name }, actorOf(ctx, input.reason)),
-    ),
-  trustCertificate: change
+    .mutation(forwardTo((ports) => ports.devices.issueCertificate)),
+  trustCertificate: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, certificate: pem, reason: optionalReason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.devices.trustCertificate(given, actorOf(ctx, why)),
-    ),
-  trustName: change
+    .mutation(forwardTo((ports) => ports.devices.trustCertificate)),
+  trustName: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, host: line(253), authority: pem.nullable(), reason: optionalReason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.devices.trustName(given, actorOf(ctx, why)),
-    ),
-  distrust: change
+    .mutation(forwardTo((ports) => ports.devices.trustName)),
+  distrust: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, certificate, reason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.devices.distrust(given, actorOf(ctx, why)),
-    ),
-  switch: change
+    .mutation(forwardTo((ports) => ports.devices.distrust)),
+  switch: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, on: z.boolean(), reason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.devices.switch(given, actorOf(ctx, why)),
-    ),
-  remove: change
+    .mutation(forwardTo((ports) => ports.devices.switch)),
+  remove: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
-    .mutation(({ ctx, input }) => ctx.ports.devices.remove({ name: input.name }, actorOf(ctx, input.reason))),
+    .mutation(forwardTo((ports) => ports.devices.remove)),
 });

@@ -1,6 +1,6 @@
 /** Procedures about DKIM keys of mail domains, and about the checks of mail from outside. */
 import { z } from 'zod';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { DkimPort } from './dkim-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -13,35 +13,31 @@ const domain = line(253).min(3);
 const name = line(63).min(1);
 
 export const dkimProcedures = router({
-  state: read.query(({ ctx }) => ctx.ports.dkim.state()),
+  state: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.dkim.state(),
+  ),
 
-  make: change
+  make: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.dkim.make(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.dkim.make)),
 
-  look: read.input(z.strictObject({ domain, name })).mutation(({ ctx, input }) => ctx.ports.dkim.look(input)),
+  look: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ domain, name }))
+    .mutation(({ ctx, input }) => ctx.ports.dkim.look(input)),
 
-  use: change
+  use: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, name, unchecked: z.boolean().optional(), reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.dkim.use(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.dkim.use)),
 
-  stop: change
+  stop: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.dkim.stop(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.dkim.stop)),
 
-  revoke: change
+  revoke: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, name, reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.dkim.revoke(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.dkim.revoke)),
 
-  chooseChecks: change
+  chooseChecks: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
         listeners: z.union([z.literal('all'), z.array(line(100).min(1)).max(100)]),
@@ -50,7 +46,5 @@ export const dkimProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.dkim.chooseChecks(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.dkim.chooseChecks)),
 });

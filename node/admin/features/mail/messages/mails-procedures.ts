@@ -20,7 +20,14 @@ declare module '#node/admin/server/api/context.ts' {
 const ID_CHARS_MAX = 200;
 
 export const mailsProcedures = router({
-  list: read
+  list: read({
+    access: 'mails',
+    roles: ['network-operator', 'policy-operator'],
+    alsoIn: ['queue', 'rules'],
+    scope: 'organisation',
+    past: false,
+    discloses: 'nothing',
+  })
     .input(
       z.strictObject({
         search: z.string().trim().max(TEXT_CHARS_MAX).default(''),
@@ -35,7 +42,14 @@ export const mailsProcedures = router({
     )
     .query(({ ctx, input }) => mailList(ctx.trace, input)),
 
-  flow: read
+  flow: read({
+    access: 'mails',
+    roles: ['network-operator', 'policy-operator', 'system-operator'],
+    alsoIn: ['system'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  })
     .input(
       z.strictObject({
         range: z.enum(FLOW_RANGES).default('24h'),
@@ -47,7 +61,14 @@ export const mailsProcedures = router({
       ctx.trace.flow(flowQuestion(input.range, Date.now(), input.aheadOfUtcMinutes)),
     ),
 
-  get: read
+  get: read({
+    access: 'mails',
+    roles: ['network-operator', 'policy-operator'],
+    alsoIn: ['queue', 'rules'],
+    scope: 'organisation',
+    past: false,
+    discloses: 'nothing',
+  })
     // Also the beginning of an id, or the id of what was made of the mail.
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
     .query(async ({ ctx, input }) => {

@@ -1,7 +1,17 @@
 /** Procedures about mails that wait: for their next server, or held for a key or a person. */
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
-import { actorOf, change, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import { DOMAIN_ACTS, HELD_ACTS, type QueuedAct, type QueuePort } from './queue-port.ts';
 import { heldQuestionSchema, queuedQuestionSchema, waitingId } from './waiting-question.ts';
 
@@ -38,49 +48,60 @@ const domainCommand = z.strictObject({
 });
 
 const actOnQueued = (act: QueuedAct) =>
-  change.input(z.strictObject({ queueId: waitingId, reason })).mutation(async ({ ctx, input }) => {
-    await ctx.ports.queue.act({ act, id: input.queueId }, actorOf(ctx, input.reason));
-  });
+  change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ queueId: waitingId, reason }))
+    .mutation(async ({ ctx, input }) => {
+      await ctx.ports.queue.act({ act, id: input.queueId }, actorOf(ctx, input.reason));
+    });
 
 export const queueProcedures = router({
-  list: read.query(({ ctx }) => ctx.ports.queue.list()),
-  retry: change
+  list: read({ access: 'queue', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.queue.list(),
+  ),
+  retry: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ queueId: waitingId, reason: optionalReason }))
     .mutation(async ({ ctx, input }) => {
       await ctx.ports.queue.act({ act: 'retry', id: input.queueId }, actorOf(ctx, input.reason));
     }),
-  queuedEverywhere: read
+  queuedEverywhere: read({ access: 'queue', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(queuedQuestionSchema)
     .query(({ ctx, input }) => ctx.ports.queue.queuedEverywhere(input)),
-  explainRoute: read
+  explainRoute: read({ access: 'queue', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ address: mailAddress }))
     .query(({ ctx, input }) => ctx.ports.queue.explainRoute(input.address)),
-  giveBack: change
+  giveBack: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ queueId: waitingId, reason, text: line(TEXT_CHARS_MAX).default('') }))
     .mutation(async ({ ctx, input: { queueId, reason: why, text } }) => {
       await ctx.ports.queue.act({ act: 'giveBack', id: queueId, text }, actorOf(ctx, why));
     }),
   /** Runs a command for a domain on all gateways, and returns what it did. */
-  applyToDomain: change
+  applyToDomain: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(domainCommand)
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.queue.actOnDomain(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.queue.actOnDomain)),
   /** The same as `applyToDomain`, but returns only the names of the gateways that did not respond. */
-  actOnDomain: change.input(domainCommand).mutation(async ({ ctx, input: { reason: why, ...request } }) => {
-    const { silent } = await ctx.ports.queue.actOnDomain(request, actorOf(ctx, why));
-    return silent;
-  }),
+  actOnDomain: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+    .input(domainCommand)
+    .mutation(async ({ ctx, input: { reason: why, ...request } }) => {
+      const { silent } = await ctx.ports.queue.actOnDomain(request, actorOf(ctx, why));
+      return silent;
+    }),
   stop: actOnQueued('stop'),
   remove: actOnQueued('remove'),
-  held: read.query(({ ctx }) => ctx.ports.queue.held()),
-  heldEverywhere: read
+  held: read({ access: 'queue', scope: 'organisation', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.queue.held(),
+  ),
+  heldEverywhere: read({ access: 'queue', scope: 'organisation', past: false, discloses: 'nothing' })
     .input(heldQuestionSchema)
     .query(({ ctx, input }) => ctx.ports.queue.heldEverywhere(input)),
-  outline: read
+  outline: read({
+    access: 'queue',
+    scope: 'organisation',
+    past: false,
+    discloses: dataExport('holdId'), // The subject and attachment names of a quarantined message.
+  })
     .input(z.strictObject({ holdId: waitingId }))
     .query(({ ctx, input }) => ctx.ports.queue.outline(input.holdId)),
-  release: change
+  release: change({ access: 'queue', scope: 'organisation', discloses: 'nothing' })
     .input(
       z
         .strictObject({ holdId: waitingId, reason: optionalReason, pastRule: z.boolean().default(false) })
@@ -89,15 +110,24 @@ export const queueProcedures = router({
     .mutation(async ({ ctx, input: { holdId, pastRule, reason: why } }) => {
       await ctx.ports.queue.act({ act: pastRule ? 'pastRule' : 'release', id: holdId }, actorOf(ctx, why));
     }),
-  drop: change.input(z.strictObject({ holdId: waitingId, reason })).mutation(async ({ ctx, input }) => {
-    await ctx.ports.queue.act({ act: 'drop', id: input.holdId }, actorOf(ctx, input.reason));
-  }),
-  digest: read.query(({ ctx }) => ctx.ports.queue.digest()),
-  setDigest: change
+  drop: change({ access: 'queue', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ holdId: waitingId, reason }))
+    .mutation(async ({ ctx, input }) => {
+      await ctx.ports.queue.act({ act: 'drop', id: input.holdId }, actorOf(ctx, input.reason));
+    }),
+  digest: read({ access: 'queue', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.queue.digest(),
+  ),
+  setDigest: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ settings: digestSettings.nullable(), reason: optionalReason }))
     .mutation(({ ctx, input }) => ctx.ports.queue.setDigest(input.settings, actorOf(ctx, input.reason))),
   /** Any act on held mails, several at once; answers how each ended. */
-  actOnHeld: change
+  actOnHeld: change({
+    access: 'queue',
+    scope: 'organisation',
+    discloses: 'nothing',
+    approval: 'release-held-mail',
+  })
     .input(
       z
         .strictObject({

@@ -1,6 +1,6 @@
 /** Procedures about the channels of alarms and the history of alarms; `status.overview` has those of the moment. */
 import { z } from 'zod';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { AlarmsPort } from './alarms-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -15,9 +15,11 @@ const FILE_BASE64_MAX = 500_000; // Some certificates.
 const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, 'up to 40 lower-case letters, digits and hyphens');
 
 export const alarmsProcedures = router({
-  channels: read.query(({ ctx }) => ctx.ports.alarms.channels()),
+  channels: read({ access: 'system', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.alarms.channels(),
+  ),
 
-  setChannel: change
+  setChannel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
         name,
@@ -32,18 +34,18 @@ export const alarmsProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.alarms.setChannel(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.alarms.setChannel)),
 
-  removeChannel: change
+  removeChannel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.alarms.removeChannel(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.alarms.removeChannel)),
 
   // It records nothing, but somebody gets a message.
-  test: change.input(z.strictObject({ name })).mutation(({ ctx, input }) => ctx.ports.alarms.test(input)),
+  test: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ name }))
+    .mutation(({ ctx, input }) => ctx.ports.alarms.test(input)),
 
-  history: read.query(({ ctx }) => ctx.ports.alarms.history()),
+  history: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.alarms.history(),
+  ),
 });

@@ -22,9 +22,11 @@ function withoutOwners(status: GatewayStatus): GatewayStatus {
 }
 
 export const statusProcedures = router({
-  overview: read.query(async ({ ctx }) => {
-    const whole = await ctx.ports.status.status();
-    const status = ctx.caller?.procedures.has('certificates.list') ? whole : withoutOwners(whole);
-    return { status, alarms: toldAlarms(status, Date.now()), sessions: ctx.signIn.sessions.count() };
-  }),
+  overview: read({ access: 'signed-in', scope: 'gateway', past: false, discloses: 'nothing' }).query(
+    async ({ ctx }) => {
+      const whole = await ctx.ports.status.status();
+      const status = ctx.caller?.procedures.has('certificates.list') ? whole : withoutOwners(whole);
+      return { status, alarms: toldAlarms(status, Date.now()), sessions: ctx.signIn.sessions.count() };
+    },
+  ),
 });

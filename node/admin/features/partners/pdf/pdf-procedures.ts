@@ -5,7 +5,15 @@ import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
 import { PDF_LANGUAGES } from '#domain/partners/pdf/template.ts';
 import { templateSchema } from '#domain/partners/pdf/template-record.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
-import { actorOf, change, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import type { PdfAdminPort } from './pdf-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -22,7 +30,7 @@ const pair = z.strictObject({ sender, recipient });
 const domain = line(253).min(1);
 
 export const pdfProcedures = router({
-  pairs: read
+  pairs: read({ access: 'partners', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
         ...pageInput('sender', 'recipient', 'state', 'sinceMs'),
@@ -30,42 +38,59 @@ export const pdfProcedures = router({
     )
     .query(({ ctx, input }) => ctx.ports.pdf.pairs(input)),
 
-  pair: read.input(pair).query(({ ctx, input }) => ctx.ports.pdf.pair(input)),
+  pair: read({ access: 'partners', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(pair)
+    .query(({ ctx, input }) => ctx.ports.pdf.pair(input)),
 
   /** The password in clear: recorded with its reason, then shown. */
-  show: change
+  show: change({
+    access: 'partners',
+    scope: 'organisation',
+    discloses: { recordedAs: 'PdfPasswordShown' },
+    dangerous: true,
+  })
     .input(pair.extend({ number: z.number().int().positive(), reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.pdf.show(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.pdf.show)),
 
-  reset: change
+  reset: change({ access: 'partners', scope: 'organisation', discloses: 'nothing' })
     .input(pair.extend({ reason }))
-    .mutation(({ ctx, input: { reason: why, ...names } }) => ctx.ports.pdf.reset(names, actorOf(ctx, why))),
+    .mutation(forwardTo((ports) => ports.pdf.reset)),
 
-  resendNotice: change
+  resendNotice: change({ access: 'partners', scope: 'organisation', discloses: 'nothing' })
     .input(pair.extend({ reason: optionalReason }))
-    .mutation(({ ctx, input: { reason: why, ...names } }) =>
-      ctx.ports.pdf.resendNotice(names, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.pdf.resendNotice)),
 
-  unlock: change
+  unlock: change({ access: 'partners', scope: 'gateway', discloses: 'nothing' })
     .input(pair.extend({ reason }))
-    .mutation(({ ctx, input: { reason: why, ...names } }) => ctx.ports.pdf.unlock(names, actorOf(ctx, why))),
+    .mutation(forwardTo((ports) => ports.pdf.unlock)),
 
-  statistics: read.query(({ ctx }) => ctx.ports.pdf.statistics()),
+  statistics: read({
+    access: 'partners',
+    roles: ['user-operator', 'policy-operator'],
+    alsoIn: ['rules'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.pdf.statistics()),
 
-  policy: read.query(({ ctx }) => ctx.ports.pdf.policy()),
+  policy: read({
+    access: 'rules',
+    roles: ['policy-operator', 'user-operator'],
+    alsoIn: ['partners'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.pdf.policy()),
 
-  setPolicy: change
+  setPolicy: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ policy: pdfPolicySchema, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.pdf.setPolicy({ policy: input.policy }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.pdf.setPolicy)),
 
-  templates: read.query(({ ctx }) => ctx.ports.pdf.templates()),
+  templates: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.pdf.templates(),
+  ),
 
-  preview: read
+  preview: read({ access: 'rules', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
         domain,
@@ -76,15 +101,11 @@ export const pdfProcedures = router({
     )
     .mutation(({ ctx, input }) => ctx.ports.pdf.preview(input)),
 
-  setTemplate: change
+  setTemplate: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, template: templateSchema, reason: optionalReason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.pdf.setTemplate(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.pdf.setTemplate)),
 
-  removeTemplate: change
+  removeTemplate: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason: optionalReason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.pdf.removeTemplate({ domain: input.domain }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.pdf.removeTemplate)),
 });

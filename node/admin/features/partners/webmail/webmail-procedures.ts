@@ -3,7 +3,16 @@
 import { z } from 'zod';
 import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
-import { actorOf, change, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import type { WebmailPort } from './webmail-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -16,23 +25,33 @@ const name = line(40);
 const address = line(320).min(3);
 
 export const webmailProcedures = router({
-  servers: read.query(({ ctx }) => ctx.ports.webmail.servers()),
-  addServer: change
+  servers: read({
+    access: 'mail-flow',
+    roles: ['network-operator', 'user-operator'],
+    alsoIn: ['partners'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.webmail.servers()),
+  addServer: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, token: z.string().max(2000), reason: optionalReason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.webmail.addServer(given, actorOf(ctx, why)),
-    ),
-  removeServer: change
+    .mutation(forwardTo((ports) => ports.webmail.addServer)),
+  removeServer: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
     .mutation(({ ctx, input }) => ctx.ports.webmail.removeServer(input, actorOf(ctx, input.reason))),
-  policy: read.query(({ ctx }) => ctx.ports.webmail.policy()),
-  setPolicy: change
+  policy: read({
+    access: 'rules',
+    roles: ['policy-operator', 'network-operator', 'user-operator'],
+    alsoIn: ['mail-flow', 'partners'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.webmail.policy()),
+  setPolicy: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ policy: webmailPolicySchema, reason }))
-    .mutation(({ ctx, input: { policy, reason: why } }) =>
-      ctx.ports.webmail.setPolicy({ policy }, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.webmail.setPolicy)),
 
-  accounts: read
+  accounts: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
         ...pageInput('address', 'state'),
@@ -40,34 +59,41 @@ export const webmailProcedures = router({
       }),
     )
     .query(({ ctx, input }) => ctx.ports.webmail.accounts(input)),
-  history: read
+  history: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject({ address }))
     .query(({ ctx, input }) => ctx.ports.webmail.history(input)),
   /** The new password in clear: recorded with its reason, then shown. */
-  resetPassword: change
+  resetPassword: change({
+    access: 'partners',
+    scope: 'gateway',
+    discloses: { recordedAs: 'WebmailPasswordReset' },
+    dangerous: true,
+  })
     .input(z.strictObject({ address, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.webmail.resetPassword({ address: input.address }, actorOf(ctx, input.reason)),
-    ),
-  reopen: change
+    .mutation(forwardTo((ports) => ports.webmail.resetPassword)),
+  reopen: change({
+    access: 'partners',
+    scope: 'gateway',
+    discloses: { recordedAs: 'WebmailPasswordReset' },
+    dangerous: true,
+  })
     .input(z.strictObject({ address, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.webmail.reopen({ address: input.address }, actorOf(ctx, input.reason)),
-    ),
-  close: change
+    .mutation(forwardTo((ports) => ports.webmail.reopen)),
+  close: change({ access: 'partners', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ address, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.webmail.close({ address: input.address }, actorOf(ctx, input.reason)),
-    ),
-  removeSecondStep: change
+    .mutation(forwardTo((ports) => ports.webmail.close)),
+  removeSecondStep: change({ access: 'partners', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ address, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.webmail.removeSecondStep({ address: input.address }, actorOf(ctx, input.reason)),
-    ),
-  recall: change
+    .mutation(forwardTo((ports) => ports.webmail.removeSecondStep)),
+  recall: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ spoolId: line(100).min(1), recipient: address, reason }))
-    .mutation(({ ctx, input: { reason: why, ...letter } }) =>
-      ctx.ports.webmail.recall(letter, actorOf(ctx, why)),
-    ),
-  statistics: read.query(({ ctx }) => ctx.ports.webmail.statistics()),
+    .mutation(forwardTo((ports) => ports.webmail.recall)),
+  statistics: read({
+    access: 'partners',
+    roles: ['user-operator', 'network-operator', 'policy-operator'],
+    alsoIn: ['mail-flow', 'rules'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.webmail.statistics()),
 });

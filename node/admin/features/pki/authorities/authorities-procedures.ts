@@ -1,6 +1,6 @@
 /** Procedures about our own certification authorities. */
 import { z } from 'zod';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { AuthoritiesPort } from './authorities-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -24,56 +24,72 @@ const fileOf = ({ base64, password }: z.infer<typeof keyFile>) => ({
 });
 
 export const authoritiesProcedures = router({
-  list: read.query(({ ctx }) => ctx.ports.authorities.list()),
+  list: read({
+    access: 'authorities',
+    alsoIn: ['certificates'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.authorities.list()),
 
-  createIssuing: change
+  createIssuing: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ purpose: z.enum(['people', 'servers']).default('people'), reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.authorities.createIssuing({ purpose: input.purpose }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.authorities.createIssuing)),
 
-  saveKey: change
+  saveKey: change({
+    access: 'private-keys',
+    scope: 'gateway',
+    discloses: { recordedAs: 'PrivateKeyExported' },
+    dangerous: true,
+    approval: 'take-root-key',
+  })
     .input(z.strictObject({ password: z.string().min(KEY_PASSWORD_CHARS_MIN).max(1024), reason }))
     .mutation(async ({ ctx, input: { password, reason: why } }) => {
       const { bytes, ...file } = await ctx.ports.authorities.saveKey({ password }, actorOf(ctx, why));
       return { ...file, base64: Buffer.from(bytes).toString('base64') };
     }),
 
-  removeKey: change
+  removeKey: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(keyFile)
     .mutation(({ ctx, input }) => ctx.ports.authorities.removeKey(fileOf(input), actorOf(ctx, input.reason))),
 
-  lendKey: change
+  lendKey: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(keyFile)
     .mutation(({ ctx, input }) => ctx.ports.authorities.lendKey(fileOf(input), actorOf(ctx, input.reason))),
 
-  undecided: read.query(({ ctx }) => ctx.ports.authorities.undecided()),
+  undecided: read({
+    access: 'authorities',
+    alsoIn: ['certificates'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.authorities.undecided()),
 
-  decide: change
+  decide: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id: line(100).min(4), trust: z.enum(['trusted', 'distrusted']), reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.authorities.decide(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.authorities.decide)),
 
-  requestForPerson: change
+  requestForPerson: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ address: line(320).min(3), reason }))
-    .mutation(({ ctx, input: { address, reason: why } }) =>
-      ctx.ports.authorities.requestForPerson({ address }, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.authorities.requestForPerson)),
 
-  requests: read.query(({ ctx }) => ctx.ports.authorities.requests()),
+  requests: read({
+    access: 'authorities',
+    alsoIn: ['certificates'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.authorities.requests()),
 
-  requestAuthority: change
+  requestAuthority: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason }))
     .mutation(({ ctx, input }) => ctx.ports.authorities.requestAuthority(actorOf(ctx, input.reason))),
 
-  dropRequest: change
+  dropRequest: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), reason }))
-    .mutation(({ ctx, input: { authorityId, reason: why } }) =>
-      ctx.ports.authorities.dropRequest({ authorityId }, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.authorities.dropRequest)),
 
-  installAuthority: change
+  installAuthority: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ base64: z.base64().max(FILE_BASE64_MAX), reason }))
     .mutation(({ ctx, input }) => {
       const bytes = Buffer.from(input.base64, 'base64');

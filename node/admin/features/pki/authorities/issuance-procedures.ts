@@ -6,7 +6,7 @@ import {
   VALIDITY_DAYS_MAX,
   VALIDITY_DAYS_MIN,
 } from '#domain/pki/certificates/certificate-profile.ts';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { IssuancePort } from './issuance-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -51,43 +51,54 @@ const plan = z.strictObject({
 });
 
 export const issuanceProcedures = router({
-  profiles: read.query(({ ctx }) => ctx.ports.issuance.profiles()),
+  profiles: read({
+    access: 'authorities',
+    alsoIn: ['certificates'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.issuance.profiles()),
 
-  setProfile: change
+  setProfile: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, profile, reason }))
-    .mutation(({ ctx, input: { reason: why, ...row } }) =>
-      ctx.ports.issuance.setProfile(row, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.issuance.setProfile)),
 
-  removeProfile: change
+  removeProfile: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.issuance.removeProfile({ domain: input.domain }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.issuance.removeProfile)),
 
-  reissue: read.query(({ ctx }) => ctx.ports.issuance.reissue()),
+  reissue: read({
+    access: 'authorities',
+    alsoIn: ['certificates'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.issuance.reissue()),
 
-  countReissue: read
+  countReissue: read({ access: 'authorities', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject({ scope }))
     .query(({ ctx, input }) => ctx.ports.issuance.countReissue(input)),
 
-  beginReissue: change
+  beginReissue: change({
+    access: 'authorities',
+    scope: 'gateway',
+    discloses: 'nothing',
+    approval: 'reissue-certificates',
+  })
     .input(plan)
     .mutation(({ ctx, input: { reason: why, why: revocation, ...rest } }) =>
       ctx.ports.issuance.beginReissue({ ...rest, reason: revocation }, actorOf(ctx, why)),
     ),
 
-  pauseReissue: change
+  pauseReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason }))
     .mutation(({ ctx, input }) => ctx.ports.issuance.pauseReissue(actorOf(ctx, input.reason))),
 
-  resumeReissue: change
+  resumeReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ perMinute, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.issuance.resumeReissue({ perMinute: input.perMinute }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.issuance.resumeReissue)),
 
-  cancelReissue: change
+  cancelReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason }))
     .mutation(({ ctx, input }) => ctx.ports.issuance.cancelReissue(actorOf(ctx, input.reason))),
 });

@@ -1,6 +1,6 @@
 /** Procedures about authorities of others that issue our people's certificates by themselves. */
 import { z } from 'zod';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { IssuersPort } from './issuers-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -12,9 +12,15 @@ declare module '#node/admin/server/api/context.ts' {
 const domain = line(253).min(1);
 
 export const issuersProcedures = router({
-  list: read.query(({ ctx }) => ctx.ports.issuers.list()),
+  list: read({
+    access: 'authorities',
+    alsoIn: ['certificates'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.issuers.list()),
 
-  set: change
+  set: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
         domain,
@@ -28,19 +34,13 @@ export const issuersProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.issuers.set(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.issuers.set)),
 
-  remove: change
+  remove: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.issuers.remove({ domain: input.domain }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.issuers.remove)),
 
-  request: change
+  request: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ address: line(320).min(3), reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.issuers.request({ address: input.address }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.issuers.request)),
 });

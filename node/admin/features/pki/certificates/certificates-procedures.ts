@@ -5,7 +5,17 @@ import { z } from 'zod';
 import { PROFILE_NAMES } from '#domain/pki/partners/partner.ts';
 import { TAG_MARKS } from '#domain/pki/partners/reach.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
-import { actorOf, change, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
 import type { CertificatesPort, ExportedFile } from './certificates-port.ts';
 
@@ -35,7 +45,13 @@ const asBase64 = (file: ExportedFile) => ({
 });
 
 export const certificatesProcedures = router({
-  list: read
+  list: read({
+    access: 'certificates',
+    alsoIn: ['authorities', 'private-keys'],
+    scope: 'organisation',
+    past: true,
+    discloses: 'nothing',
+  })
     .input(
       z.strictObject({
         ...pageInput('address', 'notAfterMs'),
@@ -45,36 +61,65 @@ export const certificatesProcedures = router({
     )
     .query(({ ctx, input }) => ctx.ports.certificates.list(input)),
 
-  get: read.input(z.strictObject({ id })).query(async ({ ctx, input }) => {
-    const found = await ctx.ports.certificates.get(input.id);
-    if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'no such certificate or key' });
-    return found;
-  }),
+  get: read({
+    access: 'certificates',
+    alsoIn: ['authorities', 'private-keys'],
+    scope: 'organisation',
+    past: true,
+    discloses: 'nothing',
+  })
+    .input(z.strictObject({ id }))
+    .query(async ({ ctx, input }) => {
+      const found = await ctx.ports.certificates.get(input.id);
+      if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'no such certificate or key' });
+      return found;
+    }),
 
   /** By POST, since the file is in it. */
-  look: change.input(file).mutation(({ ctx, input: { fileName, base64, password } }) => {
-    return ctx.ports.certificates.look({ fileName, bytes: Buffer.from(base64, 'base64'), password });
-  }),
+  look: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing', storesResponse: true })
+    .input(file)
+    .mutation(({ ctx, input: { fileName, base64, password } }) => {
+      return ctx.ports.certificates.look({ fileName, bytes: Buffer.from(base64, 'base64'), password });
+    }),
 
-  import: change.input(file.extend({ reason: optionalReason })).mutation(({ ctx, input }) => {
-    const bytes = Buffer.from(input.base64, 'base64');
-    const { fileName, password } = input;
-    return ctx.ports.certificates.import({ fileName, bytes, password }, actorOf(ctx, input.reason));
-  }),
+  import: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing', storesResponse: true })
+    .input(file.extend({ reason: optionalReason }))
+    .mutation(({ ctx, input }) => {
+      const bytes = Buffer.from(input.base64, 'base64');
+      const { fileName, password } = input;
+      return ctx.ports.certificates.import({ fileName, bytes, password }, actorOf(ctx, input.reason));
+    }),
 
   /** Public parts only. */
-  export: read
+  export: read({
+    access: 'certificates',
+    alsoIn: ['authorities'],
+    scope: 'organisation',
+    past: true,
+    discloses: dataExport('id', 'format'),
+  })
     .input(z.strictObject({ id, format: z.enum(['pem', 'der', 'p7b', 'openpgp-armored', 'openpgp-binary']) }))
     .query(async ({ ctx, input }) => asBase64(await ctx.ports.certificates.export(input))),
 
-  exportMany: read
+  exportMany: read({
+    access: 'certificates',
+    scope: 'gateway',
+    past: true,
+    discloses: dataExport('kind', 'search'),
+  })
     .input(
       z.strictObject({ search: z.string().trim().max(320).default(''), kind: z.enum(['own', 'partner']) }),
     )
     .query(async ({ ctx, input }) => asBase64(await ctx.ports.certificates.exportMany(input))),
 
   /** A private key leaves: with a reason, and recorded. Without a password the consent is asked for that it may need. */
-  exportPrivate: change
+  exportPrivate: change({
+    access: 'private-keys',
+    scope: 'gateway',
+    discloses: { recordedAs: 'PrivateKeyExported' },
+    dangerous: true,
+    approval: 'export-private-key',
+  })
     .input(
       z.strictObject({
         id,
@@ -91,7 +136,7 @@ export const certificatesProcedures = router({
       ),
     ),
 
-  conflicts: read
+  conflicts: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
         ...pageInput('address'),
@@ -99,7 +144,7 @@ export const certificatesProcedures = router({
     )
     .query(({ ctx, input }) => ctx.ports.certificates.conflicts(input)),
 
-  endings: read
+  endings: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
         ...pageInput('name', 'endsAtMs'),
@@ -110,19 +155,24 @@ export const certificatesProcedures = router({
     )
     .query(({ ctx, input }) => ctx.ports.certificates.endings(input)),
 
-  ownerNotices: read.query(({ ctx }) => ctx.ports.certificates.ownerNotices()),
+  ownerNotices: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.certificates.ownerNotices(),
+  ),
 
-  chooseOwnerNotices: change
+  chooseOwnerNotices: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ wanted: z.boolean(), reason: optionalReason }))
-    .mutation(({ ctx, input: { wanted, reason: why } }) =>
-      ctx.ports.certificates.chooseOwnerNotices({ wanted }, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.certificates.chooseOwnerNotices)),
 
-  recoverable: read
+  recoverable: read({ access: 'private-keys', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject({ address: line(320).min(3) }))
     .query(({ ctx, input }) => ctx.ports.certificates.recoverable(input)),
 
-  recover: change
+  recover: change({
+    access: 'private-keys',
+    scope: 'gateway',
+    discloses: { recordedAs: 'PrivateKeyExported' },
+    dangerous: true,
+  })
     .input(
       z.strictObject({
         address: line(320).min(3),
@@ -135,7 +185,7 @@ export const certificatesProcedures = router({
       asBase64(await ctx.ports.certificates.recover(request, actorOf(ctx, why))),
     ),
 
-  setTrust: change
+  setTrust: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
         id,
@@ -144,11 +194,9 @@ export const certificatesProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.certificates.setTrust(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.certificates.setTrust)),
 
-  revoke: change
+  revoke: change({ access: 'certificates', scope: 'organisation', discloses: 'nothing' })
     .input(
       z.strictObject({
         id,
@@ -166,20 +214,23 @@ export const certificatesProcedures = router({
       ctx.ports.certificates.revoke({ id: input.id, reason: input.why }, actorOf(ctx, input.reason)),
     ),
 
-  renewKey: change
+  renewKey: change({ access: 'certificates', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ id, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.certificates.renewKey({ id: input.id }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.certificates.renewKey)),
 
   /** A change: it is recorded who has it. */
-  exportRevocation: change
+  exportRevocation: change({
+    access: 'certificates',
+    scope: 'gateway',
+    discloses: { recordedAs: 'RevocationExported' },
+    dangerous: true,
+  })
     .input(z.strictObject({ id, reason }))
     .mutation(async ({ ctx, input }) =>
       asBase64(await ctx.ports.certificates.exportRevocation({ id: input.id }, actorOf(ctx, input.reason))),
     ),
 
-  chooseProfile: change
+  chooseProfile: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
         address: line(320).min(3),
@@ -192,30 +243,26 @@ export const certificatesProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...choice } }) =>
-      ctx.ports.certificates.chooseProfile(choice, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.certificates.chooseProfile)),
 
-  assign: change
+  assign: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id, to: line(320).min(3), reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.certificates.assign({ id: input.id, to: input.to }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.certificates.assign)),
 
-  unassign: change
+  unassign: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id, to: line(320).min(3), reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.certificates.unassign({ id: input.id, to: input.to }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.certificates.unassign)),
 
-  chooseTagMark: change
+  chooseTagMark: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain: line(255).min(3), mark: z.enum(TAG_MARKS), reason }))
-    .mutation(({ ctx, input }) => {
-      const { domain, mark } = input;
-      return ctx.ports.certificates.chooseTagMark({ domain, mark }, actorOf(ctx, input.reason));
-    }),
+    .mutation(forwardTo((ports) => ports.certificates.chooseTagMark)),
 
-  createKeys: change
+  createKeys: change({
+    access: 'certificates',
+    scope: 'organisation',
+    discloses: 'nothing',
+    storesResponse: true,
+  })
     .input(
       z.strictObject({
         address: line(320).min(3),
@@ -223,8 +270,5 @@ export const certificatesProcedures = router({
         reason: optionalReason,
       }),
     )
-    .mutation(({ ctx, input }) => {
-      const { address, technology } = input;
-      return ctx.ports.certificates.createKeys({ address, technology }, actorOf(ctx, input.reason));
-    }),
+    .mutation(forwardTo((ports) => ports.certificates.createKeys)),
 });

@@ -1,6 +1,6 @@
 /** Procedures about the keys of whole mail domains. */
 import { z } from 'zod';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { DomainKeysPort } from './domain-keys-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -12,17 +12,15 @@ declare module '#node/admin/server/api/context.ts' {
 const domain = line(253).min(3);
 
 export const domainKeysProcedures = router({
-  list: read.query(({ ctx }) => ctx.ports.domainKeys.list()),
+  list: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.domainKeys.list(),
+  ),
 
-  renew: change
+  renew: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, technology: z.enum(['smime', 'openpgp']), reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.domainKeys.renew(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.domainKeys.renew)),
 
-  retire: change
+  retire: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.domainKeys.retire(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.domainKeys.retire)),
 });

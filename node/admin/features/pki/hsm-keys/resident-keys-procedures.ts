@@ -1,6 +1,6 @@
 /** Procedures about private keys in hardware security modules. */
 import { z } from 'zod';
-import { actorOf, change, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { ResidentKeysPort } from './resident-keys-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -18,11 +18,17 @@ const choice = z.strictObject({
 });
 
 export const residentKeysProcedures = router({
-  read: read.query(({ ctx }) => ctx.ports.residentKeys.read()),
-  find: change.mutation(({ ctx }) => ctx.ports.residentKeys.find()),
-  choose: change
+  read: read({
+    access: 'authorities',
+    alsoIn: ['certificates'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.residentKeys.read()),
+  find: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' }).mutation(({ ctx }) =>
+    ctx.ports.residentKeys.find(),
+  ),
+  choose: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(choice)
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.residentKeys.choose(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.residentKeys.choose)),
 });

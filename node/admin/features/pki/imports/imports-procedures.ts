@@ -1,5 +1,6 @@
 /** Procedures of mass import: the file in parts, the job, its progress and its report. */
 import { z } from 'zod';
+import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { actorOf, change, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
 import type { ImportsPort } from './imports-port.ts';
 
@@ -13,13 +14,13 @@ const PART_BASE64_MAX = 12 * 1024 * 1024; // 8 MB and a little; a request takes 
 const id = z.uuid();
 
 export const importsProcedures = router({
-  upload: change
+  upload: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id, offset: z.number().int().min(0), base64: z.base64().max(PART_BASE64_MAX) }))
     .mutation(({ ctx, input: { base64, ...part } }) =>
       ctx.ports.imports.upload({ ...part, bytes: Buffer.from(base64, 'base64') }, actorOf(ctx, '')),
     ),
 
-  start: change
+  start: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
         id,
@@ -36,15 +37,19 @@ export const importsProcedures = router({
       return ctx.ports.imports.start({ ...request, passwords }, actorOf(ctx, reason));
     }),
 
-  state: read
+  state: read({ access: 'certificates', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ id, from: z.number().int().min(0).default(0) }))
     .query(({ ctx, input }) => ctx.ports.imports.state(input)),
 
-  unfinished: read.query(({ ctx }) => ctx.ports.imports.unfinished()),
+  unfinished: read({ access: 'certificates', scope: 'gateway', past: false, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.imports.unfinished(),
+  ),
 
-  report: read.input(z.strictObject({ id })).query(async ({ ctx, input }) => ({
-    fileName: 'import.csv',
-    mediaType: 'text/csv',
-    base64: Buffer.from(await ctx.ports.imports.report(input)).toString('base64'),
-  })),
+  report: read({ access: 'certificates', scope: 'gateway', past: false, discloses: dataExport('id') })
+    .input(z.strictObject({ id }))
+    .query(async ({ ctx, input }) => ({
+      fileName: 'import.csv',
+      mediaType: 'text/csv',
+      base64: Buffer.from(await ctx.ports.imports.report(input)).toString('base64'),
+    })),
 });

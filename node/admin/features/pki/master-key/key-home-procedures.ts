@@ -1,6 +1,6 @@
 /** Procedures about the place of the cluster key. */
 import { z } from 'zod';
-import { actorOf, change, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { KeyHomePort } from './key-home-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -10,8 +10,10 @@ declare module '#node/admin/server/api/context.ts' {
 }
 
 export const keyHomeProcedures = router({
-  status: read.query(({ ctx }) => ctx.ports.keyHome.status()),
-  move: change
+  status: read({ access: 'cluster', roles: 'all', scope: 'gateway', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.keyHome.status(),
+  ),
+  move: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ to: z.enum(['software', 'token']), reason }))
-    .mutation(({ ctx, input }) => ctx.ports.keyHome.move({ to: input.to }, actorOf(ctx, input.reason))),
+    .mutation(forwardTo((ports) => ports.keyHome.move)),
 });

@@ -1,6 +1,6 @@
 /** Procedures about the servers that stamp signatures with the time. */
 import { z } from 'zod';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { TimeStampsPort } from './time-stamps-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -13,9 +13,16 @@ const url = line(500).min(1);
 const FILE_BASE64_MAX = 500_000; // Some certificates.
 
 export const timeStampsProcedures = router({
-  servers: read.query(({ ctx }) => ctx.ports.timeStamps.servers()),
+  servers: read({
+    access: 'certificates',
+    roles: ['ca-operator', 'policy-operator'],
+    alsoIn: ['rules'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.timeStamps.servers()),
 
-  set: change
+  set: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
         url,
@@ -29,15 +36,19 @@ export const timeStampsProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.timeStamps.set(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.timeStamps.set)),
 
-  remove: change
+  remove: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ url, reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.timeStamps.remove(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.timeStamps.remove)),
 
-  try: read.input(z.strictObject({ url })).mutation(({ ctx, input }) => ctx.ports.timeStamps.try(input)),
+  try: read({
+    access: 'certificates',
+    roles: ['ca-operator', 'policy-operator'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  })
+    .input(z.strictObject({ url }))
+    .mutation(({ ctx, input }) => ctx.ports.timeStamps.try(input)),
 });

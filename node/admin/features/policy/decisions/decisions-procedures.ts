@@ -16,11 +16,11 @@ const DAYS_USUAL = 90;
 
 export const decisionsProcedures = router({
   /** Not a query: it is written down who looked. */
-  replay: read
+  replay: read({ access: 'rules', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
     .mutation(({ ctx, input }) => ctx.ports.decisions.replay(input, actorOf(ctx, ''))),
 
-  compare: read
+  compare: read({ access: 'rules', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(
       z.strictObject({
         mailsMax: z.number().int().min(1).max(MAILS_MAX).default(1000),

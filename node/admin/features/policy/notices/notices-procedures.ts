@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { NOTICE_KINDS, noticeTemplateSchema } from '#domain/partners/notices/notice-template.ts';
 import { PDF_LANGUAGES } from '#domain/partners/pdf/template.ts';
-import { actorOf, change, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
 import type { NoticesPort } from './notices-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -14,9 +14,11 @@ declare module '#node/admin/server/api/context.ts' {
 const domain = line(253).min(1);
 
 export const noticesProcedures = router({
-  templates: read.query(({ ctx }) => ctx.ports.notices.templates()),
+  templates: read({ access: 'rules', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.notices.templates(),
+  ),
 
-  preview: read
+  preview: read({ access: 'rules', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
         domain,
@@ -27,15 +29,11 @@ export const noticesProcedures = router({
     )
     .mutation(({ ctx, input }) => ctx.ports.notices.preview(input)),
 
-  setTemplate: change
+  setTemplate: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, template: noticeTemplateSchema, reason: optionalReason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.notices.setTemplate(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.notices.setTemplate)),
 
-  removeTemplate: change
+  removeTemplate: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason: optionalReason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.notices.removeTemplate({ domain: input.domain }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.notices.removeTemplate)),
 });

@@ -10,6 +10,7 @@ import type { RuleBookProblem } from '#domain/policy/schema-problems.ts';
 import {
   actorOf,
   change,
+  forwardTo,
   line,
   optionalReason,
   organisationName,
@@ -100,25 +101,29 @@ const KINDS_ON_PAGE = Object.fromEntries(
 ) as unknown as Readonly<Record<keyof typeof CONDITION_KINDS, KindOnPage>>;
 
 export const policyProcedures = router({
-  conditions: read.query(() => KINDS_ON_PAGE),
+  conditions: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' }).query(
+    () => KINDS_ON_PAGE,
+  ),
 
-  state: read.input(z.strictObject({ organisation }).optional()).query(async ({ ctx, input }) => {
-    const state = await ctx.ports.policy.state(input);
-    const names = await ctx.ports.directory.names();
-    return {
-      ...state,
-      published: state.published && { ...state.published, ...readable(state.published.book, names) },
-      draft: state.draft && { ...state.draft, ...readable(state.draft.book, names) },
-    };
-  }),
+  state: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(z.strictObject({ organisation }).optional())
+    .query(async ({ ctx, input }) => {
+      const state = await ctx.ports.policy.state(input);
+      const names = await ctx.ports.directory.names();
+      return {
+        ...state,
+        published: state.published && { ...state.published, ...readable(state.published.book, names) },
+        draft: state.draft && { ...state.draft, ...readable(state.draft.book, names) },
+      };
+    }),
 
   /** YAML as an operator wrote it → the book, or what is wrong with the line of each problem. */
-  checkSource: read
+  checkSource: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject({ source: z.string().max(SOURCE_CHARS_MAX) }))
     .mutation(async ({ ctx, input }) => readRuleSource(input.source, await ctx.ports.directory.names())),
 
   /** A book from the structured editor, perhaps unfinished → its YAML, and what is wrong with it. */
-  sourceOf: read
+  sourceOf: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject({ book: z.record(z.string(), z.unknown()) }))
     .mutation(async ({ ctx, input }) => {
       const source = ruleSourceOf(input.book);
@@ -126,7 +131,7 @@ export const policyProcedures = router({
       return { source, problems, doubts };
     }),
 
-  saveDraft: change
+  saveDraft: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ organisation, book: ruleBookSchema, version, reason: optionalReason }))
     .mutation(async ({ ctx, input }) => {
       const message = firstProblem(input.book);
@@ -135,26 +140,16 @@ export const policyProcedures = router({
       await ctx.ports.policy.saveDraft(draft, actorOf(ctx, why));
     }),
 
-  discardDraft: change
+  discardDraft: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ organisation, version, reason: optionalReason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.policy.discardDraft(
-        { organisation: input.organisation, version: input.version },
-        actorOf(ctx, input.reason),
-      ),
-    ),
+    .mutation(forwardTo((ports) => ports.policy.discardDraft)),
 
-  publish: change
+  publish: change({ access: 'rules', scope: 'organisation', discloses: 'nothing', approval: 'publish-rules' })
     .input(z.strictObject({ organisation, version, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.policy.publish(
-        { organisation: input.organisation, version: input.version },
-        actorOf(ctx, input.reason),
-      ),
-    ),
+    .mutation(forwardTo((ports) => ports.policy.publish)),
 
   /** The draft comes into force by itself at `fromMs`; null calls that off. */
-  schedule: change
+  schedule: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(
       z.strictObject({
         organisation,
@@ -163,28 +158,26 @@ export const policyProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.policy.schedule(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.policy.schedule)),
 
   /** What `undo` would put into force; null: nothing. */
-  before: read.input(z.strictObject({ organisation })).query(async ({ ctx, input }) => {
-    const book = await ctx.ports.policy.before(input);
-    return book && { book, ...readable(book, await ctx.ports.directory.names()) };
-  }),
+  before: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(z.strictObject({ organisation }))
+    .query(async ({ ctx, input }) => {
+      const book = await ctx.ports.policy.before(input);
+      return book && { book, ...readable(book, await ctx.ports.directory.names()) };
+    }),
 
-  undo: change
+  undo: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ organisation, version, reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.policy.undo(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.policy.undo)),
 
-  explain: read
+  explain: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
     .input(z.strictObject({ organisation, mail: dryRunMail, book }))
     .mutation(({ ctx, input }) => ctx.ports.policy.explain(input)),
 
   /** The same for a message file. */
-  explainFile: read
+  explainFile: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
     .input(z.strictObject({ organisation, file: dryRunFile, book }))
     .mutation(({ ctx, input: { file, ...chosen } }) => {
       const { base64, ...way } = file;

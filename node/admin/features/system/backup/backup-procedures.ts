@@ -1,7 +1,8 @@
 /** Procedures about backups, and the support bundle. */
 import { z } from 'zod';
 import { BACKUP_INTERVALS_HOURS } from '#domain/admin/backup/backup-plan.ts';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
 import type { BackupPort } from './backup-port.ts';
 
@@ -27,11 +28,21 @@ const target = z.discriminatedUnion('kind', [
 ]);
 
 export const backupProcedures = router({
-  state: read.query(({ ctx }) => ctx.ports.backups.state()),
+  state: read({ access: 'backup', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.backups.state(),
+  ),
 
-  stored: read.query(({ ctx }) => ctx.ports.backups.stored()),
+  stored: read({ access: 'backup', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.backups.stored(),
+  ),
 
-  set: change
+  set: change({
+    access: 'backup',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+    tokens: false, // Choosing the backup key and target gives access to everything.
+  })
     .input(
       z.strictObject({
         keys: z.array(line(200)).min(1).max(KEYS_MAX),
@@ -42,11 +53,13 @@ export const backupProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...plan } }) => ctx.ports.backups.set(plan, actorOf(ctx, why))),
+    .mutation(forwardTo((ports) => ports.backups.set)),
 
-  start: change
+  start: change({ access: 'backup', scope: 'gateway', discloses: { recordedAs: 'BackupBegun' } })
     .input(z.strictObject({ reason }))
     .mutation(({ ctx, input }) => ctx.ports.backups.start(actorOf(ctx, input.reason))),
 
-  supportBundle: read.query(({ ctx }) => ctx.ports.backups.supportBundle()),
+  supportBundle: read({ access: 'backup', scope: 'gateway', past: false, discloses: dataExport() }).query(
+    ({ ctx }) => ctx.ports.backups.supportBundle(),
+  ),
 });

@@ -1,7 +1,16 @@
 /** Procedures about the cluster: who belongs to it, how it is, and who may join. */
 import { z } from 'zod';
 import { agreedReason } from '#node/admin/features/access/approvals/second-person.ts';
-import { actorOf, change, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { secret } from '#node/admin/server/api/procedure-meta.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import type { ClusterAdminPort } from './cluster-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -16,23 +25,37 @@ const role = z.enum(['auto', 'voter', 'gateway', 'standby', 'witness']);
 const member = z.string().min(1).max(80);
 
 export const clusterProcedures = router({
-  status: read.query(({ ctx }) => ctx.ports.cluster.status()),
-  plan: read.query(({ ctx }) => ctx.ports.cluster.plan()),
-  init: change
+  status: read({
+    access: 'cluster',
+    roles: ['system-operator', 'network-operator'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.cluster.status()),
+  plan: read({ access: 'cluster', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.cluster.plan(),
+  ),
+  init: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason: optionalReason }))
     .mutation(({ ctx, input }) => ctx.ports.cluster.init(actorOf(ctx, input.reason))),
-  token: change
+  token: change({
+    access: 'cluster',
+    scope: 'gateway',
+    discloses: secret('role'),
+    dangerous: true, // The token admits a host, which then receives all keys.
+    tokens: false, // Whoever joins a gateway to the cluster has its CLI.
+  })
     .input(z.strictObject({ role: role.default('auto'), reason: optionalReason }))
-    .mutation(({ ctx, input }) => ctx.ports.cluster.token({ role: input.role }, actorOf(ctx, input.reason))),
-  drain: change
+    .mutation(forwardTo((ports) => ports.cluster.token)),
+  drain: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ member, on: z.boolean().default(true), reason }))
     .mutation(({ ctx, input: { member: of, on, reason: why } }) =>
       ctx.ports.cluster.drain({ member: of, on }, actorOf(ctx, why)),
     ),
-  draining: read
+  draining: read({ access: 'cluster', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ member }))
     .query(({ ctx, input }) => ctx.ports.cluster.draining(input)),
-  takeOut: change
+  takeOut: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
         member,
@@ -41,10 +64,8 @@ export const clusterProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.cluster.takeOut(request, actorOf(ctx, why)),
-    ),
-  remove: change
+    .mutation(forwardTo((ports) => ports.cluster.takeOut)),
+  remove: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
         member,
@@ -53,21 +74,29 @@ export const clusterProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.cluster.remove(request, actorOf(ctx, why)),
-    ),
-  replacePlan: read
+    .mutation(forwardTo((ports) => ports.cluster.remove)),
+  replacePlan: read({ access: 'cluster', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ member }))
     .query(({ ctx, input }) => ctx.ports.cluster.replacePlan(input)),
-  replace: change
+  replace: change({
+    access: 'cluster',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+    tokens: false, // Whoever joins a gateway to the cluster has its CLI.
+  })
     .input(z.strictObject({ member, withoutDrain: z.boolean().default(false), reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.cluster.replace(request, actorOf(ctx, why)),
-    ),
-  endReplacement: change
+    .mutation(forwardTo((ports) => ports.cluster.replace)),
+  endReplacement: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason }))
     .mutation(({ ctx, input }) => ctx.ports.cluster.endReplacement(actorOf(ctx, input.reason))),
-  recover: change
+  recover: change({
+    access: 'cluster',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+    approval: 'recover-cluster',
+  })
     .input(
       z.strictObject({
         confirmDead: z.array(z.string().min(1).max(80)).max(100),

@@ -12,21 +12,23 @@ declare module '#node/admin/server/api/context.ts' {
 const gateway = line(63).min(1).optional();
 
 export const systemProcedures = router({
-  machines: read.query(({ ctx }) => ctx.ports.system.machines()),
+  machines: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.system.machines(),
+  ),
 
-  setRunLevel: change
+  setRunLevel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(runLevelRequest.extend({ gateway, reason }))
     .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
       ctx.ports.system.act(where, { act: 'run-level', ...request }, actorOf(ctx, why)),
     ),
 
-  restart: change
+  restart: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(restartRequest.extend({ gateway, reason }))
     .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
       ctx.ports.system.act(where, { act: 'restart', ...request }, actorOf(ctx, why)),
     ),
 
-  setLogLevel: change
+  setLogLevel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(logLevelRequest.extend({ gateway, reason: optionalReason }))
     .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
       ctx.ports.system.act(where, { act: 'log-level', ...request }, actorOf(ctx, why)),

@@ -1,6 +1,14 @@
 /** Procedures about this machine's network: seen, changed on trial, kept or undone. */
 import { z } from 'zod';
-import { actorOf, change, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import { networkChange, TRIAL_SECONDS_MAX } from '#node/host/network/network-change.ts';
 import type { NetworkPort } from './network-port.ts';
 
@@ -15,9 +23,16 @@ const TRIAL_SECONDS = 300; // To open the page at its new address, and to sign i
 const ofTrial = z.strictObject({ id: z.uuid(), reason: optionalReason });
 
 export const networkProcedures = router({
-  view: read.query(({ ctx }) => ctx.ports.network.view()),
+  view: read({ access: 'network', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.network.view(),
+  ),
 
-  try: change
+  try: change({
+    access: 'network',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true, // Whoever is the host's DNS server or router can read its traffic.
+  })
     .input(
       z.strictObject({
         change: networkChange,
@@ -25,15 +40,13 @@ export const networkProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.network.try(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.network.try)),
 
-  keep: change
+  keep: change({ access: 'network', scope: 'gateway', discloses: 'nothing' })
     .input(ofTrial)
     .mutation(({ ctx, input: { reason: why, id } }) => ctx.ports.network.keep({ id }, actorOf(ctx, why))),
 
-  undo: change
+  undo: change({ access: 'network', scope: 'gateway', discloses: 'nothing' })
     .input(ofTrial)
     .mutation(({ ctx, input: { reason: why, id } }) => ctx.ports.network.undo({ id }, actorOf(ctx, why))),
 });

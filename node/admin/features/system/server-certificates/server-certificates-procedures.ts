@@ -1,6 +1,6 @@
 /** Procedures about the certificates of this machine's own TLS servers: the pages, and STARTTLS. */
 import { z } from 'zod';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { SERVERS, type ServerCertificatesPort } from './server-certificates-port.ts';
 
@@ -19,9 +19,16 @@ const file = z.strictObject({ base64: z.base64().max(FILE_BASE64_MAX) });
 const hostName = line(253).toLowerCase().refine(isHostName, 'a host name, without a wildcard');
 
 export const serverCertificatesProcedures = router({
-  list: read.query(({ ctx }) => ctx.ports.serverCertificates.list()),
+  list: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.serverCertificates.list(),
+  ),
 
-  upload: change
+  upload: change({
+    access: 'system',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true, // Whoever has the server's key can read its traffic.
+  })
     .input(
       z.strictObject({
         server,
@@ -31,17 +38,13 @@ export const serverCertificatesProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.serverCertificates.upload(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.serverCertificates.upload)),
 
-  useOwnAuthority: change
+  useOwnAuthority: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ server, reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.serverCertificates.useOwnAuthority(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.serverCertificates.useOwnAuthority)),
 
-  order: change
+  order: change({ access: 'system', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(
       z.strictObject({
         server,
@@ -63,9 +66,7 @@ export const serverCertificatesProcedures = router({
       ctx.ports.serverCertificates.order(request, actorOf(ctx, why)),
     ),
 
-  stopOrdering: change
+  stopOrdering: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ server, reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.serverCertificates.stopOrdering(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.serverCertificates.stopOrdering)),
 });

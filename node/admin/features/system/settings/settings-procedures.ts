@@ -18,15 +18,29 @@ const entries = z
   .max(ENTRIES_MAX);
 
 const changeBy = (keeper: Keeper) =>
-  change
+  change({ access: keeper, scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ entries, version: line(64).optional(), reason }))
     .mutation(({ ctx, input: { reason: why, ...wanted } }) =>
       ctx.ports.settings.change({ keeper, ...wanted }, actorOf(ctx, why)),
     );
 
 export const settingsProcedures = router({
-  state: read.query(({ ctx }) => ctx.ports.settings.state()),
-  preview: read
+  state: read({
+    access: 'system',
+    roles: ['network-operator', 'system-operator'],
+    alsoIn: ['network'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.settings.state()),
+  preview: read({
+    access: 'system',
+    roles: ['network-operator', 'system-operator'],
+    alsoIn: ['network'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ entries }))
     .mutation(({ ctx, input }) => ctx.ports.settings.preview(input.entries)),
   changeNetwork: changeBy('network'),

@@ -1,7 +1,7 @@
 /** Procedures of the first run. It touches what five roles share, so it is the administrator's; so are tests, which dial servers. */
 import { z } from 'zod';
 import { answersSchema } from '#domain/admin/setup/first-run.ts';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { SetupPort } from './setup-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -14,23 +14,25 @@ const address = line(320).regex(/^[\x21-\x7e]+$/, 'an address, without spaces an
 const leaveTryOut = z.boolean().default(false);
 
 export const setupProcedures = router({
-  state: read.query(({ ctx }) => ctx.ports.setup.state()),
-  answer: change
+  state: read({ access: 'system', roles: [], scope: 'gateway', past: false, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.setup.state(),
+  ),
+  answer: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ answers: answersSchema }))
     .mutation(({ ctx, input }) => ctx.ports.setup.answer(input.answers, actorOf(ctx, 'first run'))),
-  decline: change
+  decline: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({}))
     .mutation(({ ctx }) => ctx.ports.setup.decline(actorOf(ctx, 'first run'))),
-  check: change
+  check: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ answers: answersSchema, partner: address.optional() }))
     .mutation(({ ctx, input }) => ctx.ports.setup.check(input)),
-  plan: read.input(z.strictObject({ leaveTryOut })).query(({ ctx, input }) => ctx.ports.setup.plan(input)),
-  carryOut: change
+  plan: read({ access: 'system', roles: [], scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ leaveTryOut }))
+    .query(({ ctx, input }) => ctx.ports.setup.plan(input)),
+  carryOut: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ leaveTryOut, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.setup.apply({ leaveTryOut: input.leaveTryOut }, actorOf(ctx, input.reason)),
-    ),
-  sendTestMail: change
+    .mutation(forwardTo((ports) => ports.setup.apply)),
+  sendTestMail: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ sender: address, recipient: address }))
     .mutation(({ ctx, input }) => ctx.ports.setup.sendTestMail(input)),
 });

@@ -1,6 +1,6 @@
 /** Procedures about a new version for all gateways. */
 import { z } from 'zod';
-import { actorOf, change, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { actorOf, change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { UpgradePort } from './upgrade-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -16,21 +16,28 @@ const withoutDrain = z.boolean().default(false);
 const minutes = z.number().int().min(1).max(240).default(5);
 
 export const upgradeProcedures = router({
-  status: read.query(({ ctx }) => ctx.ports.upgrade.status()),
-  plan: read
+  status: read({
+    access: 'cluster',
+    roles: ['system-operator', 'network-operator'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.upgrade.status()),
+  plan: read({ access: 'cluster', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ version: version.optional(), withoutDrain }))
     .query(({ ctx, input }) => ctx.ports.upgrade.plan(input)),
-  begin: change
+  begin: change({
+    access: 'cluster',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true, // An upgrade cannot be undone.
+  })
     .input(z.strictObject({ version, withoutDrain, minutes, reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.upgrade.begin(request, actorOf(ctx, why)),
-    ),
-  goOn: change
+    .mutation(forwardTo((ports) => ports.upgrade.begin)),
+  goOn: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ withoutDrain, reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.upgrade.goOn(request, actorOf(ctx, why)),
-    ),
-  cancel: change
+    .mutation(forwardTo((ports) => ports.upgrade.goOn)),
+  cancel: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason }))
     .mutation(({ ctx, input }) => ctx.ports.upgrade.cancel(actorOf(ctx, input.reason))),
 });

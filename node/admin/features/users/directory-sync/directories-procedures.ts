@@ -1,7 +1,7 @@
 /** Procedures about directories that the gateway reads by itself. */
 import { z } from 'zod';
 import { directorySchema } from '#domain/users/directories.ts';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { DirectoriesPort } from './directories-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -13,33 +13,29 @@ declare module '#node/admin/server/api/context.ts' {
 const name = line(60).min(1);
 
 export const directoriesProcedures = router({
-  list: read.query(({ ctx }) => ctx.ports.directories.list()),
+  list: read({ access: 'people', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.directories.list(),
+  ),
 
-  set: change
+  set: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ settings: directorySchema, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.directories.set({ settings: input.settings }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.directories.set)),
 
-  remove: change
+  remove: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.directories.remove({ name: input.name }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.directories.remove)),
 
   /** Changes nothing here, but signs in at the servers. */
-  test: change
+  test: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ settings: directorySchema }))
     .mutation(({ ctx, input }) => ctx.ports.directories.test(input)),
 
   /** As `test`. */
-  preview: change
+  preview: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name }))
     .mutation(({ ctx, input }) => ctx.ports.directories.preview(input)),
 
-  sync: change
+  sync: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, confirmed: z.boolean().default(false), reason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.directories.sync(given, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.directories.sync)),
 });

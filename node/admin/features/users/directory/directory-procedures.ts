@@ -2,7 +2,7 @@
 import { gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { followedServersSchema } from '#domain/users/directories.ts';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { DirectoryPort } from './directory-port.ts';
 import { ENCODINGS } from './file-text.ts';
 
@@ -46,10 +46,24 @@ const requestOf = ({ base64, ...rest }: z.infer<typeof file>) => ({
 });
 
 export const directoryProcedures = router({
-  lists: read.query(({ ctx }) => ctx.ports.directory.lists()),
+  lists: read({
+    access: 'people',
+    roles: ['user-operator', 'policy-operator'],
+    alsoIn: ['rules'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.directory.lists()),
 
   /** What can be asked about, for who writes rules. */
-  names: read.query(async ({ ctx }) => {
+  names: read({
+    access: 'people',
+    roles: ['user-operator', 'policy-operator'],
+    alsoIn: ['rules'],
+    scope: 'organisation',
+    past: true,
+    discloses: 'nothing',
+  }).query(async ({ ctx }) => {
     const { groups, attributes } = await ctx.ports.directory.names();
     return {
       groups,
@@ -59,16 +73,30 @@ export const directoryProcedures = router({
     };
   }),
 
-  about: read
+  about: read({
+    access: 'people',
+    roles: ['user-operator', 'policy-operator'],
+    alsoIn: ['rules'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ address: line(320) }))
     .query(({ ctx, input }) => ctx.ports.directory.about(input)),
 
-  person: read
+  person: read({
+    access: 'people',
+    roles: ['user-operator', 'policy-operator'],
+    alsoIn: ['rules'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ address: line(320) }))
     .query(({ ctx, input }) => ctx.ports.directory.person(input)),
 
   /** Changes nothing here; a sign-in at the directory is not kept. Packed by gzip, as `preview` and `import` take it. */
-  read: change
+  read: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(
       directoryServer.extend({
         what: z.enum(['people', 'groups']).default('people'),
@@ -82,36 +110,42 @@ export const directoryProcedures = router({
     }),
 
   /** Changes nothing. */
-  preview: read.input(file).mutation(({ ctx, input }) => ctx.ports.directory.preview(requestOf(input))),
+  preview: read({ access: 'people', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(file)
+    .mutation(({ ctx, input }) => ctx.ports.directory.preview(requestOf(input))),
 
-  import: change
+  import: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(file.extend({ confirmed: z.boolean().default(false), reason }))
     .mutation(({ ctx, input: { reason: why, confirmed, ...given } }) =>
       ctx.ports.directory.import({ ...requestOf(given), confirmed }, actorOf(ctx, why)),
     ),
 
-  remove: change
+  remove: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ list: listName.min(1), reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.directory.remove({ list: input.list }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.directory.remove)),
 
   /** Changes nothing. */
-  certificates: change
+  certificates: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(certificatesOf)
     .mutation(({ ctx, input }) => ctx.ports.directory.certificates(input)),
 
-  writeCertificates: change
+  writeCertificates: change({
+    access: 'people',
+    scope: 'gateway',
+    discloses: { recordedAs: 'DirectoryCertificatesWritten' },
+  })
     .input(certificatesOf.extend({ reason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.directory.writeCertificates(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.directory.writeCertificates)),
 
-  seats: read.query(({ ctx }) => ctx.ports.directory.seats()),
+  seats: read({
+    access: 'people',
+    roles: ['user-operator', 'system-operator'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.directory.seats()),
 
-  limitSeats: change
+  limitSeats: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ limit: z.number().int().min(1).nullable(), reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.directory.limitSeats({ limit: input.limit }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.directory.limitSeats)),
 });

@@ -1,6 +1,7 @@
 /** Procedures about the erasure of a person's or partner's data. */
 import { z } from 'zod';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { ErasurePort } from './erasure-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -13,21 +14,27 @@ const address = line(320).min(3);
 const position = z.string().regex(/^[1-9]\d{0,18}$/);
 
 export const erasureProcedures = router({
-  preview: read
+  preview: read({ access: 'erasure', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ address }))
     .query(({ ctx, input }) => ctx.ports.erasure.preview(input)),
 
-  erase: change
+  erase: change({
+    access: 'erasure',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+    approval: 'erase-person',
+  })
     .input(
       z.strictObject({ address, confirm: line(320), despiteWaiting: z.boolean().default(false), reason }),
     )
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.erasure.erase(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.erasure.erase)),
 
-  list: read.query(({ ctx }) => ctx.ports.erasure.list()),
+  list: read({ access: 'erasure', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.erasure.list(),
+  ),
 
-  proof: read
+  proof: read({ access: 'erasure', scope: 'gateway', past: false, discloses: dataExport('address') })
     .input(z.strictObject({ address, position: position.nullable().default(null) }))
     .query(async ({ ctx, input }) => ({
       fileName: 'erasure.txt',

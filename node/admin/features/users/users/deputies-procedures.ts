@@ -1,6 +1,6 @@
 /** Procedures about who reads the mail of absent people. */
 import { z } from 'zod';
-import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { DeputiesPort } from './deputies-port.ts';
 
 declare module '#node/admin/server/api/context.ts' {
@@ -13,9 +13,11 @@ const address = line(320).min(3);
 const time = z.number().int().min(0).max(8_640_000_000_000_000);
 
 export const deputiesProcedures = router({
-  list: read.query(({ ctx }) => ctx.ports.deputies.list()),
+  list: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.deputies.list(),
+  ),
 
-  appoint: change
+  appoint: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
     .input(
       z.strictObject({
         address,
@@ -27,13 +29,9 @@ export const deputiesProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.ports.deputies.appoint(request, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.deputies.appoint)),
 
-  dismiss: change
+  dismiss: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ address, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.deputies.dismiss({ address: input.address }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.deputies.dismiss)),
 });

@@ -6,6 +6,7 @@ import { pageInput } from '#node/admin/server/api/page-input.ts';
 import {
   actorOf,
   change,
+  forwardTo,
   line,
   optionalReason,
   organisationName,
@@ -27,7 +28,7 @@ const address = line(ADDRESS_CHARS_MAX).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'an add
 const domain = line(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, 'a mail domain');
 
 export const peopleProcedures = router({
-  list: read
+  list: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
         ...pageInput('address', 'name', 'sinceMs'),
@@ -35,56 +36,46 @@ export const peopleProcedures = router({
     )
     .query(({ ctx, input }) => ctx.ports.people.list(input)),
 
-  enroll: change
+  enroll: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ address, name: line(200), reason: optionalReason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.people.enroll({ address: input.address, name: input.name }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.people.enroll)),
 
-  enrollList: change
+  enrollList: change({ access: 'people', scope: 'organisation', discloses: 'nothing', storesResponse: true })
     .input(z.strictObject({ base64: z.base64().max(LIST_BASE64_MAX), reason: optionalReason }))
     .mutation(({ ctx, input }) =>
       ctx.ports.people.enrollList({ bytes: Buffer.from(input.base64, 'base64') }, actorOf(ctx, input.reason)),
     ),
 
-  withdraw: change
+  withdraw: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ address, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.people.withdraw({ address: input.address }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.people.withdraw)),
 
-  domains: read.query(({ ctx }) => ctx.ports.people.domains()),
+  domains: read({
+    access: 'mail-flow',
+    roles: ['user-operator', 'network-operator'],
+    alsoIn: ['people', 'erasure'],
+    scope: 'organisation',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.people.domains()),
 
-  addDomain: change
+  addDomain: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, organisation: organisationName.optional(), reason: optionalReason }))
-    .mutation(({ ctx, input: { reason: why, ...given } }) =>
-      ctx.ports.people.addDomain(given, actorOf(ctx, why)),
-    ),
+    .mutation(forwardTo((ports) => ports.people.addDomain)),
 
-  setDomainLanguage: change
+  setDomainLanguage: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, language: z.enum(['en', 'de', 'nl', 'fr']), reason: optionalReason }))
-    .mutation(({ ctx, input }) => {
-      const { domain, language } = input;
-      return ctx.ports.people.setDomainLanguage({ domain, language }, actorOf(ctx, input.reason));
-    }),
+    .mutation(forwardTo((ports) => ports.people.setDomainLanguage)),
 
-  setRecipientCheck: change
+  setRecipientCheck: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, check: z.enum(RECIPIENT_CHECKS), reason: optionalReason }))
-    .mutation(({ ctx, input }) => {
-      const { domain, check } = input;
-      return ctx.ports.people.setRecipientCheck({ domain, check }, actorOf(ctx, input.reason));
-    }),
+    .mutation(forwardTo((ports) => ports.people.setRecipientCheck)),
 
-  setPublished: change
+  setPublished: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, published: z.boolean(), reason: optionalReason }))
-    .mutation(({ ctx, input }) => {
-      const { domain, published } = input;
-      return ctx.ports.people.setPublished({ domain, published }, actorOf(ctx, input.reason));
-    }),
+    .mutation(forwardTo((ports) => ports.people.setPublished)),
 
-  removeDomain: change
+  removeDomain: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason }))
-    .mutation(({ ctx, input }) =>
-      ctx.ports.people.removeDomain({ domain: input.domain }, actorOf(ctx, input.reason)),
-    ),
+    .mutation(forwardTo((ports) => ports.people.removeDomain)),
 });

@@ -19,6 +19,7 @@ import { backupAlarms } from '#node/admin/features/system/backup/backup-alarms.t
 import type { BackupPlanChange, BackupPort } from '#node/admin/features/system/backup/backup-port.ts';
 import { backupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { removeExpired } from '#node/admin/features/system/backup/remove-expired.ts';
+import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { perform } from '#node/admin/server/api/port-parts.ts';
 import { NO_S3_SERVER, s3Server } from '../../../../support/node/admin/backup/s3-server.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
@@ -105,7 +106,7 @@ describe('the plan for backups', () => {
   });
 
   it('needs a second person for a new key when the export of a private key does', async () => {
-    const approvals = approvalsPort(stage.parts);
+    const approvals = approvalsPort(stage.parts, ACCESS_RULES);
     const acts = ['export-private-key'] as const;
     await approvals.setPolicy({ acts }, stage.by('anna'));
     await set({ keepDays: 14 });

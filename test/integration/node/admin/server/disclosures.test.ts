@@ -12,34 +12,22 @@ import {
   recordDisclosure,
   recordWaitingDisclosures,
 } from '#node/admin/audit/record-disclosure.ts';
-import { adminRouter } from '#node/admin/server/admin-router.ts';
+import { ADMIN_PROCEDURES, adminRouter } from '#node/admin/server/admin-router.ts';
 import type { AdminContext, AdminPorts } from '#node/admin/server/api/context.ts';
-import { DISCLOSING } from '#node/admin/server/api/disclosures.ts';
-import { PROCEDURE_ACCESS } from '#node/admin/server/api/roles.ts';
-import { KEPT_ANSWERS } from '#node/admin/server/rest/kept-answers.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
-import { GIVES_NOTHING_AWAY, RECORDS_ITSELF } from './what-leaves.ts';
 
-describe('the list of what leaves', () => {
-  it('has each procedure once', () => {
-    const judged = [...Object.keys(DISCLOSING), ...Object.keys(RECORDS_ITSELF), ...GIVES_NOTHING_AWAY];
-    const all = Object.keys(PROCEDURE_ACCESS);
-    assert.deepEqual(
-      all.filter((name) => !judged.includes(name)),
-      [],
-      'Does its answer hold a secret or an export? Add it to node/admin/server/api/disclosures.ts, or else to test/integration/node/admin/server/what-leaves.ts',
-    );
-    assert.deepEqual(judged.toSorted(), all.toSorted());
+describe('declared disclosures', () => {
+  it('include no response that the log stores for a repeated request', () => {
+    for (const { name, storesResponse, discloses } of ADMIN_PROCEDURES)
+      if (storesResponse) assert.equal(discloses, 'nothing', name);
   });
 
-  it('has no answer that the log keeps for a repeated request', () => {
-    for (const name of KEPT_ANSWERS) assert.ok(GIVES_NOTHING_AWAY.includes(name), name);
-  });
-
-  it('names kinds of events that exist', () => {
-    for (const kind of Object.values(RECORDS_ITSELF)) assert.ok(formatOf({ kind, schema: 1 }), kind);
+  it('name kinds of events that exist', () => {
+    for (const { name, discloses } of ADMIN_PROCEDURES)
+      if (typeof discloses === 'object' && 'recordedAs' in discloses)
+        assert.ok(formatOf({ kind: discloses.recordedAs, schema: 1 }), name);
   });
 });
 

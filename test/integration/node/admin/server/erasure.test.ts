@@ -13,6 +13,7 @@ import { directoryPort } from '#node/admin/features/users/directory/directory-ad
 import { erasurePort, finishErasures } from '#node/admin/features/users/erasure/erasure-adapter.ts';
 import type { ErasurePort } from '#node/admin/features/users/erasure/erasure-port.ts';
 import { deputiesPort } from '#node/admin/features/users/users/deputies-adapter.ts';
+import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
 import { opensslPartner } from '../../../../support/gateway/openssl.ts';
@@ -173,7 +174,7 @@ describe('an erasure', () => {
     await partnerCertificate(zoe);
     for (const id of ['anna', 'ben']) await stage.addOperator(id, 'user-operator');
     await stage.addOperator('root', 'administrator');
-    const approvals = approvalsPort(parts);
+    const approvals = approvalsPort(parts, ACCESS_RULES);
     const acts = ['erase-person'] as const;
     await approvals.setPolicy({ acts }, stage.by('anna'));
     await assert.rejects(erase(zoe, 'anna'), { code: 'needs-consent' });

@@ -2,28 +2,27 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
+import { CHOSEN_ACTS } from '#domain/admin/approvals/guarded-acts.ts';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { operatorsPort } from '#node/admin/features/access/operators/operators-adapter.ts';
 import { rolesPort } from '#node/admin/features/access/roles/roles-adapter.ts';
-import { ACT_PROCEDURES } from '#node/admin/server/api/guarded-procedures.ts';
-import { mayCall, proceduresOf } from '#node/admin/server/api/may-call.ts';
-import { areaOf, PERMISSIONS } from '#node/admin/server/api/permissions.ts';
-import { PROCEDURE_ACCESS } from '#node/admin/server/api/roles.ts';
+import { ACCESS_RULES, ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
+import { PERMISSIONS, rolesOf } from '#node/admin/server/api/access-rules.ts';
 import { MATRIX_FILE, roleMatrix } from '../../../../support/docs/role-matrix.ts';
+import { mayCall, procedureNames } from '../../../../support/node/admin/server/declared-procedures.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
-const names = Object.keys(PROCEDURE_ACCESS);
+const names = procedureNames(() => true);
 const permitted = (permissions: readonly string[], organisation: string | null = null) =>
-  proceduresOf({ roles: [], permissions, organisation });
+  ACCESS_RULES.allowedFor({ roles: [], permissions, organisation });
 const changes = (procedures: Iterable<string>): string[] =>
   [...procedures].filter((name) => !mayCall(name, ['auditor'])).sort();
 
 describe('permissions', () => {
-  it('name only procedures that are there', () => {
-    const named = [...PERMISSIONS.flatMap(({ procedures }) => procedures), ...Object.values(ACT_PROCEDURES)];
+  it('have one procedure for each action that can require approval', () => {
     assert.deepEqual(
-      named.filter((name) => !names.includes(name)),
-      [],
+      ADMIN_PROCEDURES.flatMap(({ approval }) => approval ?? []).sort(),
+      CHOSEN_ACTS.toSorted(),
     );
   });
 
@@ -41,7 +40,7 @@ describe('permissions', () => {
       const own = PERMISSIONS.filter((one) => one.role === role).map(({ name }) => name);
       assert.deepEqual(
         changes(permitted(own)),
-        changes(proceduresOf({ roles: [role], organisation: null })),
+        changes(ACCESS_RULES.allowedFor({ roles: [role], organisation: null })),
         role,
       );
     }
@@ -49,8 +48,9 @@ describe('permissions', () => {
 
   it('never add up to an administrator', () => {
     const all = changes(permitted(PERMISSIONS.map(({ name }) => name)));
+    const reserved = procedureNames((one) => one.access === 'operators' || rolesOf(one).length === 0);
     assert.deepEqual(
-      all.filter((name) => areaOf(name) === 'operators' || PROCEDURE_ACCESS[name]?.length === 0),
+      all.filter((name) => reserved.includes(name)),
       [],
     );
   });
@@ -76,7 +76,7 @@ describe('a custom role', () => {
     const by = () => stage.by('cli');
     const give = (ownRoles: string[]) => operators.setRoles({ id: 'hanna', roles: [], ownRoles }, by());
     const may = async (...asked: string[]) => {
-      const all = proceduresOf((await operators.credential('hanna'))!);
+      const all = ACCESS_RULES.allowedFor((await operators.credential('hanna'))!);
       return asked.map((name) => all.has(name));
     };
     await stage.addOperator('hanna', 'auditor');

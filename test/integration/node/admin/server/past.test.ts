@@ -12,8 +12,8 @@ import { certificatesPort } from '#node/admin/features/pki/certificates/certific
 import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
 import type { AdminPorts } from '#node/admin/server/api/context.ts';
-import { AS_IT_WAS, AT_ANY_TIME, ONLY_NOW } from '#node/admin/server/api/past-answers.ts';
 import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
+import { procedureNames } from '../../../../support/node/admin/server/declared-procedures.ts';
 import { demoPorts, demoState } from '../../../../support/node/admin/server/demo-ports.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
@@ -22,16 +22,14 @@ import { validationHere } from '../../../../support/node/pki/revocation/validati
 
 const YEAR_MS = 365 * 86_400_000;
 const ALL = { search: '', page: 0, pageRows: 50 };
-const procedures = adminRouter._def.procedures as unknown as Record<
-  string,
-  { _def: { type: string; meta: { changes: boolean } } }
->;
-const changes = (name: string): boolean => procedures[name]!._def.meta.changes;
+const procedures = adminRouter._def.procedures as unknown as Record<string, { _def: { type: string } }>;
 
 describe('procedures at a past moment', () => {
-  it('has each read in exactly one list of node/admin/server/api/past-answers.ts, and no change', () => {
-    const reads = Object.keys(procedures).filter((name) => !changes(name));
-    assert.deepEqual([...AS_IT_WAS, ...AT_ANY_TIME, ...ONLY_NOW].sort(), reads.sort());
+  it('allows no change in the past', () => {
+    assert.deepEqual(
+      procedureNames(({ changes, past }) => changes && past !== false),
+      [],
+    );
   });
 
   it('refuses every change and all that is not in the log, and whoever may not look at the past', async () => {
@@ -49,7 +47,7 @@ describe('procedures at a past moment', () => {
       };
     };
     const headers = await headersOf('anna', 'administrator');
-    for (const name of [...Object.keys(procedures).filter(changes), ...ONLY_NOW]) {
+    for (const name of procedureNames(({ past }) => past === false)) {
       const post = procedures[name]!._def.type === 'mutation' && { method: 'POST', body: '{}' };
       const answer = await fetch(`${web.url}/trpc/${name}`, { headers, ...post });
       assert.match(await answer.text(), /"refusal":"only-now"/, name);

@@ -4,8 +4,7 @@ import { request as httpRequest } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
-import { mayCall } from '#node/admin/server/api/may-call.ts';
-import { PROCEDURE_ACCESS } from '#node/admin/server/api/roles.ts';
+import { mayCall, procedureNames } from '../../../../support/node/admin/server/declared-procedures.ts';
 import { PASSWORD, type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 import { type WebClient, webClient } from '../../../../support/node/admin/server/web-client.ts';
 
@@ -18,8 +17,8 @@ const names = Object.keys(adminRouter._def.record).flatMap((topic) =>
 );
 
 describe('roles', () => {
-  it('has every procedure in the table, and nothing else', () => {
-    assert.deepEqual(names.sort(), Object.keys(PROCEDURE_ACCESS).sort());
+  it('lists every procedure of the router with its declaration, and nothing else', () => {
+    assert.deepEqual(names.sort(), procedureNames(({ access, scope }) => access && scope).sort());
   });
 
   it('lets the auditor see and change nothing', () => {
@@ -40,7 +39,7 @@ describe('roles', () => {
   });
 
   it('opens nothing but the sign-in to strangers', () => {
-    const open = names.filter((name) => mayCall(name, null));
+    const open = procedureNames(({ access }) => access === 'public');
     assert.deepEqual(
       open.sort(),
       ['beginAtProvider', 'challenge', 'current', 'finishAtProvider', 'signIn', 'signOut', 'ways'].map(

@@ -8,8 +8,6 @@ import { after, before, describe, it } from 'node:test';
 import { SESSION_IDLE_MS } from '#domain/admin/operators/session.ts';
 import { breakGlassAlarms } from '#node/admin/features/access/operators/break-glass.ts';
 import { RECENT_MS } from '#node/admin/features/access/operators/sign-in.ts';
-import { DANGEROUS } from '#node/admin/server/api/dangerous.ts';
-import { PROCEDURE_ACCESS } from '#node/admin/server/api/roles.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
@@ -89,7 +87,6 @@ describe('a session', () => {
   });
 
   it('must be confirmed before what is dangerous, where the policy says so', async () => {
-    for (const name of DANGEROUS) assert.ok(name in PROCEDURE_ACCESS, name);
     const anna = await signedIn('anna');
     const enable = () =>
       anna.call('b', 'operators.setEnabled', { id: 'otto', enabled: true, reason: 'back' });

@@ -10,6 +10,7 @@ import { organisationsPort } from '#node/admin/features/access/organisations/org
 import { devicesPort } from '#node/admin/features/mail/devices/devices-adapter.ts';
 import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
 import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
+import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { tokensPort } from '#node/admin/server/rest/tokens-adapter.ts';
 import { type RealParts, realParts } from '../../../../../support/node/admin/server/real-parts.ts';
@@ -143,7 +144,7 @@ describe('a token', () => {
   });
 
   it('asks for an approval that its maker cannot give, and another operator can', async () => {
-    const approvals = approvalsPort(stage.parts);
+    const approvals = approvalsPort(stage.parts, ACCESS_RULES);
     await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
     const scope = ['certificates', 'certificates.exportPrivate'];
     const { token } = await make(scope);

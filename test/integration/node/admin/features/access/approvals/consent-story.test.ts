@@ -16,6 +16,7 @@ import type {
   CertificatesPort,
   ExportedFile,
 } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 
 const PASSWORD = 'export password';
@@ -29,7 +30,7 @@ let openpgp = '';
 before(async () => {
   stage = await realParts();
   certificates = certificatesPort(stage.parts);
-  approvals = approvalsPort(stage.parts);
+  approvals = approvalsPort(stage.parts, ACCESS_RULES);
   await stage.addOperator('anna', 'ca-operator');
   const alice = 'alice@example.org';
   [smime = ''] = await certificates.createKeys({ address: alice, technology: 'smime' }, stage.by('anna'));

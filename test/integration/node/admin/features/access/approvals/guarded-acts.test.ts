@@ -15,6 +15,7 @@ import { policyPort } from '#node/admin/features/policy/rules/policy-adapter.ts'
 import type { PolicyPort } from '#node/admin/features/policy/rules/policy-port.ts';
 import { publishDue } from '#node/admin/features/policy/rules/publish-when-due.ts';
 import { clusterPort } from '#node/admin/features/system/cluster/cluster-adapter.ts';
+import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { seen } from '#node/admin/server/api/port-parts.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 
@@ -28,7 +29,7 @@ let approvals: ApprovalsPort;
 before(async () => {
   stage = await realParts();
   policy = policyPort(stage.parts, { run: () => assert.fail('nothing is tried here') });
-  approvals = approvalsPort(stage.parts);
+  approvals = approvalsPort(stage.parts, ACCESS_RULES);
   for (const id of ['paul', 'pia']) await stage.addOperator(id, 'policy-operator', 'network-operator');
 });
 after(() => stage?.stop());

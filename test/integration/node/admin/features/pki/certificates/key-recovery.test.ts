@@ -16,6 +16,7 @@ import type {
   CertificatesPort,
   RecoverableKey,
 } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { perform } from '#node/admin/server/api/port-parts.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 
@@ -125,7 +126,7 @@ describe('keys that opened the mail of somebody', () => {
   });
 
   it('need a second person where that is demanded, for exactly these', async () => {
-    const approvals = approvalsPort(stage.parts);
+    const approvals = approvalsPort(stage.parts, ACCESS_RULES);
     await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
     const ids = (await found()).map(({ keyId }) => keyId);
     await assert.rejects(recover(ids), { code: 'needs-consent' });

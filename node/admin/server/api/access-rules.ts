@@ -1,0 +1,115 @@
+/**
+ * Who may call what, derived from the declarations of a router's procedures. docs/reference/role-matrix.md shows the result.
+ *
+ * Apart from the administrator, who may do everything, no two built-in roles change the same thing; the auditor reads everything and
+ * changes nothing. No permission covers changes to operators, roles or tokens, since that would amount to being an administrator.
+ */
+import type { AnyRouter } from '@trpc/server';
+import type { z } from 'zod';
+import { CHOSEN_ACTS, type ChosenAct } from '#domain/admin/approvals/guarded-acts.ts';
+import { ROLES, type Role } from '#domain/admin/operators/role.ts';
+import { AREA_ROLES, type Area, type ProcedureMeta } from './procedure-meta.ts';
+
+export interface Procedure extends ProcedureMeta {
+  /** `topic.procedure` */
+  readonly name: string;
+  /** Null: it takes none. */
+  readonly input: z.ZodType | null;
+  /** Runs it with every check that a request from the admin UI gets. Rejects with TRPCError. */
+  call(context: object, input: unknown): Promise<unknown>;
+}
+
+interface TrpcProcedure {
+  (call: { path: string; type: string; ctx: object; getRawInput(): Promise<unknown> }): Promise<unknown>;
+  readonly _def: { type: string; meta: ProcedureMeta; inputs: readonly z.ZodType[] };
+}
+
+/** The only code that depends on tRPC's internal definitions. */
+export function listProcedures(router: AnyRouter): Procedure[] {
+  return Object.entries(router._def.procedures as Record<string, TrpcProcedure>).map(([name, procedure]) => {
+    const { type, meta, inputs } = procedure._def;
+    return {
+      ...meta,
+      name,
+      input: inputs[0] ?? null,
+      call: (ctx, input) => procedure({ path: name, type, ctx, getRawInput: async () => input }),
+    };
+  });
+}
+
+export interface Permission {
+  /** `see-queue`, `change-queue` */
+  readonly name: string;
+  readonly area: Area;
+  /** The built-in role that has this permission to change; null for a permission to view. */
+  readonly role: Role | null;
+}
+
+/** What custom roles are made of. */
+export const PERMISSIONS: readonly Permission[] = (Object.keys(AREA_ROLES) as Area[]).flatMap((area) => {
+  const role = AREA_ROLES[area];
+  const see = { name: `see-${area}`, area, role: null };
+  return role === null ? [see] : [see, { name: `change-${area}`, area, role }];
+});
+
+const OPERATOR_ROLES = ROLES.filter((role) => role.endsWith('-operator'));
+
+export const areaOf = ({ access }: ProcedureMeta): Area | null =>
+  Object.hasOwn(AREA_ROLES, access) ? (access as Area) : null;
+
+/** The built-in roles that may call it besides the administrator. */
+export function rolesOf(procedure: ProcedureMeta): readonly Role[] | 'all' {
+  const { access, roles, changes } = procedure;
+  if (access === 'public' || access === 'signed-in' || roles === 'all') return 'all';
+  const area = areaOf(procedure);
+  const areaRole = area && AREA_ROLES[area];
+  const operators = roles ?? (access === 'approver' ? OPERATOR_ROLES : areaRole ? [areaRole] : []);
+  return changes ? operators : [...operators, 'auditor'];
+}
+
+/** A permission to change an area includes the permission to view it. */
+function permits({ area, role }: Permission, procedure: ProcedureMeta): boolean {
+  if (procedure.alsoIn?.includes(area)) return true;
+  const roles = rolesOf(procedure);
+  if (procedure.access !== area || roles === 'all') return false;
+  return !procedure.changes || (role !== null && roles.includes(role));
+}
+
+interface Rights {
+  readonly roles: readonly Role[];
+  /** The permissions of the operator's custom roles. */
+  readonly permissions?: readonly string[];
+  /** The organisation that the operator is restricted to; null: none. */
+  readonly organisation: string | null;
+}
+
+export class AccessRules {
+  readonly procedures: readonly Procedure[];
+
+  constructor(procedures: readonly Procedure[]) {
+    this.procedures = procedures;
+  }
+
+  /** The procedures that a signed-in operator may call. The server rejects all others, and the admin UI hides them. */
+  allowedFor({ roles, permissions = [], organisation }: Rights): ReadonlySet<string> {
+    const held = PERMISSIONS.filter(({ name }) => permissions.includes(name));
+    const byPermission = (procedure: Procedure): boolean => held.some((one) => permits(one, procedure));
+    const isApprover = this.procedures.some((procedure) => procedure.approval && byPermission(procedure));
+    const allowed = this.procedures.filter((procedure) => {
+      if (organisation !== null && procedure.scope !== 'organisation') return false;
+      const needed = rolesOf(procedure);
+      if (needed === 'all' || roles.includes('administrator')) return true;
+      if (needed.some((role) => roles.includes(role))) return true;
+      return procedure.access === 'approver' ? isApprover : byPermission(procedure);
+    });
+    return new Set(allowed.map(({ name }) => name));
+  }
+
+  /** The actions that a caller of these procedures may approve: those they may perform themselves. */
+  approvableWith(allowed: ReadonlySet<string>): ChosenAct[] {
+    if (!allowed.has('approvals.decide')) return [];
+    return CHOSEN_ACTS.filter((action) =>
+      this.procedures.some(({ name, approval }) => approval === action && allowed.has(name)),
+    );
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * What a procedure declares beside its input and handler. The role matrix, custom-role permissions, token scopes and the OpenAPI
+ * document are all derived from these declarations (docs/development/admin-server.md).
+ */
+import type { ChosenAct } from '#domain/admin/approvals/guarded-acts.ts';
+import type { Disclosure } from '#domain/admin/audit/disclosure.ts';
+import type { Role } from '#domain/admin/operators/role.ts';
+
+type OperatorRole = Exclude<Role, 'administrator' | 'auditor'>;
+
+/**
+ * The areas of the gateway, each with the built-in role that manages it; null: read-only, or changed by administrators only.
+ * The names are stored in the event log as parts of permission names (`see-queue`, `change-queue`).
+ */
+export const AREA_ROLES = {
+  mails: null,
+  queue: 'network-operator',
+  'mail-flow': 'network-operator',
+  network: 'network-operator',
+  people: 'user-operator',
+  erasure: 'user-operator',
+  partners: 'user-operator',
+  certificates: 'ca-operator',
+  authorities: 'ca-operator',
+  'private-keys': 'ca-operator',
+  rules: 'policy-operator',
+  cluster: 'system-operator',
+  system: 'system-operator',
+  backup: 'system-operator',
+  log: null,
+  operators: null,
+} as const satisfies Record<string, OperatorRole | null>;
+
+export type Area = keyof typeof AREA_ROLES;
+
+/** A response that the server records in the audit log before sending it. */
+interface AuditedResponse {
+  readonly type: Disclosure['type'];
+  /** The input fields that identify what was disclosed. They are written to the log, so none may be secret. */
+  readonly fields: readonly string[];
+}
+
+export const secret = (...fields: string[]): AuditedResponse => ({ type: 'SecretShown', fields });
+export const dataExport = (...fields: string[]): AuditedResponse => ({ type: 'DataExported', fields });
+
+interface Declaration {
+  /**
+   * Who may call it. Administrators may call everything, and auditors every `read`.
+   *
+   * - an area: the area's role, and custom roles with the area's permission
+   * - `approver`: anyone who may perform an action that can require four-eyes approval
+   * - `administrator`: no other role
+   * - `signed-in`: every operator
+   * - `public`: no sign-in needed
+   */
+  readonly access: Area | 'approver' | 'administrator' | 'signed-in' | 'public';
+  /** Replaces the area's role. `all`: every signed-in operator. */
+  readonly roles?: readonly OperatorRole[] | 'all';
+  /**
+   * `organisation`: also open to operators who are restricted to one organisation. The handler must then show and change that
+   * organisation's data only (node/admin/features/access/organisations/scoped-ports.ts). `gateway`: closed to them.
+   */
+  readonly scope: 'gateway' | 'organisation';
+  /**
+   * Whether the response contains a secret or an export. With `secret(…)` or `dataExport(…)` the server records every successful
+   * call; `recordedAs` names the event with which the handler records it instead.
+   */
+  readonly discloses: 'nothing' | AuditedResponse | { readonly recordedAs: string };
+  /**
+   * Requires recent authentication if the sign-in policy says so, and a token must name the procedure in its scope. Set it where an
+   * unlocked screen or a stolen cookie could be used to take secrets, destroy data for good, reroute mail or grant access.
+   */
+  readonly dangerous?: true;
+  /** Overrides whether API tokens may call it; `isOpenToTokens` has the default. */
+  readonly tokens?: boolean;
+  /** Callers of this procedure may approve this action for others. The handler enforces the approval itself. */
+  readonly approval?: ChosenAct;
+}
+
+export interface ReadDeclaration extends Declaration {
+  /**
+   * What a request for a past moment gets. True: the response as of that moment, so the handler may use only the event log and the
+   * port's clock. False: an error. `ignored`: the usual response, which is about the caller or takes its moments as input.
+   */
+  readonly past: boolean | 'ignored';
+  /** Other areas whose pages need it: their permissions include it. */
+  readonly alsoIn?: readonly Area[];
+}
+
+export interface ChangeDeclaration extends Declaration {
+  /**
+   * Stores the response, encrypted, in the event log so that a retry with the same `Idempotency-Key` gets it; null is always stored.
+   * Never set it for a response with a password or a private key: events are permanent.
+   */
+  readonly storesResponse?: true;
+}
+
+export type ProcedureMeta = ReadDeclaration & ChangeDeclaration & { readonly changes: boolean };
