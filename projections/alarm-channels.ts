@@ -2,31 +2,17 @@
 
 import {
   ALARM_CHANNELS_STREAM,
-  type AlarmChannelEvent,
   type AlarmChannels,
   alarmChannelsDecider,
 } from '#domain/admin/operators/alarm-channels.ts';
-import { decodeEvent } from '#domain/kernel/decider.ts';
-import type { Projection, RecordedEvent } from './recorded-event.ts';
+import { StreamProjection } from './folds.ts';
 
-export class AlarmChannelsProjection implements Projection<AlarmChannels> {
-  #channels = alarmChannelsDecider.zero;
-
-  apply(event: RecordedEvent): void {
-    if (event.stream !== ALARM_CHANNELS_STREAM) return;
-    const decoded = decodeEvent<AlarmChannelEvent>(alarmChannelsDecider, event);
-    this.#channels = alarmChannelsDecider.evolve(this.#channels, decoded);
+export class AlarmChannelsProjection extends StreamProjection<AlarmChannels> {
+  constructor() {
+    super(ALARM_CHANNELS_STREAM, alarmChannelsDecider);
   }
 
   all(): AlarmChannels {
-    return this.#channels;
-  }
-
-  save(): AlarmChannels {
-    return this.#channels;
-  }
-
-  restore(saved: AlarmChannels): void {
-    this.#channels = saved;
+    return this.state;
   }
 }

@@ -1,18 +1,12 @@
 /** The plan for backups, and the last backups of each gateway. */
+
 import {
   BACKUP_PLAN_STREAM,
-  type BackupPlanSet,
   backupPlanDecider,
   type PlannedBackups,
 } from '#domain/admin/backup/backup-plan.ts';
-import {
-  BACKUP_STREAMS,
-  type BackupEvent,
-  type BackupRun,
-  backupDecider,
-  hasPassed,
-} from '#domain/admin/backup/backup-run.ts';
-import { decodeEvent } from '#domain/kernel/decider.ts';
+import { BACKUP_STREAMS, type BackupRun, backupDecider, hasPassed } from '#domain/admin/backup/backup-run.ts';
+import { evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
 
 const RUNS_KEPT = 60; // Of one gateway: two months of daily backups. The log has all.
@@ -33,13 +27,12 @@ export class BackupsProjection implements Projection<Saved> {
   apply(event: RecordedEvent): void {
     const { planned, runs } = this.#state;
     if (event.stream === BACKUP_PLAN_STREAM) {
-      const set = decodeEvent<BackupPlanSet>(backupPlanDecider, event);
-      this.#state = { planned: backupPlanDecider.evolve(planned, set), runs };
+      this.#state = { planned: evolve(backupPlanDecider, planned, event), runs };
     }
     const name = streamId(event, BACKUP_STREAMS);
     if (name === null) return;
     const at = runs.findIndex((run) => run.name === name);
-    const run = backupDecider.evolve(runs[at] ?? null, decodeEvent<BackupEvent>(backupDecider, event));
+    const run = evolve(backupDecider, runs[at] ?? null, event);
     if (!run) return;
     if (at >= 0) this.#state = { planned, runs: runs.with(at, { ...run, name }) };
     else {

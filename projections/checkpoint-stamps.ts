@@ -1,14 +1,15 @@
 /** Time stamps of the log: how often, the last one, and whether anything has happened that none covers. */
+
 import {
   type CheckpointStampsChosen,
   STAMP_POLICY_STREAM,
   STAMPS_STREAM,
-  type StampEvent,
   type Stamps,
   stampPolicyDecider,
   stampsDecider,
 } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
+import { evolve } from './folds.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 interface SavedStamps {
@@ -25,7 +26,7 @@ export class CheckpointStampsProjection implements Projection<SavedStamps> {
 
   apply(event: RecordedEvent): void {
     if (event.stream === STAMPS_STREAM) {
-      this.stamps = stampsDecider.evolve(this.stamps, decodeEvent<StampEvent>(stampsDecider, event));
+      this.stamps = evolve(stampsDecider, this.stamps, event);
       return;
     }
     this.#lastChange = event.position;

@@ -1,51 +1,44 @@
 /** The mail servers in clouds. */
 
-import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   type CloudServer,
-  type CloudServerEvent,
   cloudServerDecider,
   type KnownCloudServer,
 } from '#domain/mail/cloud/cloud-server.ts';
-import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+import { CategoryProjection } from './folds.ts';
+import type { RecordedEvent } from './recorded-event.ts';
 
 export interface NamedCloudServer extends KnownCloudServer {
   readonly name: string;
 }
 
-export class CloudServersProjection implements Projection<ReadonlyMap<string, CloudServer>> {
-  readonly #known = new Map<string, CloudServer>();
-  /** Mail domain → the server that mail for it is given back to. */
+export class CloudServersProjection extends CategoryProjection<CloudServer> {
+  /** Mail domain → the server that its mail is routed back to. */
   #mailboxes = new Map<string, string>();
-  /** Grows with every change. */
-  version = 0;
 
-  apply(event: RecordedEvent): void {
-    const name = streamId(event, 'cloud-server');
-    if (name === null) return;
-    const before = this.#known.get(name) ?? cloudServerDecider.zero;
-    const change = decodeEvent<CloudServerEvent>(cloudServerDecider, event);
-    this.#known.set(name, cloudServerDecider.evolve(before, change));
-    this.#changed();
+  constructor() {
+    super('cloud-server', cloudServerDecider);
+  }
+
+  override apply(event: RecordedEvent): boolean {
+    const applied = super.apply(event);
+    if (applied) this.#indexMailboxes();
+    return applied;
+  }
+
+  override restore(saved: ReadonlyMap<string, CloudServer>): void {
+    super.restore(saved);
+    this.#indexMailboxes();
   }
 
   get(name: string): NamedCloudServer | null {
-    const server = this.#known.get(name);
+    const server = this.rows.get(name);
     return server?.status === 'here' ? { ...server, name } : null;
   }
 
   /** By name. */
   all(): NamedCloudServer[] {
-    return [...this.#known.keys()].sort().flatMap((name) => this.get(name) ?? []);
-  }
-
-  save(): ReadonlyMap<string, CloudServer> {
-    return this.#known;
-  }
-
-  restore(saved: ReadonlyMap<string, CloudServer>): void {
-    refill(this.#known, saved);
-    this.#changed();
+    return [...this.rows.keys()].sort().flatMap((name) => this.get(name) ?? []);
   }
 
   /** Mail is given back to one of them at least. */
@@ -58,8 +51,7 @@ export class CloudServersProjection implements Projection<ReadonlyMap<string, Cl
     return this.#mailboxes.get(address.slice(address.lastIndexOf('@') + 1).toLowerCase()) ?? null;
   }
 
-  #changed(): void {
-    this.version += 1;
+  #indexMailboxes(): void {
     const open = this.all().filter(({ returns }) => returns);
     this.#mailboxes = new Map(
       open.flatMap(({ name, settings }) => settings.domains.map((domain) => [domain, name] as const)),

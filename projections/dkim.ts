@@ -1,13 +1,9 @@
 /** Keys by which our mail domains sign, and what is checked of mail from outside. */
-import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type DkimEvent, type DkimKeys, type DomainDkim, dkimDecider } from '#domain/mail/dkim/dkim-keys.ts';
-import {
-  MAIL_CHECKS_STREAM,
-  type MailChecks,
-  type MailChecksChosen,
-  mailChecksDecider,
-} from '#domain/mail/dkim/mail-checks.ts';
-import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
+
+import { type DkimKeys, type DomainDkim, dkimDecider } from '#domain/mail/dkim/dkim-keys.ts';
+import { MAIL_CHECKS_STREAM, type MailChecks, mailChecksDecider } from '#domain/mail/dkim/mail-checks.ts';
+import { CategoryProjection, evolve } from './folds.ts';
+import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 interface SavedDkim {
   readonly domains: ReadonlyMap<string, DomainDkim>;
@@ -16,19 +12,13 @@ interface SavedDkim {
 }
 
 export class DkimProjection implements Projection<SavedDkim> {
-  #domains = new Map<string, DomainDkim>();
+  readonly #domains = new CategoryProjection('dkim', dkimDecider);
   #checks = mailChecksDecider.zero;
   #version = 0;
 
   apply(event: RecordedEvent): void {
-    const domain = streamId(event, 'dkim');
-    if (domain !== null) {
-      const before = this.#domains.get(domain) ?? dkimDecider.zero;
-      this.#domains.set(domain, dkimDecider.evolve(before, decodeEvent<DkimEvent>(dkimDecider, event)));
-    } else if (event.stream === MAIL_CHECKS_STREAM) {
-      const chosen = decodeEvent<MailChecksChosen>(mailChecksDecider, event);
-      this.#checks = mailChecksDecider.evolve(this.#checks, chosen);
-    } else return;
+    if (event.stream === MAIL_CHECKS_STREAM) this.#checks = evolve(mailChecksDecider, this.#checks, event);
+    else if (!this.#domains.apply(event)) return;
     this.#version += 1;
   }
 
@@ -42,11 +32,11 @@ export class DkimProjection implements Projection<SavedDkim> {
   }
 
   of(domain: string): DomainDkim {
-    return this.#domains.get(domain) ?? dkimDecider.zero;
+    return this.#domains.stateOf(domain);
   }
 
   all(): Iterable<readonly [string, DomainDkim]> {
-    return this.#domains;
+    return this.#domains.byId;
   }
 
   /** Null: the domain does not sign. */
@@ -55,11 +45,11 @@ export class DkimProjection implements Projection<SavedDkim> {
   }
 
   save(): SavedDkim {
-    return { domains: this.#domains, checks: this.#checks, version: this.#version };
+    return { domains: this.#domains.byId, checks: this.#checks, version: this.#version };
   }
 
   restore({ domains, checks, version }: SavedDkim): void {
-    this.#domains = new Map(domains);
+    this.#domains.restore(domains);
     this.#checks = checks;
     this.#version = version;
   }

@@ -1,34 +1,23 @@
 /** Who may connect and what they may say: connection rules, and limits for all connections. */
-import { decodeEvent } from '#domain/kernel/decider.ts';
-import { DOOR_STREAM, type Door, type DoorEvent, doorDecider } from '#domain/mail/connection-rules/door.ts';
-import type { Projection, RecordedEvent } from './recorded-event.ts';
 
-export class DoorProjection implements Projection<Door> {
-  #state = doorDecider.zero;
+import { DOOR_STREAM, type Door, doorDecider } from '#domain/mail/connection-rules/door.ts';
+import { StreamProjection } from './folds.ts';
 
-  apply(event: RecordedEvent): void {
-    if (event.stream !== DOOR_STREAM) return;
-    this.#state = doorDecider.evolve(this.#state, decodeEvent<DoorEvent>(doorDecider, event));
+export class DoorProjection extends StreamProjection<Door> {
+  constructor() {
+    super(DOOR_STREAM, doorDecider);
   }
 
   get rules(): Door['rules'] {
-    return this.#state.rules;
+    return this.state.rules;
   }
 
   get limits(): Door['limits'] {
-    return this.#state.limits;
+    return this.state.limits;
   }
 
   /** Grows with every change of the rules. */
   get version(): number {
-    return this.#state.version;
-  }
-
-  save(): Door {
-    return this.#state;
-  }
-
-  restore(saved: Door): void {
-    this.#state = saved;
+    return this.state.version;
   }
 }

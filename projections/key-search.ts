@@ -1,26 +1,14 @@
 /** Where keys of partners are looked for. */
-import { decodeEvent } from '#domain/kernel/decider.ts';
-import {
-  KEY_SEARCH_STREAM,
-  type KeySearch,
-  type KeySearchSet,
-  keySearchDecider,
-} from '#domain/pki/partners/key-search.ts';
-import type { Projection, RecordedEvent } from './recorded-event.ts';
 
-export class KeySearchProjection implements Projection<KeySearch> {
-  search: KeySearch = keySearchDecider.zero;
+import { KEY_SEARCH_STREAM, type KeySearch, keySearchDecider } from '#domain/pki/partners/key-search.ts';
+import { StreamProjection } from './folds.ts';
 
-  apply(event: RecordedEvent): void {
-    if (event.stream !== KEY_SEARCH_STREAM) return;
-    this.search = keySearchDecider.evolve(this.search, decodeEvent<KeySearchSet>(keySearchDecider, event));
+export class KeySearchProjection extends StreamProjection<KeySearch> {
+  constructor() {
+    super(KEY_SEARCH_STREAM, keySearchDecider);
   }
 
-  save(): KeySearch {
-    return this.search;
-  }
-
-  restore(saved: KeySearch): void {
-    this.search = saved;
+  get search(): KeySearch {
+    return this.state;
   }
 }

@@ -1,13 +1,10 @@
 /**
  * Our private keys by id, by owner and by fingerprint; public facts only.
  */
-import { decodeEvent } from '#domain/kernel/decider.ts';
-import {
-  COMPANY_KEY_STREAM,
-  type CompanyKeyChosen,
-  companyKeyDecider,
-} from '#domain/pki/keys/company-key.ts';
-import { type KeyEvent, type KeyRecord, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
+
+import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
+import { type KeyRecord, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
+import { evolve } from './folds.ts';
 import { IdIndex } from './id-index.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
 
@@ -26,14 +23,13 @@ export class OwnKeysProjection implements Projection<SavedOwnKeys> {
 
   apply(event: RecordedEvent): void {
     if (event.stream === COMPANY_KEY_STREAM) {
-      const chosen = decodeEvent<CompanyKeyChosen>(companyKeyDecider, event);
-      this.#companyKeyId = companyKeyDecider.evolve(this.#companyKeyId, chosen);
+      this.#companyKeyId = evolve(companyKeyDecider, this.#companyKeyId, event);
       return;
     }
     const keyId = streamId(event, 'key');
     if (keyId === null) return;
     const before = this.#all.get(keyId) ?? keyRecordDecider.zero;
-    const after = keyRecordDecider.evolve(before, decodeEvent<KeyEvent>(keyRecordDecider, event));
+    const after = evolve(keyRecordDecider, before, event);
     if (after.status === 'absent') this.#remove(keyId);
     else if (before.status === 'absent') this.#add(keyId, after);
     else this.#all.set(keyId, after);

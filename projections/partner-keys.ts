@@ -1,8 +1,9 @@
 /**
  * Partners' OpenPGP keys by fingerprint and by address.
  */
-import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type PartnerKey, type PartnerKeyEvent, partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
+
+import { type PartnerKey, partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
+import { evolve } from './folds.ts';
 import { IdIndex } from './id-index.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
 import { StoredPartnerKey } from './stored-facts.ts';
@@ -35,8 +36,7 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
     const fingerprint = streamId(event, 'openpgp');
     if (fingerprint === null) return;
     const before = this.#all.get(fingerprint);
-    const change = decodeEvent<PartnerKeyEvent>(partnerKeyDecider, event);
-    const after = partnerKeyDecider.evolve(before ?? partnerKeyDecider.zero, change);
+    const after = evolve(partnerKeyDecider, before ?? partnerKeyDecider.zero, event);
     if (after.status === 'absent') {
       for (const address of before?.facts.addresses ?? [])
         this.#byAddress.remove(address.toLowerCase(), fingerprint);

@@ -5,30 +5,21 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type Partner, type PartnerEvent, partnerDecider, withDomain } from '#domain/pki/partners/partner.ts';
-import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+import { TableProjection } from './folds.ts';
+import { type RecordedEvent, streamId } from './recorded-event.ts';
 
-export class PartnersProjection implements Projection<ReadonlyMap<string, Partner>> {
-  readonly #byKey = new Map<string, Partner>();
-
+export class PartnersProjection extends TableProjection<Partner> {
   apply(event: RecordedEvent): void {
     const key = streamId(event, 'partner');
     if (key === null) return;
     const change = decodeEvent<PartnerEvent>(partnerDecider, event);
-    if (change.type === 'PartnerErased') this.#byKey.delete(key);
-    else this.#byKey.set(key, partnerDecider.evolve(this.#byKey.get(key) ?? partnerDecider.zero, change));
-  }
-
-  save(): ReadonlyMap<string, Partner> {
-    return this.#byKey;
-  }
-
-  restore(saved: ReadonlyMap<string, Partner>): void {
-    refill(this.#byKey, saved);
+    if (change.type === 'PartnerErased') this.rows.delete(key);
+    else this.rows.set(key, partnerDecider.evolve(this.rows.get(key) ?? partnerDecider.zero, change));
   }
 
   /** The state of its stream, also when nothing was recorded yet. */
   ofAddress(address: string): Partner {
-    return this.#byKey.get(addressKey(address)) ?? partnerDecider.zero;
+    return this.rows.get(addressKey(address)) ?? partnerDecider.zero;
   }
 
   /** With what was chosen for the whole domain. */
@@ -37,6 +28,6 @@ export class PartnersProjection implements Projection<ReadonlyMap<string, Partne
   }
 
   all(): Iterable<Partner> {
-    return this.#byKey.values();
+    return this.rows.values();
   }
 }

@@ -3,34 +3,19 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type PdfAccess, type PdfAccessEvent, pdfAccessDecider } from '#domain/partners/pdf/pdf-access.ts';
-import {
-  type PdfInvitation,
-  type PdfInvitationEvent,
-  pdfInvitationDecider,
-} from '#domain/partners/pdf/pdf-invitation.ts';
-import {
-  anySenderOf,
-  type PdfPair,
-  type PdfPairEvent,
-  pdfPairDecider,
-} from '#domain/partners/pdf/pdf-pair.ts';
-import {
-  PDF_POLICY_STREAM,
-  type PdfPolicy,
-  type PdfPolicyEvent,
-  pdfPolicyDecider,
-} from '#domain/partners/pdf/pdf-policy.ts';
+import { type PdfAccess, pdfAccessDecider } from '#domain/partners/pdf/pdf-access.ts';
+import { type PdfInvitation, pdfInvitationDecider } from '#domain/partners/pdf/pdf-invitation.ts';
+import { anySenderOf, type PdfPair, pdfPairDecider } from '#domain/partners/pdf/pdf-pair.ts';
+import { PDF_POLICY_STREAM, type PdfPolicy, pdfPolicyDecider } from '#domain/partners/pdf/pdf-policy.ts';
 import {
   DEFAULT_TEMPLATE,
   EMPTY_TEMPLATE,
-  type TemplateEvent,
   type TemplateRecord,
   templateDecider,
 } from '#domain/partners/pdf/template-record.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
-import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+import { CategoryProjection, evolve } from './folds.ts';
+import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 export type OpenInvitation = Exclude<PdfInvitation, { status: 'absent' }>;
 
@@ -45,62 +30,35 @@ interface SavedPdf {
 const idOf = (sender: string, recipient: string): string => `${addressKey(sender)}/${addressKey(recipient)}`;
 
 export class PdfProjection implements Projection<SavedPdf> {
-  /** By the part of the stream's name behind its kind. */
-  readonly #pairs = new Map<string, PdfPair>();
-  readonly #invitations = new Map<string, PdfInvitation>();
-  readonly #accesses = new Map<string, PdfAccess>();
-  readonly #templates = new Map<string, TemplateRecord>();
+  readonly #pairs = new CategoryProjection('pdf-pair', pdfPairDecider);
+  readonly #invitations = new CategoryProjection('pdf-invitation', pdfInvitationDecider);
+  readonly #accesses = new CategoryProjection('pdf-access', pdfAccessDecider);
+  readonly #templates = new CategoryProjection('pdf-template', templateDecider);
   policy: PdfPolicy = pdfPolicyDecider.zero;
 
   apply(event: RecordedEvent): void {
-    if (event.stream === PDF_POLICY_STREAM) {
-      const change = decodeEvent<PdfPolicyEvent>(pdfPolicyDecider, event);
-      this.policy = pdfPolicyDecider.evolve(this.policy, change);
-      return;
-    }
-    const pair = streamId(event, 'pdf-pair');
-    if (pair !== null) {
-      const change = decodeEvent<PdfPairEvent>(pdfPairDecider, event);
-      this.#pairs.set(pair, pdfPairDecider.evolve(this.#pairs.get(pair) ?? pdfPairDecider.zero, change));
-      return;
-    }
-    const invitation = streamId(event, 'pdf-invitation');
-    if (invitation !== null) {
-      const before = this.#invitations.get(invitation) ?? pdfInvitationDecider.zero;
-      const change = decodeEvent<PdfInvitationEvent>(pdfInvitationDecider, event);
-      this.#invitations.set(invitation, pdfInvitationDecider.evolve(before, change));
-      return;
-    }
-    const access = streamId(event, 'pdf-access');
-    if (access !== null) {
-      const change = decodeEvent<PdfAccessEvent>(pdfAccessDecider, event);
-      const before = this.#accesses.get(access) ?? pdfAccessDecider.zero;
-      this.#accesses.set(access, pdfAccessDecider.evolve(before, change));
-      return;
-    }
-    const domain = streamId(event, 'pdf-template');
-    if (domain === null) return;
-    const change = decodeEvent<TemplateEvent>(templateDecider, event);
-    const after = templateDecider.evolve(this.#templates.get(domain) ?? null, change);
-    if (after === null) this.#templates.delete(domain);
-    else this.#templates.set(domain, after);
+    if (event.stream === PDF_POLICY_STREAM) this.policy = evolve(pdfPolicyDecider, this.policy, event);
+    this.#pairs.apply(event);
+    this.#invitations.apply(event);
+    this.#accesses.apply(event);
+    this.#templates.apply(event);
   }
 
   save(): SavedPdf {
     return {
-      pairs: this.#pairs,
-      invitations: this.#invitations,
-      accesses: this.#accesses,
-      templates: this.#templates,
+      pairs: this.#pairs.byId,
+      invitations: this.#invitations.byId,
+      accesses: this.#accesses.byId,
+      templates: this.#templates.byId,
       policy: this.policy,
     };
   }
 
   restore(saved: SavedPdf): void {
-    refill(this.#pairs, saved.pairs);
-    refill(this.#invitations, saved.invitations);
-    refill(this.#accesses, saved.accesses);
-    refill(this.#templates, saved.templates);
+    this.#pairs.restore(saved.pairs);
+    this.#invitations.restore(saved.invitations);
+    this.#accesses.restore(saved.accesses);
+    this.#templates.restore(saved.templates);
     this.policy = saved.policy;
   }
 
@@ -110,29 +68,30 @@ export class PdfProjection implements Projection<SavedPdf> {
   }
 
   pair(sender: string, recipient: string): PdfPair {
-    return this.#pairs.get(idOf(sender, recipient)) ?? pdfPairDecider.zero;
+    return this.#pairs.stateOf(idOf(sender, recipient));
   }
 
   /** Not those whose passwords were erased. */
   *pairs(): Iterable<PdfPair> {
-    for (const pair of this.#pairs.values()) if (pair.passwords.length > 0) yield pair;
+    for (const pair of this.#pairs.byId.values()) if (pair.passwords.length > 0) yield pair;
   }
 
   invitation(sender: string, recipient: string): PdfInvitation {
-    return this.#invitations.get(idOf(sender, recipient)) ?? pdfInvitationDecider.zero;
+    return this.#invitations.stateOf(idOf(sender, recipient));
   }
 
   *openInvitations(): Iterable<OpenInvitation> {
-    for (const invitation of this.#invitations.values()) if (invitation.status === 'open') yield invitation;
+    for (const invitation of this.#invitations.byId.values())
+      if (invitation.status === 'open') yield invitation;
   }
 
   /** By the part of the stream's name behind its kind. */
   accesses(): Iterable<[string, PdfAccess]> {
-    return this.#accesses;
+    return this.#accesses.byId;
   }
 
   access(sender: string, recipient: string): PdfAccess {
-    return this.#accesses.get(idOf(sender, recipient)) ?? pdfAccessDecider.zero;
+    return this.#accesses.stateOf(idOf(sender, recipient));
   }
 
   /**
@@ -141,11 +100,11 @@ export class PdfProjection implements Projection<SavedPdf> {
    */
   templateOf(domain: string, organisation: string | null): TemplateRecord {
     const shared = (organisation ?? FIRST_ORGANISATION) === FIRST_ORGANISATION ? DEFAULT_TEMPLATE : domain;
-    return this.#templates.get(domain) ?? this.#templates.get(shared) ?? EMPTY_TEMPLATE;
+    return this.#templates.byId.get(domain) ?? this.#templates.byId.get(shared) ?? EMPTY_TEMPLATE;
   }
 
   /** By domain, `*` for all others. */
   templates(): Iterable<[string, TemplateRecord]> {
-    return this.#templates;
+    return this.#templates.byId;
   }
 }

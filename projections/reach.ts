@@ -3,9 +3,8 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type Reach, type ReachEvent, reachDecider, withoutTag } from '#domain/pki/partners/reach.ts';
-import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+import { type Reach, reachDecider, withoutTag } from '#domain/pki/partners/reach.ts';
+import { CategoryProjection } from './folds.ts';
 
 export interface AssignedKey {
   /** `smime/<sha256>` or `openpgp/<fingerprint>`. */
@@ -16,27 +15,14 @@ export interface AssignedKey {
 
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
 
-export class ReachProjection implements Projection<ReadonlyMap<string, Reach>> {
-  readonly #byTarget = new Map<string, Reach>();
-
-  apply(event: RecordedEvent): void {
-    const target = streamId(event, 'reach');
-    if (target === null) return;
-    const change = decodeEvent<ReachEvent>(reachDecider, event);
-    this.#byTarget.set(target, reachDecider.evolve(this.of(target), change));
-  }
-
-  save(): ReadonlyMap<string, Reach> {
-    return this.#byTarget;
-  }
-
-  restore(saved: ReadonlyMap<string, Reach>): void {
-    refill(this.#byTarget, saved);
+export class ReachProjection extends CategoryProjection<Reach> {
+  constructor() {
+    super('reach', reachDecider);
   }
 
   /** The state of its stream, also when nothing was recorded yet. */
   of(target: string): Reach {
-    return this.#byTarget.get(addressKey(target)) ?? reachDecider.zero;
+    return this.stateOf(addressKey(target));
   }
 
   /** Of the address, and of its domain where that is asked for. */
@@ -59,6 +45,6 @@ export class ReachProjection implements Projection<ReadonlyMap<string, Reach>> {
   }
 
   all(): Iterable<Reach> {
-    return this.#byTarget.values();
+    return this.rows.values();
   }
 }

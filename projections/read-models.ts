@@ -44,94 +44,65 @@ export const READ_MODELS_FORMAT = 33;
 
 interface SavedModels {
   readonly position: bigint;
-  /** In the order of the projections below. */
+  /** One for each projection. */
   readonly parts: readonly unknown[];
   /** Where the texts are that they name. */
   readonly texts: unknown;
 }
 
 export class ReadModels implements Projection<SavedModels> {
+  /** In the order in which a snapshot stores them. */
+  readonly #all: Projection[] = [];
+  readonly #texts: TextStore;
+
   readonly certificates: CertificatesProjection;
   readonly ownKeys = new OwnKeysProjection();
   readonly partnerKeys: PartnerKeysProjection;
-  readonly people = new PeopleProjection();
-  readonly authorities = new AuthoritiesProjection();
-  readonly policy = new PolicyProjection();
-  readonly operators = new OperatorsProjection();
-  readonly ownRoles = new OwnRolesProjection();
-  readonly signIn = new SignInProjection();
-  readonly partners = new PartnersProjection();
-  readonly reach = new ReachProjection();
-  readonly gateways = new GatewaysProjection();
-  readonly pdf = new PdfProjection();
-  readonly approvals = new ApprovalsProjection();
-  readonly apiTokens = new ApiTokensProjection();
-  readonly keySearch = new KeySearchProjection();
-  readonly timeStamps = new TimeStampsProjection();
-  readonly backups = new BackupsProjection();
-  readonly externalIssuing = new ExternalIssuingProjection();
-  readonly organisations = new OrganisationsProjection();
-  readonly directory = new DirectoryProjection();
-  readonly directories = new DirectoriesProjection();
-  readonly clientCertificates = new ClientCertificatesProjection();
-  readonly erasures = new ErasuresProjection();
-  readonly checkpointStamps = new CheckpointStampsProjection();
-  readonly deputies = new DeputiesProjection();
-  readonly notices = new NoticesProjection();
-  readonly cloudServers = new CloudServersProjection();
-  readonly devices = new DevicesProjection();
-  readonly dkim = new DkimProjection();
-  readonly door = new DoorProjection();
-  readonly alarmChannels = new AlarmChannelsProjection();
-  readonly webmail = new WebmailProjection();
-  readonly upgrade = new UpgradeProjection();
+  readonly people = this.#add(new PeopleProjection());
+  readonly authorities = this.#add(new AuthoritiesProjection());
+  readonly policy = this.#add(new PolicyProjection());
+  readonly operators = this.#add(new OperatorsProjection());
+  readonly ownRoles = this.#add(new OwnRolesProjection());
+  readonly signIn = this.#add(new SignInProjection());
+  readonly partners = this.#add(new PartnersProjection());
+  readonly gateways = this.#add(new GatewaysProjection());
+  readonly pdf = this.#add(new PdfProjection());
+  readonly reach = this.#add(new ReachProjection());
+  readonly approvals = this.#add(new ApprovalsProjection());
+  readonly apiTokens = this.#add(new ApiTokensProjection());
+  readonly keySearch = this.#add(new KeySearchProjection());
+  readonly timeStamps = this.#add(new TimeStampsProjection());
+  readonly backups = this.#add(new BackupsProjection());
+  readonly externalIssuing = this.#add(new ExternalIssuingProjection());
+  readonly organisations = this.#add(new OrganisationsProjection());
+  readonly directory = this.#add(new DirectoryProjection());
+  readonly directories = this.#add(new DirectoriesProjection());
+  readonly clientCertificates = this.#add(new ClientCertificatesProjection());
+  readonly erasures = this.#add(new ErasuresProjection());
+  readonly checkpointStamps = this.#add(new CheckpointStampsProjection());
+  readonly deputies = this.#add(new DeputiesProjection());
+  readonly notices = this.#add(new NoticesProjection());
+  readonly cloudServers = this.#add(new CloudServersProjection());
+  readonly devices = this.#add(new DevicesProjection());
+  readonly dkim = this.#add(new DkimProjection());
+  readonly door = this.#add(new DoorProjection());
+  readonly webmail = this.#add(new WebmailProjection());
+  readonly alarmChannels = this.#add(new AlarmChannelsProjection());
+  readonly upgrade = this.#add(new UpgradeProjection());
   /** The last position that was applied; 0 before the first event. */
   position = 0n;
 
-  readonly #all: readonly Projection[];
-  readonly #texts: TextStore;
-
-  /** `texts`: where whole certificates and keys of partners lie. */
+  /** `texts` stores the full certificates and keys of external users. */
   constructor(texts: TextStore = textsInMemory()) {
     this.#texts = texts;
     this.certificates = new CertificatesProjection(texts);
     this.partnerKeys = new PartnerKeysProjection(texts);
-    this.#all = [
-      this.certificates,
-      this.ownKeys,
-      this.partnerKeys,
-      this.people,
-      this.authorities,
-      this.policy,
-      this.operators,
-      this.ownRoles,
-      this.signIn,
-      this.partners,
-      this.gateways,
-      this.pdf,
-      this.reach,
-      this.approvals,
-      this.apiTokens,
-      this.keySearch,
-      this.timeStamps,
-      this.backups,
-      this.externalIssuing,
-      this.organisations,
-      this.directory,
-      this.directories,
-      this.clientCertificates,
-      this.erasures,
-      this.checkpointStamps,
-      this.deputies,
-      this.notices,
-      this.cloudServers,
-      this.devices,
-      this.dkim,
-      this.door,
-      this.webmail,
-      this.alarmChannels,
-      this.upgrade,
-    ];
+    this.#all.unshift(this.certificates, this.ownKeys, this.partnerKeys);
+  }
+
+  #add<P extends Projection>(projection: P): P {
+    this.#all.push(projection);
+    return projection;
   }
 
   /** Throws when events do not come one after the other: a fold with a hole would serve a wrong policy. */

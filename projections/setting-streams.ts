@@ -1,4 +1,5 @@
 /** Settings that no read model holds, because whoever needs one reads its stream: folded here for the state of a past moment. */
+
 import {
   STAMP_POLICY_STREAM,
   STAMPS_STREAM,
@@ -10,7 +11,6 @@ import { settingsDecider } from '#domain/admin/setup/settings-record.ts';
 import { KEY_HOME_STREAM, keyHomeDecider } from '#domain/cluster/key-home.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { UPGRADE_STREAM, upgradeDecider } from '#domain/cluster/upgrade.ts';
-import { type Decider, decodeEvent } from '#domain/kernel/decider.ts';
 import { HELD_DIGEST_STREAM, heldDigestDecider } from '#domain/mail/held-digest.ts';
 import { certificateProfileDecider } from '#domain/pki/certificates/certificate-profile.ts';
 import { ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
@@ -19,6 +19,7 @@ import { REISSUE_STREAM, reissueDecider } from '#domain/pki/certificates/reissue
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
 import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/pki/keys/key-residence.ts';
 import { SEATS_STREAM, seatsDecider } from '#domain/users/seats.ts';
+import { evolve, type Fold } from './folds.ts';
 import type { RecordedEvent } from './recorded-event.ts';
 import { markOf, type StateRow } from './state-row.ts';
 
@@ -27,20 +28,17 @@ type Fields = Readonly<Record<string, unknown>>;
 interface Setting {
   /** Also those below it: `certificate-profile/example.org`. */
   readonly stream: string;
-  readonly zero: unknown;
-  evolve(state: unknown, event: RecordedEvent): unknown;
+  readonly decider: Fold<unknown>;
   fieldsOf(state: unknown): Fields | null;
 }
 
 /** `fieldsOf` picks what an auditor sees, never a secret; null: there is no such setting now. */
-function setting<Command, Event extends { readonly type: string }, State, Refusal extends string>(
+function setting<State>(
   stream: string,
-  decider: Decider<Command, Event, State, Refusal>,
+  decider: Fold<State>,
   fieldsOf: (state: State) => Fields | null,
 ): Setting {
-  const evolve = (state: State, event: RecordedEvent): State =>
-    decider.evolve(state, decodeEvent<Event>(decider, event));
-  return { stream, zero: decider.zero, evolve, fieldsOf };
+  return { stream, decider, fieldsOf };
 }
 
 const SETTINGS: readonly Setting[] = [
@@ -109,7 +107,10 @@ const isFamily = ({ stream }: Setting): boolean => stream.endsWith('/');
 
 export class SettingStreams {
   readonly #all = new Map(
-    SETTINGS.filter((one) => !isFamily(one)).map((one) => [one.stream, { setting: one, state: one.zero }]),
+    SETTINGS.filter((one) => !isFamily(one)).map((one) => [
+      one.stream,
+      { setting: one, state: one.decider.zero },
+    ]),
   );
 
   apply(event: RecordedEvent): void {
@@ -117,8 +118,8 @@ export class SettingStreams {
       isFamily(one) ? event.stream.startsWith(one.stream) : event.stream === one.stream,
     );
     if (!found) return;
-    const { state } = this.#all.get(event.stream) ?? { state: found.zero };
-    this.#all.set(event.stream, { setting: found, state: found.evolve(state, event) });
+    const { state } = this.#all.get(event.stream) ?? { state: found.decider.zero };
+    this.#all.set(event.stream, { setting: found, state: evolve(found.decider, state, event) });
   }
 
   /** Each is named by its stream. */

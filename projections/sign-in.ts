@@ -1,10 +1,6 @@
 /** What the sign-in of operators asks: its settings, each operator's credentials, and the sessions of the last hours. */
 
-import {
-  type Credentials,
-  type CredentialsEvent,
-  credentialsDecider,
-} from '#domain/admin/operators/credentials.ts';
+import { type Credentials, credentialsDecider } from '#domain/admin/operators/credentials.ts';
 import {
   SESSION_ABSOLUTE_MS,
   type Session,
@@ -13,7 +9,6 @@ import {
 } from '#domain/admin/operators/session.ts';
 import {
   SIGN_IN_STREAM,
-  type SignInEvent,
   type SignInSettings,
   signInDecider,
 } from '#domain/admin/operators/sign-in-settings.ts';
@@ -24,6 +19,7 @@ import {
   type LogFormatRaised,
   logFormatDecider,
 } from '#domain/kernel/log-format.ts';
+import { evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
 
 const SESSIONS_FORMAT = formatOf({ kind: 'OperatorSignedIn', schema: 1 }) ?? 1;
@@ -50,7 +46,7 @@ export class SignInProjection implements Projection<Rows> {
   apply(event: RecordedEvent): void {
     const rows = this.#rows;
     if (event.stream === SIGN_IN_STREAM) {
-      rows.settings = signInDecider.evolve(rows.settings, decodeEvent<SignInEvent>(signInDecider, event));
+      rows.settings = evolve(signInDecider, rows.settings, event);
     } else if (event.stream === LOG_FORMAT_STREAM) {
       rows.logFormat = decodeEvent<LogFormatRaised>(logFormatDecider, event).format;
     }
@@ -58,8 +54,7 @@ export class SignInProjection implements Projection<Rows> {
     if (disabled !== null) rows.disabled.set(disabled, this.timesDisabled(disabled) + 1);
     const operator = streamId(event, 'operator-credentials');
     if (operator !== null) {
-      const change = decodeEvent<CredentialsEvent>(credentialsDecider, event);
-      rows.credentials.set(operator, credentialsDecider.evolve(this.credentialsOf(operator), change));
+      rows.credentials.set(operator, evolve(credentialsDecider, this.credentialsOf(operator), event));
     }
     const id = streamId(event, 'operator-session');
     if (id !== null) this.#applyToSession(id, decodeEvent<SessionEvent>(sessionDecider, event));

@@ -1,23 +1,18 @@
 /** Webmail: the accounts of partners (never a secret), the servers, the policy. */
+
 import { addressKey } from '#domain/formats/address/address.ts';
-import { decodeEvent } from '#domain/kernel/decider.ts';
-import {
-  type WebmailAccount,
-  type WebmailAccountEvent,
-  webmailAccountDecider,
-} from '#domain/partners/webmail/webmail-account.ts';
+import { type WebmailAccount, webmailAccountDecider } from '#domain/partners/webmail/webmail-account.ts';
 import {
   WEBMAIL_POLICY_STREAM,
   type WebmailPolicy,
-  type WebmailPolicyEvent,
   webmailPolicyDecider,
 } from '#domain/partners/webmail/webmail-policy.ts';
 import {
   type WebmailServer,
-  type WebmailServerEvent,
   type WebmailServerFacts,
   webmailServerDecider,
 } from '#domain/partners/webmail/webmail-server.ts';
+import { CategoryProjection, evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export interface NamedWebmailServer extends WebmailServerFacts {
@@ -36,44 +31,32 @@ export class WebmailProjection implements Projection<SavedWebmail> {
   readonly #accounts = new Map<string, WebmailAccount>();
   /** Name at the webmail servers → address key. */
   readonly #names = new Map<string, string>();
-  readonly #servers = new Map<string, WebmailServer>();
+  readonly #servers = new CategoryProjection('webmail-server', webmailServerDecider);
   policy: WebmailPolicy = webmailPolicyDecider.zero;
   /** Grows with every change of servers and policy. */
   version = 0;
 
   apply(event: RecordedEvent): void {
     if (event.stream === WEBMAIL_POLICY_STREAM) {
-      const change = decodeEvent<WebmailPolicyEvent>(webmailPolicyDecider, event);
-      this.policy = webmailPolicyDecider.evolve(this.policy, change);
+      this.policy = evolve(webmailPolicyDecider, this.policy, event);
       this.version += 1;
-      return;
     }
-    const server = streamId(event, 'webmail-server');
-    if (server !== null) {
-      const change = decodeEvent<WebmailServerEvent>(webmailServerDecider, event);
-      this.#servers.set(
-        server,
-        webmailServerDecider.evolve(this.#servers.get(server) ?? { status: 'absent' }, change),
-      );
-      this.version += 1;
-      return;
-    }
+    if (this.#servers.apply(event)) this.version += 1;
     const address = streamId(event, 'webmail-account');
     if (address === null) return;
-    const change = decodeEvent<WebmailAccountEvent>(webmailAccountDecider, event);
     const before = this.#accounts.get(address) ?? webmailAccountDecider.zero;
-    const account = webmailAccountDecider.evolve(before, change);
+    const account = evolve(webmailAccountDecider, before, event);
     this.#accounts.set(address, account);
     this.#names.set(account.name, address);
   }
 
   save(): SavedWebmail {
-    return { accounts: this.#accounts, servers: this.#servers, policy: this.policy };
+    return { accounts: this.#accounts, servers: this.#servers.byId, policy: this.policy };
   }
 
   restore({ accounts, servers, policy }: SavedWebmail): void {
     refill(this.#accounts, accounts);
-    refill(this.#servers, servers);
+    this.#servers.restore(servers);
     this.#names.clear();
     for (const [address, { name }] of accounts) this.#names.set(name, address);
     this.policy = policy;
@@ -95,13 +78,13 @@ export class WebmailProjection implements Projection<SavedWebmail> {
   }
 
   hasServers(): boolean {
-    for (const { status } of this.#servers.values()) if (status === 'here') return true;
+    for (const { status } of this.#servers.byId.values()) if (status === 'here') return true;
     return false;
   }
 
   /** By name. */
   servers(): NamedWebmailServer[] {
-    return [...this.#servers]
+    return [...this.#servers.byId]
       .flatMap(([name, one]) => (one.status === 'here' ? [{ ...one.server, name, since: one.since }] : []))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
