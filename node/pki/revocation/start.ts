@@ -2,10 +2,12 @@
  * The `validate` process: says whether certificates are revoked, to the other processes of the gateway and, by OCSP, to the
  * own network. It holds no mail and no key but the one for those answers; what it fetches comes through `fetch`.
  */
+
 import { EventEmitter, once } from 'node:events';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import { type IpcService, ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { answerOcsp, type OcspAnswer } from './answer-ocsp.ts';
 import { answeringPorts } from './answering-ports.ts';
@@ -20,25 +22,27 @@ import { responders } from './responders.ts';
 import { validation } from './validation.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
-  const ledger = ledgerClient(layout.ledgerSocket);
-  const fetch = fetchClient(layout);
+  const shutdown = new ShutdownStack();
+  const folder = listFolder(layout.fetchedLists, (error) =>
+    log.warn({ error: error.message }, 'could not store CRL on disk'),
+  );
+  shutdown.add(() => folder.written());
+  const fetch = shutdown.add(fetchClient(layout));
+  const ledger = shutdown.add(ledgerClient(layout.ledgerSocket));
   const nowMs = (): number => Date.now();
   const changes = new EventEmitter();
-  const followed = await followLog(ledger, () => changes.emit('change'));
+  const followed = shutdown.add(await followLog(ledger, () => changes.emit('change')));
   followed.done.catch((error: Error) => {
     log.fatal({ error: error.message }, 'the log cannot be followed');
     process.exit(1); // The supervisor starts it again.
   });
   const { knowledge } = followed;
   const { authorities } = knowledge;
-  const folder = listFolder(layout.fetchedLists, (error) =>
-    log.warn({ error: error.message }, 'a revocation list is not kept on disk'),
-  );
   const sources = { lists: fetchedLists(fetch, folder, nowMs), responders: responders(fetch, nowMs, folder) };
   const local = localLists(settings.validate.listsFolder ?? null, log, nowMs);
   const statusPorts = { authorities, local, ...sources, nowMs };
   const port = validation(statusPorts, fetchedIssuers(fetch, nowMs));
-  const identity = responderIdentity(layout.responder, authorities, log);
+  const identity = shutdown.add(responderIdentity(layout.responder, authorities, log));
   const answering = answeringPorts(ledger, knowledge, identity, statusPorts);
   const answer = (request: Uint8Array, asker: 'inside' | 'stranger'): Promise<OcspAnswer> =>
     answerOcsp(answering, request, asker);
@@ -67,18 +71,11 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     calls: { answer: ({ request }: { request: Uint8Array }) => answer(request, 'stranger') },
     onFault,
   });
+  shutdown.add(() => Promise.all([server.close(), forStrangers.close()]));
   const { ocsp } = settings.validate;
-  // Loaded only where it is wanted: HTTP alone takes five megabytes.
-  const { ocspListener } = ocsp ? await import('./ocsp-listener.ts') : { ocspListener: null };
-  const listener = ocsp && (await ocspListener?.(ocsp, (request) => answer(request, 'inside'), log));
-  return {
-    async stop() {
-      await Promise.all([server.close(), forStrangers.close(), listener?.close()]);
-      identity.stop();
-      followed.stop();
-      ledger.close();
-      fetch.close();
-      await folder.written();
-    },
-  };
+  if (ocsp) {
+    const { ocspListener } = await import('./ocsp-listener.ts'); // Loaded on demand: HTTP alone takes 5 MB.
+    shutdown.add(await ocspListener(ocsp, (request) => answer(request, 'inside'), log));
+  }
+  return shutdown;
 };

@@ -4,6 +4,7 @@
  * A vendor's module runs inside it, and may crash or hang: neither `keys` nor a mail goes with it, and the supervisor starts it again.
  * Without a compiler or the vendor's library it runs all the same, says what is missing, and goes on when that is there.
  */
+
 import { join } from 'node:path';
 import { ensureAddon, requireAddon } from '#node/pki/hsm/addon.ts';
 import type { HsmConsolePort, HsmPort } from '#node/pki/hsm/port.ts';
@@ -11,6 +12,8 @@ import { serveKeys } from '#node/pki/keys/process/serve.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
+import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { checkToken } from './check-token.ts';
 import { missingPart, withoutModule } from './missing-parts.ts';
 import { refusedPins } from './pin.ts';
@@ -71,7 +74,8 @@ async function waitForParts(
 
 async function runToken(context: ProcessContext, hsm: HsmSettings): Promise<RunningProcess> {
   const { layout, log } = context;
-  const pool = sessionPool({ module: hsm.module, token: hsm.token }, hsm.sessions);
+  const shutdown = new ShutdownStack();
+  const pool = shutdown.add(sessionPool({ module: hsm.module, token: hsm.token }, hsm.sessions));
   const token = hsmToken(pool, {
     pin: hsm.pin,
     refused: refusedPins(join(layout.hsm, 'refused-pin')),
@@ -79,19 +83,14 @@ async function runToken(context: ProcessContext, hsm: HsmSettings): Promise<Runn
     sessionsMax: hsm.sessions,
     log,
   });
-  const serving = await serve(context, { ...token, check: () => checkToken(token) });
-  const watch = setInterval(() => {
+  shutdown.add(await serve(context, { ...token, check: () => checkToken(token) }));
+  const checkHealth = (): void => {
     void token.status({}); // So that the state is known, and a token that is back is ready before a mail needs it.
     if (!pool.isStuck(STUCK_MS)) return;
     log.fatal('the module hangs in every session');
     process.kill(process.pid, 'SIGKILL'); // Node would wait for the threads, and they for the module.
-  }, POLL_MS).unref();
-  void token.status({}).then(({ state, lacks }) => log.info({ state, lacks }, 'looked at the token'));
-  return {
-    async stop() {
-      clearInterval(watch);
-      await serving.stop();
-      await pool.stop();
-    },
   };
+  shutdown.add(startJobs(log, [{ name: 'hsm-health', intervalMs: POLL_MS, run: checkHealth }]));
+  void token.status({}).then(({ state, lacks }) => log.info({ state, lacks }, 'token status checked'));
+  return shutdown;
 }

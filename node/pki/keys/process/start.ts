@@ -8,22 +8,17 @@
 
 import { hsmClient } from '#node/pki/hsm/client.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { leaderClient } from '#node/storage/ledger/leader-client.ts';
 import { runKeys } from './run-keys.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
-  const ledger = ledgerClient(layout.ledgerSocket);
-  const cluster = leaderClient(layout.ledgerSocket);
-  const hsm = settings.hsm ? hsmClient(layout) : null;
+  const shutdown = new ShutdownStack();
+  const ledger = shutdown.add(ledgerClient(layout.ledgerSocket));
+  const cluster = shutdown.add(leaderClient(layout.ledgerSocket));
+  const hsm = shutdown.add(settings.hsm ? hsmClient(layout) : null);
   const token = hsm && { hsm, append: ledger.append, leads: cluster.leads };
-  const running = await runKeys(layout, ledger, log, settings.statusKeyFile, hsm, token);
-  return {
-    async stop() {
-      await running.stop();
-      hsm?.close();
-      cluster.close();
-      ledger.close();
-    },
-  };
+  shutdown.add(await runKeys(layout, ledger, log, settings.statusKeyFile, hsm, token));
+  return shutdown;
 };
