@@ -51,8 +51,8 @@ const builtInsAsTheyAre = {
 
 const { dependencies, optionalDependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
 const BUILT_IN_PACKAGES = [
-  // Processes check their input, read the settings and log with them. As packages they load all that they have: 8 MB in each, 6 of them `zod`'s languages.
-  ...['zod', 'yaml', 'pino'],
+  // Processes validate input, read the settings, log and cache with them. As packages they load all that they have: 8 MB in each, 6 of them `zod`'s languages.
+  ...['zod', 'yaml', 'pino', 'lru-cache'],
   // With what they need 400 files, which `web` would look for one by one.
   ...['fastify', '@fastify/static', 'prom-client', '@trpc/server'],
 ];

@@ -1,47 +1,34 @@
-/**
- * Lines that differ between two texts, by their longest common subsequence.
- */
+/** The lines that differ between two texts. */
+import { diffArrays } from 'diff';
 
 export interface ChangedLine {
   readonly kind: 'removed' | 'added';
   readonly text: string;
 }
 
-const CELLS_MAX = 4_000_000; // Two rule books of 2,000 changed lines each: 16 MB for a moment.
+/** Bounds the running time. With more edits than this, everything between the common ends is reported as replaced. */
+const EDITS_MAX = 4000;
 
-/** In the order of the texts. When too much changed for a table, all of the old is removed and all of the new added. */
+const linesOf = (text: string): string[] => (text === '' ? [] : text.trimEnd().split('\n'));
+
+/** In the order of the texts. */
 export function lineDifference(before: string, after: string): ChangedLine[] {
-  const old = before === '' ? [] : before.trimEnd().split('\n');
-  const now = after === '' ? [] : after.trimEnd().split('\n');
-  let start = 0;
-  while (start < old.length && start < now.length && old[start] === now[start]) start += 1;
-  let same = 0;
-  const rest = Math.min(old.length, now.length) - start;
-  while (same < rest && old.at(-1 - same) === now.at(-1 - same)) same += 1;
-  return betweenEnds(old.slice(start, old.length - same), now.slice(start, now.length - same));
+  const a = linesOf(before);
+  const b = linesOf(after);
+  // Without the common ends, one large inserted block is reported exactly even beyond EDITS_MAX.
+  const shorter = Math.min(a.length, b.length);
+  let head = 0;
+  while (head < shorter && a[head] === b[head]) head += 1;
+  let tail = 0;
+  while (head + tail < shorter && a.at(-1 - tail) === b.at(-1 - tail)) tail += 1;
+  const removed = a.slice(head, a.length - tail);
+  const added = b.slice(head, b.length - tail);
+  const changes = diffArrays(removed, added, { maxEditLength: EDITS_MAX });
+  if (!changes) return [...mark('removed', removed), ...mark('added', added)];
+  return changes
+    .filter((change) => change.added || change.removed)
+    .flatMap((change) => mark(change.added ? 'added' : 'removed', change.value));
 }
 
-function betweenEnds(old: readonly string[], now: readonly string[]): ChangedLine[] {
-  const removed = old.map((text): ChangedLine => ({ kind: 'removed', text }));
-  const added = now.map((text): ChangedLine => ({ kind: 'added', text }));
-  if (old.length === 0 || now.length === 0 || old.length * now.length > CELLS_MAX)
-    return [...removed, ...added];
-  const width = now.length + 1;
-  const common = new Uint32Array((old.length + 1) * width); // [i][j]: of what begins at old[i] and now[j].
-  const at = (i: number, j: number): number => common[i * width + j] ?? 0;
-  for (let i = old.length - 1; i >= 0; i--) {
-    for (let j = now.length - 1; j >= 0; j--) {
-      common[i * width + j] = old[i] === now[j] ? at(i + 1, j + 1) + 1 : Math.max(at(i + 1, j), at(i, j + 1));
-    }
-  }
-  const lines: ChangedLine[] = [];
-  for (let i = 0, j = 0; i < old.length || j < now.length; ) {
-    if (i < old.length && j < now.length && old[i] === now[j]) {
-      i += 1;
-      j += 1;
-    } else if (j === now.length || (i < old.length && at(i + 1, j) >= at(i, j + 1))) {
-      lines.push(removed[i++] as ChangedLine);
-    } else lines.push(added[j++] as ChangedLine);
-  }
-  return lines;
-}
+const mark = (kind: ChangedLine['kind'], lines: string[]): ChangedLine[] =>
+  lines.map((text) => ({ kind, text }));

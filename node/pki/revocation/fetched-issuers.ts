@@ -2,6 +2,7 @@
  * Certificates of issuers from where a certificate says they are (RFC 5280 §4.2.2.1, caIssuers): one in DER or PEM, or
  * several in a P7C. They are material for a path and never more: whoever sent the certificate chose the address.
  */
+import { LRUCache } from 'lru-cache';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
@@ -36,7 +37,7 @@ export function fetchedIssuers(
   nowMs: () => number,
   waitMs = WAIT_MS,
 ): FetchIssuers {
-  const byUrl = new Map<string, Fetched>();
+  const byUrl = new LRUCache<string, Fetched>({ max: REMEMBERED_MAX });
 
   async function fetchFrom(url: string): Promise<Issuers> {
     const end = await fetch.get({ url, timeoutMs: FETCH_MS, bytesMax: BYTES_MAX });
@@ -54,7 +55,6 @@ export function fetchedIssuers(
   function issuersAt(url: string): Promise<Issuers> {
     const known = byUrl.get(url);
     if (known && known.untilMs > nowMs()) return known.issuers;
-    if (byUrl.size >= REMEMBERED_MAX) byUrl.clear();
     const issuers = within(waitMs, fetchFrom(url)).then(
       (found) => found ?? `${url}: no answer within ${waitMs} ms`,
     );

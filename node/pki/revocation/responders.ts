@@ -5,7 +5,9 @@
  * replaces it, also after a restart. A responder that fails is asked again after a minute, or as `Retry-After` says, whatever
  * the certificate.
  */
+
 import { randomBytes } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { certificateIdOf } from '#node/formats/crypto/x509/ocsp-certificate-id.ts';
 import { writeOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
@@ -56,7 +58,7 @@ export function responders(
   folder?: ListFolder,
   waitMs = WAIT_MS,
 ): Responders {
-  const answers = new Map<string, Said & { readonly untilMs: number }>();
+  const answers = new LRUCache<string, Said & { readonly untilMs: number }>({ max: ANSWERS_MAX });
   const silent = new Map<string, Silence>();
   const underWay = new Map<string, Promise<ResponderAnswer>>();
 
@@ -110,7 +112,6 @@ export function responders(
   function remember(key: string, said: Said, atMs: number): ResponderAnswer {
     const ageMs = said.nextUpdateMs === null ? WITHOUT_END_MS : REFRESH_MS;
     const answer = { ...said, untilMs: Math.min(atMs + ageMs, said.nextUpdateMs ?? Infinity) };
-    if (answers.size >= ANSWERS_MAX) answers.clear();
     answers.set(key, answer);
     return answer;
   }

@@ -4,8 +4,10 @@
  *
  * By the resolver of the settings, else the system's. Nothing here is validated by DNSSEC (dns-question.ts does that).
  */
+
 import { lookup, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { LRUCache } from 'lru-cache';
 import { bounded } from './bounded.ts';
 import type { Resolver as Server } from './dns-question.ts';
 import type { RecordsEnd, RecordType } from './port.ts';
@@ -29,7 +31,9 @@ const SILENT_MS = 20_000;
 const NO_RECORDS = new Set(['ENOTFOUND', 'ENODATA']);
 
 export function dnsRecords(server: Server | null): (question: Question) => Promise<RecordsEnd> {
-  const kept = new Map<string, { readonly end: Promise<RecordsEnd>; untilMs: number }>();
+  const kept = new LRUCache<string, { readonly end: Promise<RecordsEnd>; untilMs: number }>({
+    max: KEPT_MAX,
+  });
   let resolver: Promise<Resolver> | null = null;
   let unanswered = 0;
   let silentUntilMs = 0;
@@ -63,15 +67,10 @@ export function dnsRecords(server: Server | null): (question: Question) => Promi
     if (known && !question.fresh && performance.now() < known.untilMs) return known.end;
     const end = ask(question);
     const entry = { end, untilMs: performance.now() + KEPT_MS };
-    kept.delete(key);
     kept.set(key, entry);
     void end.then(({ kind }) => {
       if (kind !== 'ok' && kind !== 'none') entry.untilMs = performance.now() + FAILED_KEPT_MS;
     });
-    for (const oldest of kept.keys()) {
-      if (kept.size <= KEPT_MAX) break;
-      kept.delete(oldest);
-    }
     return end;
   };
 }

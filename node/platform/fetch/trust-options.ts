@@ -1,4 +1,5 @@
 /** How TLS checks a server whose CA an operator has named. */
+
 import { isIP } from 'node:net';
 import {
   type ConnectionOptions,
@@ -7,6 +8,7 @@ import {
   type SecureContext,
   type SecureContextOptions,
 } from 'node:tls';
+import { LRUCache } from 'lru-cache';
 
 const CONTEXTS_MAX = 20;
 
@@ -24,7 +26,7 @@ export interface TlsTrust {
 }
 
 /** Reading the built-in CAs takes some 30 ms. */
-const contexts = new Map<string, SecureContext>();
+const contexts = new LRUCache<string, SecureContext>({ max: CONTEXTS_MAX });
 
 export function tlsOptions(host: string, { only, also, identity }: TlsTrust): ConnectionOptions {
   const server = { host, ...(!isIP(host) && { servername: host.replace(/\.$/, '') }) };
@@ -34,7 +36,6 @@ export function tlsOptions(host: string, { only, also, identity }: TlsTrust): Co
   const options = (): SecureContextOptions => trustOptions([...getCACertificates(), key].join('\n'));
   if (client) return { ...server, ...options(), ...client };
   const secureContext = contexts.get(key) ?? createSecureContext(options());
-  if (contexts.size >= CONTEXTS_MAX) contexts.clear();
   contexts.set(key, secureContext);
   return { ...server, secureContext };
 }

@@ -1,56 +1,34 @@
-/** Difference of two texts by lines: the longest common subsequence, common ends cut off first. Pure. */
+/** Compares two texts line by line. */
+import { diffArrays } from 'diff';
+
 export interface DifferenceLine {
   readonly kind: 'same' | 'added' | 'removed';
   readonly text: string;
 }
 
-const CELLS_MAX = 4_000_000; // 2,000 changed lines against 2,000; beyond that the middle is shown as replaced.
+/** Bounds the running time. With more edits than this, everything between the common ends is reported as replaced. */
+const EDITS_MAX = 4000;
 
+const linesOf = (text: string): string[] => (text === '' ? [] : text.trimEnd().split('\n'));
+
+/** Every line of both texts, in order. */
 export function lineDifference(before: string, after: string): DifferenceLine[] {
-  const a = before === '' ? [] : before.trimEnd().split('\n');
-  const b = after === '' ? [] : after.trimEnd().split('\n');
-  let start = 0;
-  while (start < a.length && start < b.length && a[start] === b[start]) start++;
-  let end = 0;
-  while (end < a.length - start && end < b.length - start && a.at(-1 - end) === b.at(-1 - end)) end++;
-  const line =
-    (kind: DifferenceLine['kind']) =>
-    (text: string): DifferenceLine => ({ kind, text });
-  return [
-    ...a.slice(0, start).map(line('same')),
-    ...middle(a.slice(start, a.length - end), b.slice(start, b.length - end)),
-    ...a.slice(a.length - end).map(line('same')),
-  ];
+  const a = linesOf(before);
+  const b = linesOf(after);
+  // Without the common ends, one large inserted block is reported exactly even beyond EDITS_MAX.
+  const shorter = Math.min(a.length, b.length);
+  let head = 0;
+  while (head < shorter && a[head] === b[head]) head += 1;
+  let tail = 0;
+  while (head + tail < shorter && a.at(-1 - tail) === b.at(-1 - tail)) tail += 1;
+  const removed = a.slice(head, a.length - tail);
+  const added = b.slice(head, b.length - tail);
+  const changes = diffArrays(removed, added, { maxEditLength: EDITS_MAX });
+  const middle = changes?.flatMap((change) =>
+    mark(change.added ? 'added' : change.removed ? 'removed' : 'same', change.value),
+  ) ?? [...mark('removed', removed), ...mark('added', added)];
+  return [...mark('same', a.slice(0, head)), ...middle, ...mark('same', a.slice(a.length - tail))];
 }
 
-function middle(a: readonly string[], b: readonly string[]): DifferenceLine[] {
-  const removed = (text: string): DifferenceLine => ({ kind: 'removed', text });
-  const added = (text: string): DifferenceLine => ({ kind: 'added', text });
-  if ((a.length + 1) * (b.length + 1) > CELLS_MAX) return [...a.map(removed), ...b.map(added)];
-  const width = b.length + 1;
-  const common = new Uint32Array((a.length + 1) * width);
-  for (let i = a.length - 1; i >= 0; i--) {
-    for (let j = b.length - 1; j >= 0; j--) {
-      common[i * width + j] =
-        a[i] === b[j]
-          ? common[(i + 1) * width + j + 1]! + 1
-          : Math.max(common[(i + 1) * width + j]!, common[i * width + j + 1]!);
-    }
-  }
-  const lines: DifferenceLine[] = [];
-  let i = 0;
-  let j = 0;
-  while (i < a.length || j < b.length) {
-    if (i < a.length && j < b.length && a[i] === b[j]) {
-      lines.push({ kind: 'same', text: a[i]! });
-      i++;
-      j++;
-    } else if (
-      i < a.length &&
-      (j === b.length || common[(i + 1) * width + j]! >= common[i * width + j + 1]!)
-    ) {
-      lines.push(removed(a[i++]!));
-    } else lines.push(added(b[j++]!));
-  }
-  return lines;
-}
+const mark = (kind: DifferenceLine['kind'], lines: string[]): DifferenceLine[] =>
+  lines.map((text) => ({ kind, text }));

@@ -2,6 +2,7 @@
  * The smallest form of a key that others can encrypt to, for a header field (Autocrypt Level 1 §2.1.1): the primary key, one
  * user id, one subkey, and the newest signature over each of them.
  */
+import { LRUCache } from 'lru-cache';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts';
 import { TAG } from './packets.ts';
@@ -18,7 +19,7 @@ interface Kept {
 }
 
 /** By address: a sender's next mail has the same field, and checking the signatures again costs more than signing it. */
-const kept = new Map<string, Kept>();
+const kept = new LRUCache<string, Kept>({ max: KEPT_MAX });
 
 /** Null for a key that does not name the address, or that has no subkey to encrypt to now. */
 export function minimalKey(publicKey: Uint8Array, address: string, atMs: number): Promise<Uint8Array | null> {
@@ -26,9 +27,7 @@ export function minimalKey(publicKey: Uint8Array, address: string, atMs: number)
   const isRecent = known !== undefined && Math.abs(atMs - known.madeAtMs) < KEPT_MS;
   if (isRecent && Buffer.compare(known.publicKey, publicKey) === 0) return known.minimal;
   const minimal = makeMinimal(publicKey, address, atMs);
-  kept.delete(address);
   kept.set(address, { madeAtMs: atMs, publicKey, minimal });
-  if (kept.size > KEPT_MAX) kept.delete(kept.keys().next().value as string);
   minimal.catch(() => kept.delete(address));
   return minimal;
 }

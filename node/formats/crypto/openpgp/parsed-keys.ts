@@ -3,7 +3,9 @@
  *
  * What is too large or carries too many signatures is refused before the library sees it.
  */
+
 import { hash } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
 import { type Key, readKey } from 'openpgp';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packetsOf, TAG } from './packets.ts';
@@ -18,19 +20,13 @@ export const CLOCK_SKEW_MS = 10 * 60_000;
 /** When a key is judged. Keys end CLOCK_SKEW_MS early by it. */
 export const judgedAt = (atMs: number): Date => new Date(atMs + CLOCK_SKEW_MS);
 
-const kept = new Map<string, Promise<Key>>();
+const kept = new LRUCache<string, Promise<Key>>({ max: KEPT_MAX });
 
 /** `publicKey`: one binary transferable public key. Throws `malformed` or `too-large`. */
 export async function parsedKey(publicKey: Uint8Array): Promise<Key> {
   const id = hash('sha256', publicKey, 'base64');
-  const known = kept.get(id);
-  const key = known ?? parse(publicKey);
-  kept.delete(id);
-  kept.set(id, key); // Last in the order again.
-  for (const oldest of kept.keys()) {
-    if (kept.size <= KEPT_MAX) break;
-    kept.delete(oldest);
-  }
+  const key = kept.get(id) ?? parse(publicKey);
+  kept.set(id, key);
   try {
     return await key;
   } catch (error) {

@@ -5,7 +5,9 @@
  * Who guesses addresses finds nothing most of the time, who writes to people of ours finds them. So what finds nothing costs
  * more, and it is counted before it is asked: many at once gain nothing, and a refusal does not depend on the address.
  */
+
 import { setTimeout as wait } from 'node:timers/promises';
+import { LRUCache } from 'lru-cache';
 import { networkOf } from '#node/platform/auth/lock-out.ts';
 import { Allowance } from './allowance.ts';
 import type { PublicKeysPort } from './port.ts';
@@ -56,7 +58,7 @@ const CLOCK: Clock = { nowMs: () => performance.now(), wait: (ms) => wait(ms) };
 
 /** `onFault`: the inside did not answer. */
 export function lookUps(onFault: (error: Error) => void, clock: Clock = CLOCK): LookUp {
-  const clients = new Map<string, { questions: Allowance; guesses: Allowance }>();
+  const clients = new LRUCache<string, { questions: Allowance; guesses: Allowance }>({ max: CLIENTS_MAX });
   const all = new Allowance(ALL.most, ALL.everyMs);
 
   function clientOf(address: string): { questions: Allowance; guesses: Allowance } {
@@ -65,9 +67,7 @@ export function lookUps(onFault: (error: Error) => void, clock: Clock = CLOCK): 
       questions: new Allowance(QUESTIONS.most, QUESTIONS.everyMs),
       guesses: new Allowance(GUESSES.most, GUESSES.everyMs),
     };
-    clients.delete(name);
-    clients.set(name, known); // Last in the order again.
-    if (clients.size > CLIENTS_MAX) clients.delete(clients.keys().next().value as string);
+    clients.set(name, known);
     return known;
   }
 

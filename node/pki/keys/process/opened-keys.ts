@@ -4,7 +4,9 @@
  * The secret is looked up when it is first needed, so a start costs nothing however many keys there are. A key stays
  * open for OPEN_MS_MAX at most: an erased subject's keys are gone by then from a process that goes on running.
  */
+
 import { createPrivateKey, type KeyObject } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
 import type { PrivateKey } from 'openpgp';
 import { z } from 'zod';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
@@ -61,7 +63,7 @@ export class OpenedKeys {
   /** Made in a hardware security module a moment ago; the log counts as soon as it has them. */
   readonly #unrecorded = new Map<string, ResidentKey>();
   /** In the order of last use. */
-  readonly #open = new Map<string, { key: Promise<OpenedKey>; untilMs: number }>();
+  readonly #open = new LRUCache<string, { key: Promise<OpenedKey>; untilMs: number }>({ max: OPEN_KEYS_MAX });
 
   constructor(
     ledger: Pick<LedgerPort, 'readStream'>,
@@ -79,11 +81,7 @@ export class OpenedKeys {
     if (lent && this.#now() < lent.untilMs) return lent.key;
     this.#lent.delete(keyId);
     const held = this.#open.get(keyId);
-    this.#open.delete(keyId);
-    if (held && this.#now() < held.untilMs) {
-      this.#open.set(keyId, held); // Last in the order again.
-      return held.key;
-    }
+    if (held && this.#now() < held.untilMs) return held.key;
     const entry = this.#hold(keyId, this.#openFromLog(keyId));
     const key = await entry.key;
     if (key.form === 'resident') entry.untilMs = this.#now() + RESIDENT_MS_MAX;
@@ -152,10 +150,6 @@ export class OpenedKeys {
     key.catch(() => {
       if (this.#open.get(keyId) === entry) this.#open.delete(keyId);
     });
-    for (const oldest of this.#open.keys()) {
-      if (this.#open.size <= OPEN_KEYS_MAX) break;
-      this.#open.delete(oldest);
-    }
     return entry;
   }
 

@@ -4,7 +4,9 @@
  * Their private keys are nowhere kept. Each is derived from the data key of the pair's partner, so every gateway makes the same one
  * without a word to the others, and it is gone when the partner is erased.
  */
+
 import { createHmac } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
 import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
 import type { PdfMailbox } from '#node/pki/keys/pdf-port.ts';
 import { boxPrivateKey, rawPublicKey } from '#node/storage/spool/sealed-box.ts';
@@ -32,7 +34,7 @@ export class PdfMailboxes {
   readonly #vaultKeys: Pick<VaultKeys, 'existingDataKey'>;
   readonly #webmail: Pick<WebmailKeys, 'nameKey'>;
   /** By stream and version; nothing in it is secret. */
-  readonly #known = new Map<string, PdfMailbox>();
+  readonly #known = new LRUCache<string, PdfMailbox>({ max: KNOWN_MAX });
 
   constructor(
     passwords: Pick<PdfPasswords, 'open'>,
@@ -48,7 +50,6 @@ export class PdfMailboxes {
   async mailbox(stream: string, version: number): Promise<PdfMailbox> {
     const place = `${stream}#${version}`;
     const found = this.#known.get(place) ?? (await this.#make(stream, version, place));
-    if (this.#known.size >= KNOWN_MAX) this.#known.clear();
     this.#known.set(place, found);
     return found;
   }
