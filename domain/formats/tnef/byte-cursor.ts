@@ -1,6 +1,8 @@
 /** Reads little-endian numbers and octets one after the other; what is behind the end is a TnefError. */
 import type { Buffer } from 'node:buffer';
-import { TnefError } from './tnef-error.ts';
+
+/** Why a `winmail.dat` is not unpacked; the message is a short phrase for the trace, about a thing called "it". */
+export class TnefError extends Error {}
 
 export class ByteCursor {
   readonly #octets: Buffer;

@@ -2,8 +2,7 @@
  * Rich text as Outlook compresses it ([MS-OXRTFCP]): runs out of a window of 4 KiB that begins with common words of RTF.
  */
 import { Buffer } from 'node:buffer';
-import { ByteCursor } from './byte-cursor.ts';
-import { TnefError } from './tnef-error.ts';
+import { ByteCursor, TnefError } from './byte-cursor.ts';
 
 const COMPRESSED = 0x75465a4c;
 const UNCOMPRESSED = 0x414c454d;

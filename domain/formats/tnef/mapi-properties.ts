@@ -2,9 +2,8 @@
  * A list of MAPI properties as `winmail.dat` holds it ([MS-OXTNEF] §2.1.3.4), by their numbers in [MS-OXPROPS].
  */
 import type { Buffer } from 'node:buffer';
-import type { ByteCursor } from './byte-cursor.ts';
+import { type ByteCursor, TnefError } from './byte-cursor.ts';
 import { decodeCodePage } from './code-page.ts';
-import { TnefError } from './tnef-error.ts';
 
 const TYPE = { boolean: 0x000b, object: 0x000d, string8: 0x001e, unicode: 0x001f, binary: 0x0102 } as const;
 /** [MS-OXCDATA] §2.11.1: octets by type, padded to four. */

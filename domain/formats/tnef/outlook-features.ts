@@ -1,12 +1,11 @@
 /** Features of an Outlook message that ordinary MIME parts cannot express. */
 import type { Buffer } from 'node:buffer';
 import { cleanLine } from '#domain/formats/mime/subject.ts';
-import { ByteCursor } from './byte-cursor.ts';
+import { ByteCursor, TnefError } from './byte-cursor.ts';
 import { decodeCodePage, WESTERN } from './code-page.ts';
 import { named } from './mapi-properties.ts';
 import { isCounterProposal, isMeeting, type MailPeople, meetingOf } from './meeting.ts';
 import type { OutlookMessage } from './outlook-message.ts';
-import { TnefError } from './tnef-error.ts';
 
 /** PSETID_Common, as stored. */
 const COMMON = '0820060000000000c000000000000046';

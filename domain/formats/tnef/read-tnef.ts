@@ -5,13 +5,12 @@
  * a `winmail.dat`.
  */
 import { Buffer } from 'node:buffer';
-import { ByteCursor } from './byte-cursor.ts';
+import { ByteCursor, TnefError } from './byte-cursor.ts';
 import { charsetOfCodePage, decodeCodePage, WESTERN } from './code-page.ts';
 import { decompressRtf } from './compressed-rtf.ts';
 import { MapiProperties, withoutEnd } from './mapi-properties.ts';
 import type { OutlookFile, OutlookHtml, OutlookMessage, OutlookPerson } from './outlook-message.ts';
 import { readRtfBody } from './rtf-body.ts';
-import { TnefError } from './tnef-error.ts';
 
 const SIGNATURE = 0x223e9f78;
 /** §2.1.3.3; the upper half of the number is the type of its data. */

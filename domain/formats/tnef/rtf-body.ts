@@ -3,8 +3,8 @@
  * that people give a letter.
  */
 import type { Buffer } from 'node:buffer';
+import { TnefError } from './byte-cursor.ts';
 import { type RtfLook, type RtfOrigin, RtfReader, type RtfWriter } from './rtf-reader.ts';
-import { TnefError } from './tnef-error.ts';
 
 export interface RtfBody {
   readonly kind: 'html' | 'text';

@@ -4,9 +4,9 @@
  * Fonts tell the code page of their text; `\uN` stands for itself and for the substitute behind it.
  */
 import { Buffer } from 'node:buffer';
+import { TnefError } from './byte-cursor.ts';
 import { decodeCodePage, WESTERN } from './code-page.ts';
 import { type RtfToken, rtfTokens } from './rtf-tokens.ts';
-import { TnefError } from './tnef-error.ts';
 
 export interface RtfLook {
   readonly bold: boolean;

@@ -21,13 +21,13 @@ import { messageFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { TnefError } from './byte-cursor.ts';
 import type { MailPeople } from './meeting.ts';
 import { outlookOnlyFeatures, voteOf, votingOptions } from './outlook-features.ts';
 import type { OutlookMessage } from './outlook-message.ts';
 import { alternative, mixed, type Part, type PartSettings, partsOf } from './outlook-parts.ts';
 import { isTnef, newTnefBudget, readTnef, type TnefBudget } from './read-tnef.ts';
 import { saysNothing, saysTheSame, textBefore } from './same-text.ts';
-import { TnefError } from './tnef-error.ts';
 
 /** It is decoded in memory; twice the largest mail that most servers take. */
 const TNEF_OCTETS_MAX = 50_000_000;

@@ -7,18 +7,22 @@
  * Signatures that the own mail server has made for the same domain go, unless the mail leaves as it came: what is protected
  * is not what they signed, and filters count a broken signature against a mail.
  */
+
 import { addressListIn } from '#domain/formats/address/address-list.ts';
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
+import { FROM_OUTSIDE } from '#domain/mail/passed-on.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
 import { asSent, type LeavingMail } from './as-sent.ts';
 import { forgedResults } from './foreign-results.ts';
-import { withoutInternalHosts } from './internal-hosts.ts';
 import { type MailParts, partsOf, withFields } from './mail-parts.ts';
 import { arcFields } from './seal-mail.ts';
-import { dkimFields } from './sign-mail.ts';
-import { type MailSigning, type Signer, signerAbove } from './signing-key.ts';
+import { signedFields, unsignedField, withSignature } from './signed-fields.ts';
+import { type MailSigning, type Signer, type SigningKey, signatureOf, signerAbove } from './signing-key.ts';
+
+const DATE =
+  /^(?:\w{3},\s*)?\d{1,2}\s+\w{3}\s+\d{2,4}\s+\d\d:\d\d(?::\d\d(?:\.\d+)?)?\s+(?:[+-]\d{4}|[A-Z]{1,3}\b)/;
 
 export interface LeavingCopy extends QueueCopy {
   /** Whose words it has, as the connection has proven: of somebody in this mail domain of ours, or the gateway's own. */
@@ -144,4 +148,46 @@ function headerBytes({ fields, malformed }: Header): Buffer {
   const lines = [...fields, ...malformed];
   if (malformed.length > 0) lines.sort((a, b) => a.start - b.start);
   return Buffer.concat(lines.map(({ raw }) => raw));
+}
+
+/** DKIM-Signature (RFC 6376): one field for each key of the domain, RSA for everybody and Ed25519 (RFC 8463). */
+async function dkimFields(
+  mail: MailParts,
+  domain: string,
+  signers: readonly SigningKey[],
+  keys: Pick<KeysPort, 'sign'>,
+  nowMs: number,
+): Promise<Buffer> {
+  const hash = await mail.bodyHash();
+  const { names, text } = signedFields(mail.header);
+  const made = await Promise.all(
+    signers.map(async (key) => {
+      const field =
+        `DKIM-Signature: v=1; a=${key.algorithm}; c=relaxed/relaxed; d=${domain};\r\n` +
+        `\ts=${key.selector}; t=${Math.floor(nowMs / 1000)};\r\n\th=${names};\r\n\tbh=${hash};\r\n\tb=`;
+      return withSignature(field, await signatureOf(keys, key, text + unsignedField(field)));
+    }),
+  );
+  return Buffer.from(made.join(''), 'latin1');
+}
+
+/**
+ * Takes the names and addresses of internal hosts out of the Received fields of an outgoing message.
+ *
+ * Each field stays, with its date, so that hop counts still stop a mail loop (RFC 5321 §6.3).
+ */
+function withoutInternalHosts(parts: MailParts, hostname: string): MailParts {
+  const received = fieldsNamed(parts.header, 'received');
+  // A forwarded message keeps the fields of its way here, down from the one that marks its arrival.
+  const arrival = received.findIndex(({ value }) => value.includes(FROM_OUTSIDE));
+  const internal = new Set(arrival === -1 ? received : received.slice(0, arrival));
+  return withFields(parts, (field) => (internal.has(field) ? anonymous(field, hostname) : field.raw));
+}
+
+function anonymous({ value }: HeaderField, hostname: string): Buffer {
+  const date = DATE.exec(value.slice(value.lastIndexOf(';') + 1).trim())?.[0] ?? new Date(0).toUTCString();
+  // The gateway recognises its own fields by this clause, and users find a message by the id.
+  const at = value.indexOf(`by ${hostname} with `);
+  const own = at === -1 ? null : /^by \S+ with \w+ id [\w.-]+/.exec(value.slice(at));
+  return Buffer.from(`Received: ${own?.[0] ?? 'by internal.invalid'};\r\n\t${date.replace(/\s+/g, ' ')}\r\n`);
 }

@@ -1,6 +1,6 @@
 /**
- * Rewrites the MAIL and RCPT commands of old devices and scripts into RFC 5321 syntax. Postfix accepts the same forms unless
- * `strict_rfc821_envelopes` is set. The rewrite comes before every check, so all of them see the same address. Pure.
+ * Normalises command lines. MAIL and RCPT commands of old devices and scripts are rewritten into RFC 5321 syntax; Postfix accepts
+ * the same forms unless `strict_rfc821_envelopes` is set. The rewrite precedes every check, so all of them see the same address. Pure.
  */
 const QUOTED = String.raw`"(?:[^"\\]|\\.)*"`;
 const KEYWORD = /^(MAIL +FROM|RCPT +TO) *: */i;
@@ -25,4 +25,18 @@ export function withStandardPath(line: Buffer, domain: string): Buffer {
     address === '' || address.includes('@') || /^RCPT.* postmaster$/i.test(`${keyword} ${address}`);
   const path = isComplete ? address : `${address}@${domain}`;
   return Buffer.from(`${keyword.replace(/ +/, ' ')}:<${path}>${parameters}`, 'latin1');
+}
+
+/**
+ * Parts of a command line as it came. Pure.
+ * RFC 5321 §4.1.1: white space before the end of a command line is tolerated.
+ */
+export function withoutEndSpace(line: Buffer): Buffer {
+  let end = line.length;
+  while (end > 0 && (line[end - 1] === 0x20 || line[end - 1] === 0x09)) end -= 1;
+  return line.subarray(0, end);
+}
+
+export function heloOf(command: Buffer): string {
+  return command.toString('utf8').slice(4).trim();
 }

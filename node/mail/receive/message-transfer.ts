@@ -3,7 +3,6 @@
  * to its end; where its client asked for it, over several connections (RFC 1845).
  */
 
-import { AcceptedAgain } from './accepted-again.ts';
 import { BodyReader } from './body-reader.ts';
 import type { OctetTaker } from './command-stream.ts';
 import type { ReceiveContext } from './context.ts';
@@ -13,7 +12,87 @@ import type { MessageSink } from './message-sink.ts';
 import { chunkTaker, dataTaker, endChunks, type Lines } from './message-takers.ts';
 import { REPLIES, type Reply } from './replies.ts';
 import { Transaction } from './transaction.ts';
-import { WholeLines } from './whole-lines.ts';
+
+const LINE_BYTES_MAX = 64 * 1024; // RFC 5321 §4.5.3.1.6 allows 1,000. A longer one goes on in pieces.
+const CRLF = '\r\n';
+
+/**
+ * Passes on whole lines only, so that a message that is cut can go on at the start of one.
+ *
+ * RFC 1845 counts octets without dot-stuffing. In the middle of a line a dot at the new beginning of the data could be both:
+ * stuffed, and not.
+ */
+class WholeLines implements MessageSink {
+  readonly #intake: MailIntake;
+  #rest: Buffer = Buffer.alloc(0);
+  #isWhole = true;
+
+  constructor(intake: MailIntake) {
+    this.#intake = intake;
+  }
+
+  /** False: what was passed on ends within a line. */
+  get isWhole(): boolean {
+    return this.#isWhole;
+  }
+
+  push(piece: Uint8Array): Promise<void> | undefined {
+    const octets =
+      this.#rest.length > 0
+        ? Buffer.concat([this.#rest, piece])
+        : Buffer.from(piece.buffer, piece.byteOffset, piece.length);
+    const end = octets.lastIndexOf(CRLF);
+    if (end === -1 && octets.length <= LINE_BYTES_MAX) {
+      this.#rest = octets;
+      return undefined;
+    }
+    this.#isWhole = end !== -1;
+    const to = end === -1 ? octets.length : end + CRLF.length;
+    this.#rest = octets.subarray(to);
+    return this.#intake.push(octets.subarray(0, to));
+  }
+
+  refuse(reply: Reply): undefined {
+    return this.#intake.refuse(reply);
+  }
+
+  async finish(): Promise<Reply> {
+    if (this.#rest.length > 0) await this.#intake.push(this.#rest);
+    return this.#intake.finish();
+  }
+
+  abort(): void {
+    this.#intake.abort();
+  }
+}
+
+/**
+ * The message of a transaction that was taken already, and whose answer its client has not got: nothing more of it is to come,
+ * and the answer is said again, so that the mail does not arrive twice (RFC 1845 §6).
+ */
+class AcceptedAgain implements MessageSink {
+  readonly #answer: Promise<Reply>;
+  #isLonger = false;
+
+  constructor(answer: Promise<Reply>) {
+    this.#answer = answer;
+  }
+
+  push(piece: Uint8Array): undefined {
+    this.#isLonger ||= piece.length > 0;
+  }
+
+  refuse(): undefined {
+    this.#isLonger = true;
+  }
+
+  /** Another mail under the same id must not pass for the one that is there. */
+  finish(): Promise<Reply> {
+    return this.#isLonger ? Promise.resolve(REPLIES.otherTransaction) : this.#answer;
+  }
+
+  abort(): void {}
+}
 
 const CHUNKS_OVERRUN = 2; // A chunk of more than twice the allowed size is not even read to be dropped.
 

@@ -3,11 +3,9 @@
  * that talks to strangers has no password, and for its own recipients a server wants none.
  */
 import { resolveMx } from 'node:dns/promises';
-import { commandLimits } from '#node/mail/send/command-limits.ts';
-import { type Dialled, dialHost } from '#node/mail/send/dial-host.ts';
+import { type Dialled, dialHost, type Source } from '#node/mail/send/dial-host.ts';
 import type { DestinationSpec } from '#node/mail/send/routes.ts';
-import { openSession, TLS_WANTED } from '#node/mail/send/smtp-session.ts';
-import type { Source } from '#node/mail/send/source-address.ts';
+import { commandLimits, openSession, TLS_WANTED } from '#node/mail/send/smtp-session.ts';
 import { tlsLevels } from '#node/mail/send/tls/tls-levels.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 

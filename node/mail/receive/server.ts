@@ -11,11 +11,10 @@ import { type PeerMatcher, peersIn } from '#node/platform/auth/peer-list.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ReceiveContext } from './context.ts';
 import { connectionRefusal, traceConnection } from './door-judge.ts';
-import { DoorSession, type Entrance } from './door-session.ts';
 import { trustedAuthorities } from './inside/client-certificate.ts';
-import { tellTlsProblem } from './inside/tls-problem.ts';
+import { tellTlsProblem } from './inside/device-marks.ts';
 import { REPLIES, type Reply } from './replies.ts';
-import type { ReceiveSession } from './session.ts';
+import { type Entrance, ReceiveSession } from './session.ts';
 
 export type ListenerSettings = Settings['receive']['listeners'][number] & {
   readonly forDevices?: boolean;
@@ -153,7 +152,7 @@ export class ReceiveServer extends SMTPServer {
     };
     this.options.socketTimeout = this.#context.settings.receive.idleTimeoutMs;
     const listener = { ...this.#listener, offersTls: this.secureContext.has('*') };
-    const session = new DoorSession(this, socket, options, this.#context, listener, entrance);
+    const session = new ReceiveSession(this, socket, options, this.#context, listener, entrance);
     this.connections.add(session);
     session.on('error', (error) => this._onError(error));
     session.init();
@@ -192,7 +191,7 @@ export class ReceiveServer extends SMTPServer {
   }
 
   *sessions(): Iterable<ReceiveSession> {
-    for (const connection of this.connections) if (connection instanceof DoorSession) yield connection;
+    for (const connection of this.connections) if (connection instanceof ReceiveSession) yield connection;
   }
 }
 

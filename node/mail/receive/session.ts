@@ -1,30 +1,63 @@
 /**
- * One SMTP session: smtp-server's connection with everything that touches mail replaced by ours.
+ * One SMTP session: smtp-server's connection, with everything that touches mail replaced.
  *
- * Kept of smtp-server 3.21: life of the socket (greeting, idle timer), dispatch of commands, NOOP,
- * RSET, QUIT, HELP, VRFY, and the TLS upgrade, which gives the new TLS session a new parser, so that nothing sent
- * before it is ever read as a command in it. Ours: parser, half-close, HELO, EHLO, MAIL, RCPT, DATA, BDAT, replies, limits.
+ * From smtp-server 3.21 it keeps the life cycle of the socket (greeting, idle timer), command dispatch, NOOP, RSET, QUIT, HELP, VRFY
+ * and the TLS upgrade. That upgrade installs a new parser, so nothing sent before it is ever read as a command inside TLS.
+ * It replaces the parser, half-close, HELO, EHLO, AUTH, MAIL, RCPT, DATA, BDAT, replies and limits.
+ *
+ * A device proves that it is inside by AUTH on a submission listener, by its TLS certificate, or by its address on an inside listener.
+ * The proof is checked again for each message, so a device that has been disabled cannot go on sending.
+ *
+ * The connection policy is consulted before each command, so a change also applies to open connections. A trusted proxy may
+ * name its client with XCLIENT.
  */
+
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { SMTPServer } from 'smtp-server';
 import { SMTPConnection, type SMTPConnectionOptions } from 'smtp-server/lib/smtp-connection.js';
+import { parseFrom } from '#domain/formats/address/address-list.ts';
+import { parseHeader } from '#domain/formats/mime/header.ts';
 import type { ClientCertificate, SessionFacts, Zone } from '#domain/formats/smtp/envelope.ts';
-import { heloOf, withoutEndSpace } from './command-line.ts';
+import type { CompiledRule, Visit } from '#domain/mail/connection-rules/compiled-rules.ts';
+import { DOOR_REFUSALS, type Refusal } from '#domain/mail/connection-rules/refusals.ts';
 import { CommandStream } from './command-stream.ts';
 import type { ReceiveContext } from './context.ts';
+import { SessionLog } from './door/session-log.ts';
+import type { ToldDoor } from './door/told-door.ts';
+import { type NamedClient, readXclient, XCLIENT_ATTRIBUTES } from './door/xclient.ts';
+import { connectionRefusal, type Judged, mailRefusal, recipientRefusal } from './door-judge.ts';
 import { mayRequireTls, offeredExtensions } from './extensions.ts';
 import { clientCertificateOf } from './inside/client-certificate.ts';
-import { isPathCommand, withStandardPath } from './lenient-path.ts';
-import type { MailIntake } from './mail-intake.ts';
+import type { WhyRefused } from './inside/device-marks.ts';
+import { type Exchange, exchangeOf, MECHANISMS, type Mechanism } from './inside/sign-in-exchange.ts';
+import { counting, type ToldDevice } from './inside/told-devices.ts';
+import { heloOf, isPathCommand, withoutEndSpace, withStandardPath } from './lenient-path.ts';
+import { parseMail, withoutAuthParameter } from './mail-command.ts';
+import type { HeaderJudge, MailIntake } from './mail-intake.ts';
 import { MessageTransfer } from './message-transfer.ts';
 import { REPLIES, type Reply } from './replies.ts';
-import { Transaction } from './transaction.ts';
+import { Transaction, traceRefusal } from './transaction.ts';
 
 const ERRORS_MAX = 20; // Since the last mail taken, as Postfix: no real client makes more, a dictionary attack does.
 const HELO_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
 
+const VERB_CHARS = 4;
+
 type Done = () => void;
+type Facts = Omit<SessionFacts, 'receivedAtMs'>;
+type Proof = { readonly device: ToldDevice; readonly by: NonNullable<SessionFacts['provenBy']> };
+
+/** What the server knows of a connection and the session does not. */
+export interface Entrance {
+  readonly visit: Visit;
+  /** The listener takes its peers by address, and this is one of them. */
+  isNamedPeer(address: string): boolean;
+  /** The connection counts as one of this client from now on; false: it has too many. */
+  countAs(address: string): boolean;
+  /** The connection counts no more. */
+  left(): void;
+}
 
 export interface Listener {
   readonly name: string;
@@ -37,7 +70,7 @@ export interface Listener {
 
 export class ReceiveSession extends SMTPConnection {
   readonly #context: ReceiveContext;
-  protected readonly listener: Listener;
+  readonly #listener: Listener;
   /** Undefined: not looked at yet. */
   #certificate: ClientCertificate | null | undefined;
   #helo = '';
@@ -47,7 +80,17 @@ export class ReceiveSession extends SMTPConnection {
   /** A message could end at LF.LF, which its author may have written: the rest must not start another transaction. */
   #isLastTransaction = false;
   /** Facts of another client, for whom a proxy speaks: he has none of the proofs of this connection. */
-  protected speaksFor: Partial<SessionFacts> | null = null;
+  #speaksFor: Partial<SessionFacts> | null = null;
+  /** The client that a proxy has named with XCLIENT. */
+  #client: NamedClient | null = null;
+  /** The device that has authenticated. It stays set while the device is disabled, because it may be enabled again. */
+  #signedIn: ToldDevice | null = null;
+  readonly #entrance: Entrance;
+  readonly #log: SessionLog | null;
+  #visit: Visit;
+  /** The connection policy from which `#rule` was chosen. */
+  #told: ToldDoor | null = null;
+  #rule: CompiledRule | null = null;
 
   constructor(
     server: SMTPServer,
@@ -55,10 +98,15 @@ export class ReceiveSession extends SMTPConnection {
     options: SMTPConnectionOptions | null | undefined,
     context: ReceiveContext,
     listener: Listener,
+    entrance: Entrance,
   ) {
     super(server, socket, options);
     this.#context = context;
-    this.listener = listener;
+    this.#listener = listener;
+    this.#entrance = entrance;
+    this.#visit = entrance.visit;
+    const { sessionLog = 'none' } = context.door.current().limits;
+    this.#log = sessionLog === 'none' ? null : new SessionLog(context.log, this.id, sessionLog);
     this.#message = new MessageTransfer(context, {
       reply: (reply) => this.#reply(reply),
       close: () => this.close(),
@@ -104,7 +152,7 @@ export class ReceiveSession extends SMTPConnection {
 
   /** Clients inside may use the syntax of old devices and scripts. */
   get #isLenient(): boolean {
-    return this.listener.forDevices === true || this.sessionFacts().zone === 'inside';
+    return this.#listener.forDevices === true || this.#sessionFacts().zone === 'inside';
   }
 
   /** The negotiated version; null without TLS. */
@@ -113,20 +161,8 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   /** TLS 1.0 and 1.1 are better than no encryption, but they satisfy no requirement and prove no client (RFC 8996). */
-  protected get hasCurrentTls(): boolean {
+  get #hasCurrentTls(): boolean {
     return this.#tlsProtocol === 'TLSv1.2' || this.#tlsProtocol === 'TLSv1.3';
-  }
-
-  protected get context(): ReceiveContext {
-    return this.#context;
-  }
-
-  protected reply(reply: Reply): void {
-    this.#reply(reply);
-  }
-
-  protected get transaction(): Transaction | null {
-    return this.#transaction;
   }
 
   /** True while octets of a message come in or its fsync runs: the stop waits for these. */
@@ -143,6 +179,7 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   override send(code: number, data?: string | string[] | null, context?: string | false): void {
+    this.#log?.reply(code, [data ?? ''].flat().join(', '));
     this.#write(code, data, context);
     if (code < 500) return;
     this.#errors += 1;
@@ -175,20 +212,33 @@ export class ReceiveSession extends SMTPConnection {
     else this.#reply(REPLIES.idle);
   }
 
-  override _onCommand(said: Buffer, callback?: Done): void {
-    const line = this.#inStandardSyntax(withoutEndSpace(said));
+  override _onCommand(raw: Buffer, callback?: Done): void {
+    this.#log?.command(raw);
+    if (this.#interceptByRule(raw)) return void callback?.();
+    const line = this.#inStandardSyntax(withoutEndSpace(raw));
     if (!this._upgrading && line.some((octet) => octet < 0x20 || octet === 0x7f)) {
       this.#refuseLine(line, REPLIES.controlCharacter);
       callback?.();
-      return;
-    }
-    super._onCommand(line, callback);
+    } else super._onCommand(line, callback);
+  }
+
+  /** Answers XCLIENT, and commands that the connection rule disables. Returns false for any other command. */
+  #interceptByRule(command: Buffer): boolean {
+    const rule = this._upgrading || this._nextHandler ? null : this.#ruleNow();
+    if (rule === null) return false;
+    const verb = /^[a-z]+/i.exec(command.toString('latin1', 0, 20))?.[0].toUpperCase() ?? '';
+    if (verb === 'XCLIENT' && this.#isProxy(rule)) this.#takeClient(command, rule);
+    else if (rule.without.has(verb)) {
+      this.#refuse(DOOR_REFUSALS.command, command, rule);
+      if (verb === 'BDAT') this.close(); // What follows is message content, not commands.
+    } else return false;
+    return true;
   }
 
   #inStandardSyntax(line: Buffer): Buffer {
     if (!isPathCommand(line) || !this.#isLenient) return line;
     // Postfix does not insist on HELO either. A client that has used STARTTLS or XCLIENT knows ESMTP and must greet again.
-    if (!this.secure && this.speaksFor === null) this.hostNameAppearsAs ||= 'unknown';
+    if (!this.secure && this.#speaksFor === null) this.hostNameAppearsAs ||= 'unknown';
     const { settings, recipients } = this.#context;
     return withStandardPath(line, recipients.homeDomain(settings.hostname) ?? settings.hostname);
   }
@@ -205,8 +255,15 @@ export class ReceiveSession extends SMTPConnection {
     this.#transaction = null;
   }
 
-  /** A message whose end has come is finished also when nobody waits for the answer any more. */
   override _onClose(): void {
+    if (!this._closed) {
+      this.#entrance.left();
+      this.#log?.ended(this.#sessionFacts());
+      // A device is not offered AUTH without TLS, and usually disconnects by itself.
+      const spokeWithoutTls = !this.secure && !this._upgrading && this.openingCommand !== false;
+      if (this.#isForDevices && spokeWithoutTls) this.#turnedAway(null, 'no-tls');
+    }
+    // A completely received message is spooled even if the client no longer waits for the reply.
     if (!this._handlerPending) this.#message.cut();
     super._onClose();
   }
@@ -225,7 +282,7 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   override handler_EHLO(command: Buffer, callback: Done): void {
-    if (this.#acceptGreeting(command)) this.send(250, [this.name, ...this.offers()], false);
+    if (this.#acceptGreeting(command)) this.send(250, [this.name, ...this.#offers()], false);
     callback();
   }
 
@@ -243,15 +300,22 @@ export class ReceiveSession extends SMTPConnection {
     return true;
   }
 
-  protected offers(): string[] {
+  /** The extensions in the reply to EHLO. */
+  #offers(): string[] {
     const { sizeBytesMax, recipientsMax } = this.#context.settings.receive;
     const isOwnMachine = this.remoteAddress === this.localAddress;
-    return offeredExtensions({
+    const all = offeredExtensions({
       sizeBytesMax,
       recipientsMax,
-      startTls: this.listener.offersTls && !this.secure,
-      requireTls: this.hasCurrentTls && mayRequireTls(this.listener, isOwnMachine),
+      startTls: this.#listener.offersTls && !this.secure,
+      requireTls: this.#hasCurrentTls && mayRequireTls(this.#listener, isOwnMachine),
     });
+    if (this.#isForDevices && this.secure && this.#signedIn === null)
+      all.push(`AUTH ${MECHANISMS.join(' ')}`);
+    const rule = this.#ruleNow();
+    if (rule === null) return all;
+    const offered = all.filter((line) => !rule.without.has(line.split(' ')[0] ?? ''));
+    return this.#isProxy(rule) ? [...offered, `XCLIENT ${XCLIENT_ATTRIBUTES.join(' ')}`] : offered;
   }
 
   override handler_STARTTLS(command: Buffer, callback: Done): void {
@@ -262,31 +326,45 @@ export class ReceiveSession extends SMTPConnection {
     } else super.handler_STARTTLS(command, callback);
   }
 
+  /** The connection policy decides first, then the restrictions of a device, then the transaction itself. */
   override handler_MAIL(command: Buffer, callback: Done): void {
-    if (this.#transaction) this.#reply(REPLIES.nestedMail);
-    else if (this.#isLastTransaction) this.#reply(REPLIES.oneMessageOnly);
+    const judged = this.#transaction ? null : this.#judged();
+    this.#checkPolicy(judged, mailRefusal, command, callback, () => {
+      if (this.#transaction) this.#reply(REPLIES.nestedMail);
+      else this.#mailFrom(withoutAuthParameter(command));
+      if (judged?.rule?.rule.received) this.#transaction?.judgeHeaderBy(judgeBy(judged.rule));
+      callback();
+    });
+  }
+
+  #mailFrom(command: Buffer): void {
+    const proof = this.#proofIn(this.#connectionFacts());
+    const refusal = this.#whyNoMail(command, proof?.device ?? null);
+    if (refusal !== null) {
+      traceRefusal(this.#context, this.#sessionFacts(), refusal, command, null);
+      this.#reply(refusal);
+    } else if (this.#isLastTransaction) this.#reply(REPLIES.oneMessageOnly);
     else if (!this.#context.takesMail()) this.#reply(REPLIES.notAccepting);
     else {
-      const requireTls = this.secure && this.offers().includes('REQUIRETLS');
-      const begun = Transaction.begin(command, { requireTls }, this.sessionFacts(), this.#context);
+      const requireTls = this.secure && this.#offers().includes('REQUIRETLS');
+      const begun = Transaction.begin(command, { requireTls }, this.#sessionFacts(), this.#context);
       const resumed = begun.ok ? this.#message.resume(begun.transaction) : null;
       if (begun.ok) this.#transaction = resumed?.transaction ?? begun.transaction;
       // RFC 1845 §5: the offset comes first, so there is no enhanced code.
       if (resumed) this.send(355, `${resumed.offset} is the transaction offset`, false);
       else this.#reply(begun.reply);
+      if (proof) this.#transaction?.judgeHeaderBy(this.#headerJudge(proof));
     }
-    callback();
   }
 
   override handler_RCPT(command: Buffer, callback: Done): void {
-    if (!this.#transaction) this.#reply(REPLIES.mailFirst);
-    else if (this.#message.isOpen) {
-      this.#reply(this.#transaction.knows(command) ? REPLIES.recipientOk : REPLIES.messageBegun);
-    } else {
-      void this.#addRecipient(this.#transaction, command).then(callback);
-      return;
-    }
-    callback();
+    this.#checkPolicy(this.#transaction && this.#judged(), recipientRefusal, command, callback, () => {
+      if (!this.#transaction) this.#reply(REPLIES.mailFirst);
+      else if (this.#message.isOpen) {
+        this.#reply(this.#transaction.knows(command) ? REPLIES.recipientOk : REPLIES.messageBegun);
+      } else return void this.#addRecipient(this.#transaction, command).then(callback);
+      callback();
+    });
   }
 
   async #addRecipient(transaction: Transaction, command: Buffer): Promise<void> {
@@ -320,7 +398,9 @@ export class ReceiveSession extends SMTPConnection {
   handler_ETRN(command: Buffer, callback: Done): void {
     const refusal = this.hostNameAppearsAs ? REPLIES.nestedMail : REPLIES.heloFirst;
     const isFree = this.hostNameAppearsAs && !this.#transaction;
-    const answer = isFree ? this.#context.startQueue(command, this.sessionFacts()) : Promise.resolve(refusal);
+    const answer = isFree
+      ? this.#context.startQueue(command, this.#sessionFacts())
+      : Promise.resolve(refusal);
     void answer.then((reply) => this.#reply(reply)).then(callback);
   }
 
@@ -339,15 +419,24 @@ export class ReceiveSession extends SMTPConnection {
     if (this.#context.isStopping()) this.refuseFurther();
   }
 
-  /** What the connection says and proves; a mail gets them as they are at its MAIL. */
-  protected sessionFacts(): Omit<SessionFacts, 'receivedAtMs'> {
+  /** What the session has stated and proven. A message gets these facts as they are at its MAIL command. */
+  #sessionFacts(): Facts {
+    const facts = this.#connectionFacts();
+    const proof = this.#proofIn(facts);
+    return proof
+      ? { ...facts, zone: 'inside', authenticatedAs: proof.device.name, provenBy: proof.by }
+      : facts;
+  }
+
+  /** Without what a device has proven. */
+  #connectionFacts(): Facts {
     const cipher = this.tlsOptions || null;
-    if (this.#certificate === undefined && this.hasCurrentTls)
+    if (this.#certificate === undefined && this.#hasCurrentTls)
       this.#certificate = clientCertificateOf(this._socket);
     return {
       sessionId: this.id,
-      listener: this.listener.name,
-      zone: this.listener.zone,
+      listener: this.#listener.name,
+      zone: this.#listener.zone,
       peerAddress: this.remoteAddress,
       peerPort: this.remotePort,
       localPort: this.localPort,
@@ -355,7 +444,255 @@ export class ReceiveSession extends SMTPConnection {
       esmtp: this.openingCommand === 'EHLO',
       tls: cipher && { protocol: this.#tlsProtocol ?? cipher.version, cipher: cipher.name },
       authenticatedAs: null,
-      ...(this.speaksFor ?? (this.#certificate && { clientCertificate: this.#certificate })),
+      ...(this.#speaksFor ?? (this.#certificate && { clientCertificate: this.#certificate })),
     };
   }
+
+  // Device authentication
+
+  /** Only who proves to be a device may bring mail here. */
+  get #isForDevices(): boolean {
+    return this.#listener.forDevices === true;
+  }
+
+  #proofIn({ zone, peerAddress, clientCertificate }: Facts): Proof | null {
+    const { devices } = this.#context.inside;
+    if (this.#signedIn !== null) {
+      const { name, passwords } = this.#signedIn;
+      const device = devices.named(name, peerAddress);
+      // As it was then: one that was stolen and changed must not go on in a connection that is kept.
+      const isSame = (key: Buffer): boolean =>
+        passwords.some(({ verifier }) => verifier.storedKey.equals(key));
+      return device && counting(device).some(({ storedKey }) => isSame(storedKey))
+        ? { device, by: 'password' }
+        : null;
+    }
+    const shown = clientCertificate && devices.withCertificate(clientCertificate, peerAddress);
+    if (shown) return { device: shown, by: 'certificate' };
+    const known = zone === 'inside' ? devices.withAddress(peerAddress) : null;
+    return known && { device: known, by: 'address' };
+  }
+
+  /** RFC 4954 §4. Found by smtp-server by its name. */
+  override handler_AUTH(command: Buffer, callback: Done): void {
+    const [, wanted = '', initial, ...more] = command.toString('latin1').split(/ +/);
+    const mechanism = MECHANISMS.find((one) => one === wanted.toUpperCase());
+    const refusal = this.#whyNoSignIn(mechanism, more.length > 0);
+    if (refusal !== null || mechanism === undefined) {
+      this.#reply(refusal ?? REPLIES.unknownMechanism);
+      callback();
+      return;
+    }
+    const exchange = exchangeOf(mechanism, this.#context.inside.passwords, this.remoteAddress);
+    void this.#turn(exchange, initial === undefined ? null : Buffer.from(initial), callback);
+  }
+
+  #whyNoSignIn(mechanism: Mechanism | undefined, isTooLong: boolean): Reply | null {
+    if (!this.secure) return REPLIES.tlsFirst;
+    if (this.#signedIn !== null || this.#transaction) return REPLIES.signedInAlready;
+    if (mechanism === undefined) return REPLIES.unknownMechanism;
+    return isTooLong ? REPLIES.syntax : null;
+  }
+
+  /** `said`: as it came, in base64; `=` stands for nothing at all. */
+  async #turn(exchange: Exchange, said: Buffer | null, callback: Done): Promise<void> {
+    const text = said?.toString('latin1') ?? null;
+    if (text === '*') this.#reply(REPLIES.signInGivenUp);
+    else if (text !== null && !/^(?:[A-Za-z0-9+/]*={0,2})$/.test(text)) this.#reply(REPLIES.syntax);
+    else {
+      const turn = await exchange(text === null ? null : Buffer.from(text, 'base64'));
+      if (turn === 'malformed') this.#reply(REPLIES.syntax);
+      else if ('challenge' in turn) {
+        this._nextHandler = (line, next) => void this.#turn(exchange, line, next);
+        this.send(334, Buffer.from(turn.challenge).toString('base64'), false);
+      } else this.#signInEnded(turn.name, turn.checked);
+    }
+    callback();
+  }
+
+  #signInEnded(name: string, checked: ToldDevice | 'wrong' | 'wait'): void {
+    if (typeof checked !== 'string') {
+      this.#signedIn = checked;
+      this.#reply(REPLIES.signedIn);
+      return;
+    }
+    const isLocked = checked === 'wait';
+    const { device = null, why } = this.#context.inside.devices.whyNot(name, this.remoteAddress);
+    this.#turnedAway(device, isLocked ? 'locked' : why);
+    this.#reply(isLocked ? REPLIES.signInLater : REPLIES.wrongPassword);
+  }
+
+  #turnedAway(device: Pick<ToldDevice, 'name'> | null, why: WhyRefused, detail = ''): void {
+    this.#context.inside.marks.refused({
+      peer: this.remoteAddress,
+      device: device?.name ?? null,
+      why,
+      detail,
+    });
+  }
+
+  #whyNoMail(command: Buffer, device: ToldDevice | null): Reply | null {
+    if (device === null) {
+      if (!this.#isForDevices && this.#signedIn === null) return null;
+      if (this.secure && this.#signedIn === null) this.#turnedAway(null, 'no-sign-in');
+      return REPLIES.signInFirst;
+    }
+    const parsed = parseMail(command.toString('utf8').slice(VERB_CHARS), { requireTls: true });
+    if (!parsed.ok) return null; // Refused as everybody's.
+    const { sender } = parsed.value;
+    if (sender !== null && !device.mayWriteAs(sender)) {
+      this.#turnedAway(device, 'sender', `MAIL FROM ${sender}`);
+      return REPLIES.notYourSender;
+    }
+    const brought = this.#context.inside.mails.of(device.name, Date.now());
+    if (device.mailsPerHour === null || brought < device.mailsPerHour) return null;
+    this.#turnedAway(device, 'limit', String(device.mailsPerHour));
+    return REPLIES.tooManyMails;
+  }
+
+  /** The readers of a mail see From, and signatures are made for it. */
+  #headerJudge({ device, by }: Proof): HeaderJudge {
+    return (octets) => {
+      const header = parseHeader(octets, 0);
+      const from = parseFrom(header?.fields ?? []);
+      // Without a From the envelope says whose mail it is.
+      const isMissing = header !== null && !from.ok && from.reason === 'from-missing';
+      const isAllowed = from.ok ? device.mayWriteAs(from.address.text) : isMissing;
+      // Who may write as anybody may also pass on what is odd.
+      if (!isAllowed && !device.mayWriteAs('anybody@anywhere.invalid')) {
+        this.#turnedAway(device, 'sender', `From ${from.ok ? from.address.text : '?'}`);
+        return REPLIES.notYourSender;
+      }
+      this.#context.inside.mails.add(device.name, Date.now());
+      this.#context.inside.marks.brought(device.name, this.remoteAddress, by);
+      return null;
+    };
+  }
+
+  // Connection policy and XCLIENT
+
+  /** Calls `proceed` unless the policy rejects the command; synchronously when no policy applies. */
+  #checkPolicy(
+    judged: Judged | null,
+    check: typeof mailRefusal,
+    command: Buffer,
+    callback: Done,
+    proceed: () => void,
+  ): void {
+    if (judged === null) return void proceed();
+    void check(this.#context, judged, command)
+      .catch((error: Error) => {
+        this.#context.log.error({ error: error.message }, 'connection policy check failed');
+        return REPLIES.localError; // Without a reply the client would wait for minutes.
+      })
+      .then((refusal) => {
+        if (!refusal) return proceed();
+        this.#refuse(refusal, command, judged.rule);
+        callback();
+      });
+  }
+
+  #ruleNow(): CompiledRule | null {
+    const told = this.#context.door.current();
+    if (told !== this.#told) {
+      this.#told = told;
+      this.#rule = told.ruleFor?.(this.#visit) ?? null;
+    }
+    return this.#rule;
+  }
+
+  /** Whom a proxy has named speaks now, perhaps word by word: he is one himself only if the rule has his address. */
+  #isProxy({ rule: { xclient, peers } }: CompiledRule): boolean {
+    return xclient !== undefined && (this.#client === null || peers !== undefined);
+  }
+
+  /** Null: nobody has anything to say, as without any rule. */
+  #judged(): Judged | null {
+    const rule = this.#ruleNow();
+    const { dns } = this.#context.door.current().limits;
+    if (rule === null && dns === undefined) return null;
+    return { rule, facts: this.#sessionFacts(), isSecure: this.#hasCurrentTls };
+  }
+
+  #refuse(refused: Refusal, command: Buffer, rule: CompiledRule | null): void {
+    const more = rule ? { rule: rule.rule.name } : {};
+    traceRefusal(
+      this.#context,
+      this.#sessionFacts(),
+      refused,
+      command,
+      this.#transaction?.sender ?? null,
+      more,
+    );
+    this.#reply(refused);
+  }
+
+  /**
+   * The session begins anew as that of the client. Whether it may say XCLIENT again is up to the rule of its own address: a proxy may pass
+   * on what the client says.
+   */
+  #takeClient(command: Buffer, { rule }: CompiledRule): void {
+    // Who has signed in speaks for himself: his name must not stick to another client.
+    const isLate = this.#transaction !== null || this.#signedIn !== null;
+    const named = isLate ? null : readXclient(command.toString('utf8').trimEnd());
+    if (named === null) {
+      this.#reply(isLate ? REPLIES.nestedMail : REPLIES.syntax);
+      return;
+    }
+    const isNext = named.address !== undefined && this.#client?.address !== undefined;
+    const client: NamedClient = isNext ? named : { ...this.#client, ...named }; // Nothing of another client stays.
+    this.#client = client;
+    const { peer, localAddress, localPort } = this.#visit;
+    this.#visit = {
+      ...this.#visit,
+      peer: client.address === undefined ? peer : (client.address ?? 'unknown'),
+      localAddress: client.localAddress ?? localAddress,
+      localPort: client.localPort ?? localPort,
+    };
+    this.#told = null;
+    this.remoteAddress = this.#visit.peer;
+    this.remotePort = client.port ?? this.remotePort;
+    this.localPort = this.#visit.localPort;
+    this.#speaksFor = this.#factsOf(client, rule.xclient === 'login');
+    this.hostNameAppearsAs = false; // It has to say EHLO again.
+    this.openingCommand = false;
+    this._resetSession();
+    this.#greetAnew(named.address !== undefined);
+  }
+
+  #factsOf(
+    { address, name, login, helo, isExtended }: NamedClient,
+    believesLogin: boolean,
+  ): Partial<SessionFacts> {
+    const isOurs = believesLogin && typeof login === 'string';
+    const isNamed = address === undefined || (address !== null && this.#entrance.isNamedPeer(address));
+    return {
+      zone: isOurs || (this.#listener.zone === 'inside' && isNamed) ? 'inside' : 'outside',
+      authenticatedAs: isOurs ? login : null,
+      ...(typeof name === 'string' && { peerName: name }),
+      ...(typeof helo === 'string' && { helo }),
+      ...(isExtended !== undefined && { esmtp: isExtended }),
+    };
+  }
+
+  #greetAnew(isOther: boolean): void {
+    const refused = isOther ? connectionRefusal(this.#context, this.#visit) : null;
+    const full = isOther && !refused && !this.#entrance.countAs(this.#visit.peer);
+    const reply = refused ?? (full ? REPLIES.tooManyConnections : null);
+    if (reply === null) this._sendGreeting();
+    else {
+      this.#reply(reply);
+      this.close();
+    }
+  }
 }
+
+const judgeBy =
+  (rule: CompiledRule): HeaderJudge =>
+  (header) => {
+    const lines = header
+      .toString('latin1')
+      .replace(/\r\n[ \t]+/g, ' ')
+      .split('\r\n');
+    return rule.ofReceived(lines.filter((line) => /^received[ \t]*:/i.test(line)));
+  };

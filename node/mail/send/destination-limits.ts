@@ -1,7 +1,6 @@
 /** All limits that hold for one destination: its own, and those of the provider whose servers it shares with others. */
 import type { Answer } from './answer.ts';
-import { pace } from './pace.ts';
-import type { Provider, ProviderOf } from './providers.ts';
+import { type Provider, type ProviderOf, pace } from './pace.ts';
 import type { DestinationSpec } from './routes.ts';
 
 export interface DestinationLimits {

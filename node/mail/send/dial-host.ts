@@ -3,10 +3,12 @@
  *
  * Errors: `DialError`, never permanent: the mailer table names the host, so it is there, or will be.
  */
-import { connect, isIP, type Socket } from 'node:net';
+
+import { connect, isIP, isIPv6, type Socket } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import type { Settings } from '#node/platform/config/settings.ts';
 import { type Answer, ownAnswer } from './answer.ts';
 import { hostAddresses } from './host-addresses.ts';
-import { bindAddressFor, isUsable, type Source } from './source-address.ts';
 import { NO_DEMAND, type TlsDemand } from './tls/tls-demand.ts';
 
 export interface Dialled {
@@ -111,3 +113,23 @@ function connected(
     });
   });
 }
+
+export type Source = Partial<Pick<Settings['send'], 'bindAddress' | 'bindAddress6' | 'ipVersions'>>;
+
+const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
+
+/** Which of the machine's addresses outgoing SMTP connections use, and which IP versions (Postfix: smtp_bind_address, inet_protocols). */
+export const isUsable = (address: string, { ipVersions = 'all' }: Source): boolean =>
+  ipVersions === 'all' || isIPv6(address) === (ipVersions === 'ipv6');
+
+/** Undefined: the system chooses. A server on the loopback expects its clients to come from there. */
+function bindAddressFor(address: string, source: Source): string | undefined {
+  const wanted = isIPv6(address) ? source.bindAddress6 : source.bindAddress;
+  return wanted !== undefined && isLoopback(address) && !isLoopback(wanted) ? undefined : wanted;
+}
+
+/** The addresses at which other hosts reach this machine. */
+export const ownAddresses = (): string[] =>
+  Object.values(networkInterfaces())
+    .flatMap((entries = []) => entries.map(({ address }) => address))
+    .filter((address) => !isLoopback(address));

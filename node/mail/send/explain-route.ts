@@ -1,7 +1,6 @@
 /** Why mail for an address takes the way it takes, by the mailer table of this gateway. Pure. */
 import type { Settings } from '#node/platform/config/settings.ts';
-import { patienceBy } from './patience.ts';
-import { domainOf, routesBy, rowFinder, type Way } from './routes.ts';
+import { domainOf, patienceBy, routesBy, rowFinder, type Way } from './routes.ts';
 
 export interface RouteExplained {
   readonly address: string;

@@ -4,9 +4,8 @@ import { join } from 'node:path';
 import { guardedGet } from '#node/platform/fetch/guarded-request.ts';
 import { secureDnsOf } from '#node/platform/fetch/secure-dns.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { type Dial, dialBy, systemRecords } from './dial.ts';
-import { dialWays } from './dial-ways.ts';
-import { ownAddresses } from './source-address.ts';
+import { type Dial, dialBy, dialWays, systemRecords } from './dial.ts';
+import { ownAddresses } from './dial-host.ts';
 import { stsPolicies } from './tls/sts-policies.ts';
 import type { TlsTally } from './tls/tls-tally.ts';
 

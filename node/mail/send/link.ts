@@ -7,12 +7,13 @@ import { isIP } from 'node:net';
 import type { Readable } from 'node:stream';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { type Answer, answerOfReply, ownAnswer } from './answer.ts';
-import { type CommandLimits, commandLimits } from './command-limits.ts';
 import { DialError, type Dialled } from './dial-host.ts';
 import type { DestinationSpec } from './routes.ts';
 import { ANCHOR_LEARNED, LOOPS_BACK, SessionFault } from './session-fault.ts';
 import {
+  type CommandLimits,
   certificateFaultOf,
+  commandLimits,
   openSession,
   type SessionOptions,
   type SmtpSession,

@@ -4,9 +4,9 @@
  * look-ups that failed for now.
  */
 import { isIP } from 'node:net';
+import { isUsable, type Source } from './dial-host.ts';
 import { LOOP_TEXT, LOOPS_BACK } from './session-fault.ts';
-import { isUsable, type Source } from './source-address.ts';
-import { type DemandRules, demandAt } from './tls/host-demand.ts';
+import { type DemandRules, demandAt } from './tls/find-tlsa.ts';
 import { NO_DEMAND, type TlsDemand } from './tls/tls-demand.ts';
 import { NO_TLSA, NOT_IN_POLICY } from './tls/tls-fault.ts';
 

@@ -7,8 +7,10 @@
  */
 
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
 import type { Answer } from './answer.ts';
-import type { HopLimits } from './routes.ts';
+import type { ResolveRecords } from './mx-records.ts';
+import { type DestinationSpec, type HopLimits, textPattern } from './routes.ts';
 
 const GRAIN_MS = 250; // Destinations are looked at so often (start.ts): mails whose time came between two looks go together.
 const SLOW_FIRST_MS = 1000;
@@ -103,4 +105,39 @@ export function asksForLess({ outcome, remote, text, stage }: Answer): boolean {
   if (THROTTLED.test(text)) return true;
   if (stage === 'rcpt') return false;
   return IN_WORDS.test(text) || (stage === undefined && /^450[ -]4\.7\./.test(text));
+}
+
+/** Shared by all destinations whose domains it serves. */
+export interface Provider extends Pace {
+  /** Connections of all its domains, open or being opened. */
+  open: number;
+}
+
+/** null: of none. Never rejects: what cannot be looked up now says so when it is dialled. */
+export type ProviderOf = (spec: DestinationSpec) => Promise<Provider | null> | null;
+
+/**
+ * Limits that hold for all domains together whose mail the same provider takes (`send.providers`): a domain belongs to the
+ * first row that one of its MX hosts fits.
+ */
+export function providersBy(
+  rows: Settings['send']['providers'],
+  connectionsMax: number,
+  resolve: ResolveRecords,
+  now: () => number,
+): ProviderOf {
+  const providers = rows.map((row) => ({
+    fits: row.mx.map(textPattern),
+    provider: Object.assign(pace(row, connectionsMax, now), { open: 0 }),
+  }));
+
+  async function find(domain: string): Promise<Provider | null> {
+    const records = (await resolve(domain, 'MX').catch(() => [])) as { exchange?: string }[];
+    const hosts = records.map(({ exchange = '' }) => exchange.replace(/\.$/, ''));
+    return (
+      providers.find(({ fits }) => hosts.some((host) => fits.some((fit) => fit(host))))?.provider ?? null
+    );
+  }
+
+  return ({ way }) => (providers.length === 0 || way.kind !== 'mx' ? null : find(way.domain));
 }

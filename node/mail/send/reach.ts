@@ -4,17 +4,25 @@
  * As in Postfix, a failed handshake defers the message: the server may only be restarting. Plain text is used when the
  * handshake fails again at a later attempt and no other server of the destination is available.
  */
+
 import type { Log } from '#node/platform/runtime/log.ts';
 import { ownAnswer } from './answer.ts';
-import { demandedByDomain, notAsRequired } from './demanded-tls.ts';
 import type { Dial } from './dial.ts';
 import { DialError, type Dialled, serverOf } from './dial-host.ts';
 import { type Link, LinkError, type LinkSettings, openLink } from './link.ts';
 import type { DestinationSpec } from './routes.ts';
 import { ANCHOR_LEARNED, LOOPS_BACK } from './session-fault.ts';
-import { levelFor } from './tls/tls-demand.ts';
+import { isAllowedMx } from './tls/sts-policy.ts';
+import { levelFor, type TlsDemand } from './tls/tls-demand.ts';
+import { NO_STARTTLS, NOT_IN_POLICY, TLSA_UNUSABLE } from './tls/tls-fault.ts';
 import type { TlsLevel } from './tls/tls-levels.ts';
+import type { TlsTally } from './tls/tls-tally.ts';
 import { openWebmailLink } from './webmail-link.ts';
+
+const DEMANDED_BY = {
+  'mta-sts': "the domain's MTA-STS policy demands TLS with a valid certificate",
+  dane: 'the domain demands TLS by DANE',
+};
 
 const FAILED_SERVERS_MAX = 10; // Servers that accept TCP but no SMTP, in one search.
 const HANDSHAKE_MEMORY_MS = 600_000;
@@ -145,4 +153,45 @@ interface Failed {
   readonly error: DialError;
   /** Its handshake failed, and nothing requires TLS. */
   readonly mayFallBack: boolean;
+}
+
+/** What a failure of TLS means where more than opportunistic TLS was demanded: by the domain, or by the sender. */
+function demandedByDomain(error: LinkError, { kind }: TlsDemand): DialError {
+  if (kind === 'none' || !(error.isTlsFailure || error.code === NO_STARTTLS)) return error;
+  return new DialError({ ...error.answer, text: `${error.answer.text} (${DEMANDED_BY[kind]})` });
+}
+
+/** Other servers of the domain are tried first; then the mail is returned, since no later try may send it otherwise either. */
+function notAsRequired(error: LinkError): DialError {
+  if (!(error.isTlsFailure || error.code === NO_STARTTLS)) return error;
+  const text = `the sender demands REQUIRETLS, and the next hop cannot do it: ${error.answer.text}`;
+  return new DialError(ownAnswer('refused', '5.7.30', text));
+}
+
+/**
+ * How a connection to the mail server of another domain is counted (RFC 8460 §4.2, §4.3).
+ * What goes by the mailer table is between its operator and us.
+ */
+export function notingSessions(tally: Pick<TlsTally, 'note'>): NoteSession {
+  return ({ way, ignoresDemands }, { demand, hostname, address, from = '' }, outcome) => {
+    if (way.kind !== 'mx' || ignoresDemands) return;
+    const fault =
+      outcome instanceof LinkError ? faultOfFailure(outcome) : faultOfLink(outcome, demand, hostname);
+    if (fault !== 'network')
+      tally.note({ domain: way.domain, demand, host: hostname.toLowerCase(), address, from, fault });
+  };
+}
+
+/** §4.3.4: a line that breaks is not reported. */
+function faultOfFailure({ isTlsFailure, code }: LinkError): string {
+  if (code === NO_STARTTLS) return code;
+  return isTlsFailure ? code || 'HANDSHAKE_FAILED' : 'network';
+}
+
+/** Null: as the domain wants it. Where its policy is only tested, the mail has left all the same. */
+function faultOfLink({ tls, certificateFault }: Link, demand: TlsDemand, host: string): string | null {
+  if (tls === null) return NO_STARTTLS;
+  if (demand.kind === 'dane' && demand.usable.length === 0) return TLSA_UNUSABLE;
+  if (demand.kind !== 'mta-sts' || demand.policy.mode !== 'testing') return null;
+  return isAllowedMx(demand.policy, host) ? certificateFault : NOT_IN_POLICY;
 }

@@ -2,8 +2,8 @@
  * When a mail that could not leave is tried again, when its sender is told of the delay, when it is given up. Pure.
  */
 
-import type { PatienceOf } from './patience.ts';
 import { type Round, recipientAt } from './round.ts';
+import type { PatienceOf } from './routes.ts';
 
 export interface RetrySettings {
   /** Waits between attempts; the last one repeats. */

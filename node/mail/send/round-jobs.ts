@@ -1,20 +1,20 @@
 /** What a round does when a destination has a connection for it: read the mail, ask the fence, carry, say what came of it. */
 
+import { Readable } from 'node:stream';
 import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import type { QueuedForWebmail } from '#node/storage/queue/queue-header.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { type Answer, ownAnswer } from './answer.ts';
 import { carryMail } from './carry.ts';
 import type { Job, Turn } from './destination.ts';
-import { frontedMail } from './fronted-mail.ts';
 import { type OpenMail, openMail } from './open-mail.ts';
 import type { OpenBox } from './queue-key.ts';
 import { isCalledOff, type Round, recipientAt } from './round.ts';
 import type { DestinationSpec } from './routes.ts';
 import { HANDSHAKE_FAILED } from './session-fault.ts';
 import type { Settlement } from './settlement.ts';
-import { packedMail } from './webmail-mail.ts';
 
 const HELD_BYTES_MAX = 32 * 1024 * 1024; // Contents of waiting mails; beyond it they are read again at their turn.
 export const DAMAGED = 'queued mail is damaged';
@@ -186,4 +186,55 @@ export function roundJobs(ports: RoundJobPorts): RoundJobs {
   }
 
   return { mayKeep: (bytes) => heldBytes + bytes <= HELD_BYTES_MAX, jobOf };
+}
+
+/** A mail with one more field above it. */
+function frontedMail(mail: OpenMail, front: Buffer): OpenMail {
+  return {
+    ...mail,
+    facts: { ...mail.facts, sizeBytes: mail.facts.sizeBytes + front.length },
+    sizeIn: (form) => mail.sizeIn(form) + front.length,
+    content(asciiHeader) {
+      const content = mail.content(asciiHeader);
+      if (Buffer.isBuffer(content)) return Buffer.concat([front, content]);
+      return Readable.from(withFront(front, content), { objectMode: false });
+    },
+  };
+}
+
+async function* withFront(front: Buffer, content: Readable): AsyncGenerator<Uint8Array> {
+  yield front;
+  yield* content;
+}
+
+/** A queued mail as a webmail server takes it: what it is told, and the sealed octets. What names the mail stays here. */
+function packedMail(mail: OpenMail, { delivery, headerBytes }: QueuedForWebmail): OpenMail {
+  const told = Buffer.from(JSON.stringify(delivery));
+  const front = Buffer.alloc(4);
+  front.writeUInt32BE(told.length);
+  const before = front.length + told.length - headerBytes;
+  return {
+    ...mail,
+    facts: { ...mail.facts, sizeBytes: mail.facts.sizeBytes + before },
+    sizeIn: (form) => mail.sizeIn(form) + before,
+    content(form) {
+      const content = mail.content(form);
+      if (Buffer.isBuffer(content)) return Buffer.concat([front, told, content.subarray(headerBytes)]);
+      return Readable.from(packed([front, told], headerBytes, content), { objectMode: false });
+    },
+  };
+}
+
+async function* packed(
+  front: readonly Uint8Array[],
+  skipBytes: number,
+  content: Readable,
+): AsyncGenerator<Uint8Array> {
+  yield* front;
+  let left = skipBytes;
+  for await (const piece of content as AsyncIterable<Buffer>) {
+    const kept = piece.subarray(Math.min(left, piece.length));
+    left -= piece.length - kept.length;
+    if (kept.length > 0) yield kept;
+  }
 }

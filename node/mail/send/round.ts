@@ -1,10 +1,12 @@
 /**
  * One round of a mail: its waiting recipients, tried once at each of their destinations. Pure but for its own fields.
  */
+
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { Cancellation, QueuedState, RecipientState } from '#node/storage/queue/queue-state.ts';
 import type { Answer } from './answer.ts';
+import { type DestinationSpec, ignoringDemands, type RouteOf } from './routes.ts';
 
 export interface Round {
   readonly queueId: string;
@@ -144,4 +146,23 @@ export function unknownState(queueId: string, nowMs: number, lifetimeMs: number)
     recipients: [],
     lastAnswer: '',
   };
+}
+
+export interface Group {
+  readonly spec: DestinationSpec;
+  readonly indices: number[];
+}
+
+/** The recipients that a round still waits for, by their destination. */
+export function groupsOf(round: Round, routeOf: RouteOf): Group[] {
+  const groups = new Map<string, Group>();
+  for (const index of waitingOf(round)) {
+    const { address, comesBack } = recipientAt(round, index);
+    const routed = routeOf(address, round.header.envelope.requireTls, comesBack, round.header);
+    const spec = round.header.ignoresTlsDemands ? ignoringDemands(routed) : routed;
+    const group = groups.get(spec.key) ?? { spec, indices: [] };
+    group.indices.push(index);
+    groups.set(spec.key, group);
+  }
+  return [...groups.values()];
 }

@@ -3,14 +3,16 @@
  *
  * The first row that fits overrides DNS; without one the domain's MX decides. Pure.
  */
+
 import type { ConnectionOptions } from 'node:tls';
 import { domainToASCII } from 'node:url';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { writtenHop } from '#node/platform/config/written-settings.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
-import { textPattern } from './text-pattern.ts';
+import type { WebmailWay } from '#node/storage/queue/webmail-file.ts';
 import type { TlsLevel } from './tls/tls-levels.ts';
-import type { WebmailTls } from './webmail/webmail-tls.ts';
+
+export type WebmailTls = Pick<WebmailWay, 'fingerprint' | 'identity'>;
 
 export type RouteRow = Settings['send']['routes'][number];
 
@@ -187,4 +189,43 @@ function wayOf(host: string, domain: string): Way {
   if (!host.startsWith('mx:')) return { kind: 'host', host };
   const named = host.slice('mx:'.length);
   return named === '*' ? { kind: 'mx', domain } : { kind: 'mx', domain: named, isNamed: true };
+}
+
+/** `mail-*.example.org` as a test for a whole text, without case; `*` stands for any text. Linear, whatever strangers write. */
+export function textPattern(pattern: string): (text: string) => boolean {
+  const [first = '', ...parts] = pattern.toLowerCase().split(/\*+/);
+  const last = parts.pop();
+  return (given) => {
+    const text = given.toLowerCase();
+    if (last === undefined) return text === first;
+    if (!text.startsWith(first) || !text.endsWith(last)) return false;
+    let at = first.length;
+    for (const part of parts) {
+      const found = text.indexOf(part, at);
+      if (found < 0) return false;
+      at = found + part.length;
+    }
+    return at + last.length <= text.length;
+  };
+}
+
+export interface Patience {
+  readonly retryAfterMs: readonly number[];
+  readonly lifetimeMs: number;
+}
+
+export type PatienceOf = (address: string) => Patience;
+
+/** How long a recipient's mail is tried, and how often: the row of the mailer table says it, or the settings for all. Pure. */
+export function patienceBy(send: Settings['send']): PatienceOf {
+  const isSaid = send.routes.some((row) => row.retryAfterMs !== undefined || row.lifetimeMs !== undefined);
+  if (!isSaid) return () => send;
+  const rowOf = rowFinder(send.routes);
+  return (address) => {
+    const row = rowOf(address);
+    return {
+      retryAfterMs: row?.retryAfterMs ?? send.retryAfterMs,
+      lifetimeMs: row?.lifetimeMs ?? send.lifetimeMs,
+    };
+  };
 }

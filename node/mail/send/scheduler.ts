@@ -10,12 +10,18 @@ import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { destinationSet, type SharedPorts, SUSPEND_MS_MAX } from './destination-set.ts';
 import { dueMails } from './due-mails.ts';
-import { type IdLine, idLine } from './id-line.ts';
 import { type OpenMail, openMail } from './open-mail.ts';
 import type { OpenBox } from './queue-key.ts';
 import type { RetrySettings } from './retry-schedule.ts';
-import { isCalledOff, newRound, type Round, stateDuring, unknownState } from './round.ts';
-import { type Group, groupsOf } from './round-groups.ts';
+import {
+  type Group,
+  groupsOf,
+  isCalledOff,
+  newRound,
+  type Round,
+  stateDuring,
+  unknownState,
+} from './round.ts';
 import { DAMAGED, roundJobs, spoolIdOf } from './round-jobs.ts';
 import type { RouteOf } from './routes.ts';
 import type { Settlement } from './settlement.ts';
@@ -317,6 +323,32 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       stopped = true;
       await destinations.stop(withinMs);
       await Promise.all(settling);
+    },
+  };
+}
+
+/** Ids in the order they came; cheap to take from, however many wait. */
+interface IdLine {
+  readonly length: number;
+  push(id: string): void;
+  next(): string | undefined;
+}
+
+function idLine(): IdLine {
+  let ids: string[] = [];
+  let at = 0;
+  return {
+    get length() {
+      return ids.length - at;
+    },
+    push: (id) => void ids.push(id),
+    next() {
+      const id = ids[at++];
+      if (at >= ids.length) {
+        ids = [];
+        at = 0;
+      }
+      return id;
     },
   };
 }

@@ -4,23 +4,33 @@
  * The order is the promise: a report is durable in the queue before its recipient is marked as failed; a mark is durable
  * before the file is removed. So a crash repeats a step or a delivery whose mark was not yet written, and loses nothing.
  */
+
 import { type Cancellation, QUARANTINED, type QueuedState } from '#node/storage/queue/queue-state.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
 import type { SpareKeeper } from '#node/storage/spool/spare-files.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { type Answer, answerOfReply, ownAnswer } from './answer.ts';
 import { domainPattern } from './domain-pattern.ts';
-import { isFilterRejection } from './filter-rejection.ts';
 import { type FollowPorts, isFollowed } from './follow.ts';
 import type { Link } from './link.ts';
-import type { PatienceOf } from './patience.ts';
 import { CANCELLED_TEXTS } from './report-mail.ts';
 import { isWanted, type ReportKind, type Reports } from './reports.ts';
 import { nextStep } from './retry-schedule.ts';
 import { noteAnswer, type Round, recipientAt, stateAfter, stateDuring, waitingOf } from './round.ts';
 import { roundMarks } from './round-marks.ts';
+import type { PatienceOf } from './routes.ts';
 import type { SendTrace, SendTraceRecord } from './send-trace.ts';
 import type { StateJournal } from './state-journal.ts';
+
+/** RFC 7372: DKIM, SPF and reverse DNS. 5.7.27 is a sender domain with a null MX (RFC 7505). */
+const FAILED_CHECK = /^5\.7\.2[0-7]$/;
+/** Exim has no enhanced status codes. */
+const POLICY = /^5\.(?:7\.\d+|0\.0)$/;
+const VERDICT = /\b(?:SPF|DMARC|spam(?:assassin)?|phish\w*|virus\w*|malware|infected)\b/i;
+/** Default replies of filters that name no such verdict: rspamd, Gmail, Proxmox, Postfix's header checks and milters, Exim. */
+const CONTENT_VERDICT =
+  /\b(?:GTUBE|unsolicited|junk|spoof\w*|forged|DKIM|policy reasons|(?:content|command) rejected|administrative prohibition)\b/i;
+const ADDRESS_OR_HOST = /\S*@\S*|[\w-]+(?:\.[\w-]+)+/g;
 
 export interface SettlementPorts extends FollowPorts {
   readonly journal: StateJournal;
@@ -352,3 +362,12 @@ function lastAnswerOf(round: Round, index: number): Answer {
 
 const lastAnswersOf = (round: Round, indices: readonly number[]): Answer[] =>
   indices.map((index) => lastAnswerOf(round, index));
+
+/** Recognises the reply of a spam or virus filter. What it rejects mostly has a forged sender. Pure. */
+function isFilterRejection({ remote, status, stage, text }: Answer): boolean {
+  if (!remote) return false;
+  if (FAILED_CHECK.test(status)) return true;
+  if (!POLICY.test(status) && !text.startsWith('554')) return false;
+  const words = text.replace(ADDRESS_OR_HOST, ' ');
+  return VERDICT.test(words) || (stage === 'data' && CONTENT_VERDICT.test(words));
+}

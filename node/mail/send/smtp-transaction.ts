@@ -7,10 +7,9 @@
  */
 import type { Readable } from 'node:stream';
 import { type Answer, answerOfReply, ownAnswer } from './answer.ts';
-import type { CommandLimits } from './command-limits.ts';
 import { dotStuffing } from './dot-stuffing.ts';
 import { SessionFault } from './session-fault.ts';
-import type { SmtpSession } from './smtp-session.ts';
+import type { CommandLimits, SmtpSession } from './smtp-session.ts';
 import type { Transmission } from './transmission.ts';
 
 const BLOCK_BYTES = 64 * 1024;

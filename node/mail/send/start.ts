@@ -6,8 +6,8 @@
  * the fence is open (node/cluster/shadow/delivery-fence.ts).
  */
 
-import { mkdirSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { deliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
 import { type NewsClient, newsClient } from '#node/cluster/shadow/news-client.ts';
 import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
@@ -24,21 +24,17 @@ import { keepSpares, type SpareKeeper } from '#node/storage/spool/spare-files.ts
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { questionsAnswered } from './answer-questions.ts';
 import { type CloudRoutes, openCloudRoutes } from './cloud-routes.ts';
-import type { Dial } from './dial.ts';
-import { systemRecords } from './dial.ts';
+import { type Dial, systemRecords } from './dial.ts';
 import { dialHost } from './dial-host.ts';
 import { internet } from './internet.ts';
-import { removeLeftDrafts } from './left-drafts.ts';
-import { notingSessions } from './note-session.ts';
 import { type CommandRunner, commandRunner } from './obey-commands.ts';
 import { openMail } from './open-mail.ts';
-import { patienceBy } from './patience.ts';
-import { providersBy } from './providers.ts';
+import { providersBy } from './pace.ts';
 import { openQueueKey } from './queue-key.ts';
-import type { NoteSession } from './reach.ts';
+import { type NoteSession, notingSessions } from './reach.ts';
 import { reportMailBy } from './report-mail.ts';
 import { type OriginalOf, reportsInto } from './reports.ts';
-import { ownDoor, routesBy } from './routes.ts';
+import { ownDoor, patienceBy, routesBy } from './routes.ts';
 import { type Scheduler, scheduler } from './scheduler.ts';
 import type { SendTrace } from './send-trace.ts';
 import { settlement } from './settlement.ts';
@@ -49,6 +45,8 @@ import { tlsTally } from './tls/tls-tally.ts';
 import { watchedFolder } from './watched-folder.ts';
 import { startCourier } from './webmail/courier.ts';
 import { openWebmailWays, type WebmailWays, waitsForWebmail } from './webmail-ways.ts';
+
+const DRAFT_AGE_MS = 3_600_000; // Writing the largest mail to the slowest disk takes minutes, not an hour.
 
 const TICK_MS = 250; // How late a retry may be.
 const STOP_WITHIN_MS = 10_000; // Half of what the supervisor waits; a mail cut off is sent again after the next start.
@@ -241,4 +239,14 @@ function assemble(
     log,
   });
   return { running, runner };
+}
+
+/** Removes what a crash left half written in the queue's folder for incoming files. */
+function removeLeftDrafts(folder: string, nowMs: number): void {
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+  for (const name of readdirSync(folder)) {
+    const path = join(folder, name);
+    const changedAtMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? nowMs;
+    if (name.endsWith('.tmp') && nowMs - changedAtMs > DRAFT_AGE_MS) rmSync(path, { force: true });
+  }
 }

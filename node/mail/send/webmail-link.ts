@@ -10,7 +10,8 @@ import { DELIVERY_BYTES_MAX } from '#node/partners/webmail/protocol/delivery.ts'
 import { type Answer, answerOfReply, ownAnswer } from './answer.ts';
 import type { Dialled } from './dial-host.ts';
 import { type Link, LinkError, type LinkSettings } from './link.ts';
-import { securedSocket, type WebmailTls } from './webmail/webmail-tls.ts';
+import type { WebmailTls } from './routes.ts';
+import { securedSocket } from './webmail/webmail-tls.ts';
 
 const END_MS = 600_000; // As for the final dot of SMTP (RFC 5321 §4.5.3.2.6).
 const ANSWER_CHARS_MAX = 300;

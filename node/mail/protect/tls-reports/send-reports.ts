@@ -4,11 +4,13 @@
  * Each gateway reports its own connections of the day before, some hours into the new day. A mail with a report leaves even
  * where TLS fails, since it may be about that, and is counted in no report.
  */
+
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { z } from 'zod';
+import { parseMailbox } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -19,7 +21,6 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { boundsOf, dayOf, readTlsResults } from '#node/storage/queue/tls-results.ts';
 import { type ReportFacts, reportBody, submitterOf } from './report-body.ts';
 import { reportMail } from './report-mail.ts';
-import { type ReportUri, reportUris } from './report-uris.ts';
 
 const POLL_MS = 600_000;
 const SPREAD_MS = 4 * 3_600_000; // §4.1: not all at midnight.
@@ -139,4 +140,32 @@ async function submit(
     pieces: (messageId) => reportMail({ facts, to: uri.address, nowMs: nowMs(), messageId, packed }),
   });
   return true;
+}
+
+export type ReportUri =
+  | { readonly kind: 'mail'; readonly address: string }
+  | { readonly kind: 'https'; readonly url: string };
+
+/**
+ * Where a domain wants reports on TLS: the record `_smtp._tls` (RFC 8460 §3). Pure.
+ * `records`: each with its strings joined. Empty: it wants none.
+ */
+export function reportUris(records: readonly string[]): readonly ReportUri[] {
+  const [record, ...others] = records.filter((text) => /^v=TLSRPTv1\s*;/.test(text));
+  if (record === undefined || others.length > 0) return [];
+  const rua = /;\s*rua=([^;]*)/.exec(record)?.[1] ?? '';
+  return rua.split(',').flatMap((uri) => uriIn(uri.trim()) ?? []);
+}
+
+function uriIn(text: string): ReportUri | null {
+  if (!URL.canParse(text)) return null;
+  const { protocol, pathname } = new URL(text);
+  if (protocol === 'https:') return { kind: 'https', url: text };
+  if (protocol !== 'mailto:') return null;
+  try {
+    const mailbox = parseMailbox(decodeURIComponent(pathname));
+    return mailbox.ok ? { kind: 'mail', address: mailbox.address.text } : null;
+  } catch {
+    return null; // Wrongly encoded.
+  }
 }

@@ -9,8 +9,7 @@ import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
 import type { DnsCheck } from '#domain/mail/connection-rules/dns-checks.ts';
 import { writtenHost } from '#node/platform/config/written-settings.ts';
-import { isHostName } from './host-name.ts';
-import { ipv6Groups } from './ipv6-groups.ts';
+import { ipv6Groups, isHostName } from './ipv6-groups.ts';
 
 const QUERY_MS = 1500;
 const TRIES = 2;

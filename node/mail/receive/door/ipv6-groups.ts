@@ -1,3 +1,5 @@
+/** Checks and canonical forms of client addresses and host names. */
+
 /** The eight groups of an IPv6 address, written in full (RFC 4291 §2.2). */
 export function ipv6Groups(address: string): string[] {
   const { hostname } = new URL(`http://[${address.replace(/%.*$/, '')}]/`); // Canonical, without an IPv4 address at its end.
@@ -9,3 +11,7 @@ export function ipv6Groups(address: string): string[] {
   const zeros = Array<string>(8 - before.length - behind.length).fill('0');
   return [...before, ...zeros, ...behind].map((group) => group.padStart(4, '0'));
 }
+
+/** True for a name that can stand in a Received field and cannot be read as an IP address. */
+export const isHostName = (name: string): boolean =>
+  /^(?=.{1,253}$)[\w-]+(?:\.[\w-]+)*$/.test(name) && !/^[\d.]+$/.test(name);

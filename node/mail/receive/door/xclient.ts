@@ -3,7 +3,7 @@
  * Pure.
  */
 import { isIP } from 'node:net';
-import { isHostName } from './host-name.ts';
+import { isHostName } from './ipv6-groups.ts';
 
 /** As EHLO names them. */
 export const XCLIENT_ATTRIBUTES = ['NAME', 'ADDR', 'PORT', 'PROTO', 'HELO', 'LOGIN', 'DESTADDR', 'DESTPORT'];

@@ -8,6 +8,9 @@ import { z } from 'zod';
 import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
+const TOO_OLD = /unsupported protocol|version too low|wrong version|no shared cipher|no protocols|legacy/i;
+const NO_TRUST = /unknown ca|bad certificate|certificate unknown|alert certificate|unsupported certificate/i;
+
 const WRITE_MS = 2000;
 const REFUSED_MAX = 50;
 
@@ -95,4 +98,20 @@ export function markDevices(path: string, log: Log): MarkDevices {
       if (timer) write();
     },
   };
+}
+
+/** A handshake that failed on a listener for devices, as far as it tells what to do about the device. */
+export function tellTlsProblem(
+  error: Error & {
+    readonly code?: string;
+    readonly meta?: { readonly message?: string };
+    readonly remoteAddress?: string;
+  },
+  marks: MarkDevices,
+): void {
+  const said = `${error.code ?? ''} ${error.meta?.message ?? ''} ${error.message}`;
+  const why = TOO_OLD.test(said) ? 'old-tls' : NO_TRUST.test(said) ? 'no-trust' : null;
+  const peer = error.remoteAddress ?? (error.meta as { remoteAddress?: string } | undefined)?.remoteAddress;
+  // What only breaks off is a port scan, or a device that was switched off.
+  if (why !== null && peer) marks.refused({ peer, device: null, why, detail: '' });
 }

@@ -1,10 +1,9 @@
 /** TLS with a webmail server: each side knows the other by its certificate alone, whoever has issued it. */
+
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
-import type { WebmailWay } from '#node/storage/queue/webmail-file.ts';
-
-export type WebmailTls = Pick<WebmailWay, 'fingerprint' | 'identity'>;
+import type { WebmailTls } from '../routes.ts';
 
 export class AnotherServer extends Error {}
 

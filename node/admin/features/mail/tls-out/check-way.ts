@@ -1,8 +1,8 @@
 /** What would protect a mail to a domain on its way, found as `send` finds it. */
 import { join } from 'node:path';
-import { type ReportUri, reportUris } from '#node/mail/protect/tls-reports/report-uris.ts';
+import { type ReportUri, reportUris } from '#node/mail/protect/tls-reports/send-reports.ts';
 import { type DestinationSpec, routesBy } from '#node/mail/send/routes.ts';
-import { demandAt } from '#node/mail/send/tls/host-demand.ts';
+import { demandAt } from '#node/mail/send/tls/find-tlsa.ts';
 import { keptPolicies } from '#node/mail/send/tls/kept-policies.ts';
 import { parseStsPolicy, type StsPolicy, stsIdIn } from '#node/mail/send/tls/sts-policy.ts';
 import { levelFor, proofOf, type TlsDemand } from '#node/mail/send/tls/tls-demand.ts';

@@ -2,10 +2,9 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { type Dial, dialBy } from '#node/mail/send/dial.ts';
-import { DialError } from '#node/mail/send/dial-host.ts';
+import { DialError, type Source } from '#node/mail/send/dial-host.ts';
 import type { OwnHost } from '#node/mail/send/mx-records.ts';
 import { routesBy } from '#node/mail/send/routes.ts';
-import type { Source } from '#node/mail/send/source-address.ts';
 import type { StsPolicy } from '#node/mail/send/tls/sts-policy.ts';
 import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import { soon } from '../../../../support/node/mail/send/running-send.ts';

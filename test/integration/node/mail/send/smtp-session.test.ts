@@ -5,8 +5,7 @@ import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { afterEach, describe, it } from 'node:test';
 import { answerOfReply } from '#node/mail/send/answer.ts';
-import { commandLimits } from '#node/mail/send/command-limits.ts';
-import { openSession, type SmtpSession, tlsOf } from '#node/mail/send/smtp-session.ts';
+import { commandLimits, openSession, type SmtpSession, tlsOf } from '#node/mail/send/smtp-session.ts';
 import { type Delivered, transact } from '#node/mail/send/smtp-transaction.ts';
 import {
   EXCHANGE,

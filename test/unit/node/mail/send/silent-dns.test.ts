@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hostAddresses } from '#node/mail/send/host-addresses.ts';
-import { providersBy } from '#node/mail/send/providers.ts';
+import { providersBy } from '#node/mail/send/pace.ts';
 import { routesBy } from '#node/mail/send/routes.ts';
 
 describe('the addresses of a host in the mailer table', () => {
