@@ -58,7 +58,7 @@ module.exports = {
     {
       name: 'receive-and-send-have-no-keys',
       severity: 'error',
-      from: { path: '^node/mail/(receive|send)/' },
+      from: { path: '^node/mail/(receive|send|smtp-client|routing)/' },
       to: { path: '^node/(pki/keys|storage/ledger|mail/protect|admin|formats/crypto)/' },
     },
     {

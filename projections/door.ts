@@ -1,6 +1,6 @@
 /** Who may connect and what they may say: connection rules, and limits for all connections. */
 
-import { DOOR_STREAM, type Door, doorDecider } from '#domain/mail/connection-rules/door.ts';
+import { DOOR_STREAM, type Door, doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
 import { StreamProjection } from './folds.ts';
 
 export class DoorProjection extends StreamProjection<Door> {

@@ -8,7 +8,7 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { EnvelopeRecipient, RuleNotice, SpoolHeader, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
-import type { CloudWays } from '#domain/mail/cloud/cloud-ways.ts';
+import type { CloudWays } from '#domain/mail/cloud/cloud-routes.ts';
 import type { NoticeTemplate } from '#domain/partners/notices/notice-template.ts';
 import type { MailFacts, Method, RecipientFacts } from '#domain/policy/facts.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';

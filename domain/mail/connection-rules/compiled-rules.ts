@@ -3,7 +3,7 @@
  */
 import { compileParts, compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import { type ConnectionRule, type Dispensable, REPORTS } from './connection-rule.ts';
-import { DOOR_REFUSALS, type Refusal } from './refusals.ts';
+import { DOOR_REFUSALS, type Refusal } from './rejections.ts';
 
 /** A connection as rules see it. */
 export interface Visit {

@@ -1,7 +1,7 @@
 /** `sealgate routes …`: the mailer table of this gateway, and which way the mail for an address takes. */
 import { Resolver } from 'node:dns/promises';
 import { parseMailbox } from '#domain/formats/address/address.ts';
-import { explainRoute, type RouteExplained } from '#node/mail/send/explain-route.ts';
+import { explainRoute, type RouteExplained } from '#node/mail/routing/explain-route.ts';
 import { type Command, table, UsageError } from './command.ts';
 
 const DNS_MS = 3000;

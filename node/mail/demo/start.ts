@@ -12,10 +12,10 @@ import { SMTPServer, type SMTPServerDataStream, type SMTPServerSession } from 's
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
-import { answerAsPartner } from './answer-as-partner.ts';
 import { type DemoPartner, demoPartner } from './demo-partner.ts';
-import { type KeptMail, type KeptMails, keptMails } from './kept-mails.ts';
+import { type KeptMail, type KeptMails, keptMails } from './message-store.ts';
 import { type KnownToPartner, type MailToRead, readAsPartner } from './read-as-partner.ts';
+import { answerAsPartner } from './reply-as-partner.ts';
 
 const LOOPBACK = '127.0.0.1';
 const SIZE_BYTES_MAX = 150 * 1024 * 1024; // The largest mail that the gateway takes, grown by base64 and signatures.

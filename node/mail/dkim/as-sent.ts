@@ -3,7 +3,7 @@
  * nor UTF-8 in the header (RFC 6376 §5.3): `send` would have to encode it there. Lines of more than 998 octets are encoded, too:
  * Postfix breaks them on the way.
  *
- * What somebody else's signature covers stays as it is: without such a next hop it is not sent (node/mail/send/transmission.ts).
+ * What somebody else's signature covers stays as it is: without such a next hop it is not sent (node/mail/smtp-client/transmission.ts).
  */
 import { isAscii } from 'node:buffer';
 import type { HeaderField } from '#domain/formats/mime/header.ts';

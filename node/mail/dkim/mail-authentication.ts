@@ -6,7 +6,7 @@ import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { QueueCopy, QueueWriter } from '#node/storage/queue/queue-writer.ts';
 import { checkMail } from './check-mail.ts';
-import { finishCopy, type LeavingCopy, type SigningPorts } from './leaving-copy.ts';
+import { finishCopy, type LeavingCopy, type SigningPorts } from './outgoing-copy.ts';
 import type { MailSigning } from './signing-key.ts';
 
 export interface MailAuthentication {

@@ -5,16 +5,16 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
-import type { MailServerQuestion } from './ask-mail-server.ts';
 import type { Checkpoints } from './checkpoints.ts';
 import type { CloudPeer } from './cloud/cloud-servers.ts';
-import type { TellDoubt } from './cloud/doubts.ts';
-import type { DnsQuestions } from './door/dns-questions.ts';
-import type { PeerRates } from './door/peer-rates.ts';
-import type { Door } from './door/told-door.ts';
-import type { Inside } from './inside/inside.ts';
+import type { TellDoubt } from './cloud/unverified-connections.ts';
+import type { DnsQuestions } from './connection-policy/dns-checks.ts';
+import type { Door } from './connection-policy/policy-file.ts';
+import type { PeerRates } from './connection-policy/rate-limiter.ts';
+import type { Inside } from './devices/device-access.ts';
+import type { StartQueue } from './etrn.ts';
 import type { RecipientPolicy } from './recipient-policy.ts';
-import type { StartQueue } from './start-queue.ts';
+import type { MailServerQuestion } from './recipient-verification.ts';
 
 export interface ReceiveContext {
   /** With the limits that stand in the log: ask for them each time. */

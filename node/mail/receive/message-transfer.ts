@@ -6,10 +6,10 @@
 import { BodyReader } from './body-reader.ts';
 import type { OctetTaker } from './command-stream.ts';
 import type { ReceiveContext } from './context.ts';
+import { MailIntake } from './incoming-message.ts';
 import { LineEndRepair } from './line-end-repair.ts';
-import { MailIntake } from './mail-intake.ts';
+import { chunkTaker, dataTaker, endChunks, type Lines } from './message-readers.ts';
 import type { MessageSink } from './message-sink.ts';
-import { chunkTaker, dataTaker, endChunks, type Lines } from './message-takers.ts';
 import { REPLIES, type Reply } from './replies.ts';
 import { Transaction } from './transaction.ts';
 

@@ -10,9 +10,9 @@ import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { type PeerMatcher, peersIn } from '#node/platform/auth/peer-list.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ReceiveContext } from './context.ts';
-import { connectionRefusal, traceConnection } from './door-judge.ts';
-import { trustedAuthorities } from './inside/client-certificate.ts';
-import { tellTlsProblem } from './inside/device-marks.ts';
+import { trustedAuthorities } from './devices/client-certificate.ts';
+import { tellTlsProblem } from './devices/device-activity.ts';
+import { connectionRefusal, traceConnection } from './policy-checks.ts';
 import { REPLIES, type Reply } from './replies.ts';
 import { type Entrance, ReceiveSession } from './session.ts';
 

@@ -19,20 +19,20 @@ import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { spoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
-import { mailServerQuestion } from './ask-mail-server.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { cloudPeersFrom } from './cloud/cloud-servers.ts';
-import { doubtTeller } from './cloud/doubts.ts';
+import { doubtTeller } from './cloud/unverified-connections.ts';
+import { dnsQuestions } from './connection-policy/dns-checks.ts';
+import { doorFrom } from './connection-policy/policy-file.ts';
+import { PeerRates } from './connection-policy/rate-limiter.ts';
 import type { ReceiveContext } from './context.ts';
 import { listenersForDevices } from './device-listeners.ts';
-import { dnsQuestions } from './door/dns-questions.ts';
-import { PeerRates } from './door/peer-rates.ts';
-import { doorFrom } from './door/told-door.ts';
-import { insideOf } from './inside/inside.ts';
+import { insideOf } from './devices/device-access.ts';
+import { queueStarter } from './etrn.ts';
 import { makesOwnKey } from './permissions.ts';
 import { recipientPolicyFrom } from './recipient-policy.ts';
+import { mailServerQuestion } from './recipient-verification.ts';
 import { PeerCounts, ReceiveServer } from './server.ts';
-import { queueStarter } from './start-queue.ts';
 
 const COPIES_WAIT_MS = 10_000; // Where nobody is there the listeners open, and say so to each mail.
 const STOP_WAIT_MS = 10_000; // For messages under way; half of what the supervisor gives.

@@ -6,8 +6,8 @@ import type { EnvelopeRecipient, SessionFacts } from '#domain/formats/smtp/envel
 import { type CloudConnection, recogniseCloud } from './cloud/cloud-connection.ts';
 import type { ReceiveContext } from './context.ts';
 import type { Offer } from './extensions.ts';
+import type { ClosedTransaction, HeaderJudge, MailIntake } from './incoming-message.ts';
 import { parseMail, parseRecipient, type Sender } from './mail-command.ts';
-import type { ClosedTransaction, HeaderJudge, MailIntake } from './mail-intake.ts';
 import { REPLIES, type Reply } from './replies.ts';
 
 type Facts = Omit<SessionFacts, 'receivedAtMs'>;

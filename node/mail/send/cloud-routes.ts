@@ -11,14 +11,14 @@ import { statSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type ConnectionOptions, createSecureContext, getCACertificates } from 'node:tls';
 import { MARKS } from '#domain/mail/cloud/mark-names.ts';
+import { type DestinationSpec, domainOf, type RouteOf } from '#node/mail/routing/mailer-table.ts';
+import { MODERN } from '#node/mail/smtp-client/tls/tls-levels.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type CloudFile, type CloudWay, wayDigest } from '#node/storage/queue/cloud-file.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
-import type { OpenBox } from './queue-key.ts';
-import { type DestinationSpec, domainOf, type RouteOf } from './routes.ts';
-import { MODERN } from './tls/tls-levels.ts';
+import type { OpenBox } from './queue/queue-key.ts';
 
 const POLL_MS = 250; // As `receive` does: what came in is not sent by an older way.
 const START_TRIES = 40; // `protect` may still be sealing it to a new key.

@@ -1,8 +1,8 @@
 /** The domains that an operator, or ETRN, means: `example.org`, or `.example.org` for it and all below it (RFC 1985 §5.3.1). */
 
-import { domainOf } from './routes.ts';
-import type { WaitingMail } from './state-journal.ts';
-import { stateOf } from './state-journal.ts';
+import { domainOf } from '#node/mail/routing/mailer-table.ts';
+import type { WaitingMail } from './queue/state-journal.ts';
+import { stateOf } from './queue/state-journal.ts';
 
 export interface DomainPattern {
   fits(address: string): boolean;

@@ -7,13 +7,13 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import type { CommandOutcome } from '#node/storage/queue/queue-command.ts';
 import type { Cancellation, QueuedState } from '#node/storage/queue/queue-state.ts';
+import { type Round, stateDuring } from './attempts/attempt.ts';
+import { spoolIdOf } from './delivery-jobs.ts';
 import { domainPattern } from './domain-pattern.ts';
-import { type Round, stateDuring } from './round.ts';
-import { spoolIdOf } from './round-jobs.ts';
+import type { SendTrace, SendTraceRecord } from './queue/send-trace.ts';
+import { type StateJournal, stateOf } from './queue/state-journal.ts';
 import type { Scheduler } from './scheduler.ts';
-import type { SendTrace, SendTraceRecord } from './send-trace.ts';
 import type { Settlement } from './settlement.ts';
-import { type StateJournal, stateOf } from './state-journal.ts';
 
 const TRANSACTION_WAIT_MS = 2000; // Most transactions end sooner, and then the outcome is final.
 

@@ -6,9 +6,9 @@
  */
 import { isAscii } from 'node:buffer';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
+import type { Answer } from '#node/mail/smtp-client/delivery-result.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueWriter } from '#node/storage/queue/queue-writer.ts';
-import type { Answer } from './answer.ts';
 
 export type ReportKind = 'failed' | 'delayed' | 'relayed';
 

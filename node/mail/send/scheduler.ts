@@ -7,12 +7,8 @@
  */
 
 import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
+import type { RouteOf } from '#node/mail/routing/mailer-table.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { destinationSet, type SharedPorts, SUSPEND_MS_MAX } from './destination-set.ts';
-import { dueMails } from './due-mails.ts';
-import { type OpenMail, openMail } from './open-mail.ts';
-import type { OpenBox } from './queue-key.ts';
-import type { RetrySettings } from './retry-schedule.ts';
 import {
   type Group,
   groupsOf,
@@ -21,12 +17,16 @@ import {
   type Round,
   stateDuring,
   unknownState,
-} from './round.ts';
-import { DAMAGED, roundJobs, spoolIdOf } from './round-jobs.ts';
-import type { RouteOf } from './routes.ts';
+} from './attempts/attempt.ts';
+import type { RetrySettings } from './attempts/retry-schedule.ts';
+import { DAMAGED, roundJobs, spoolIdOf } from './delivery-jobs.ts';
+import { destinationSet, type SharedPorts, SUSPEND_MS_MAX } from './destinations/destination-set.ts';
+import { dueMails } from './due-messages.ts';
+import type { OpenBox } from './queue/queue-key.ts';
+import { type OpenMail, openMail } from './queue/queued-message.ts';
+import { type StateJournal, stateOf, type WaitingMail } from './queue/state-journal.ts';
 import type { Settlement } from './settlement.ts';
-import { type StateJournal, stateOf, type WaitingMail } from './state-journal.ts';
-import { asTaken } from './webmail/taken-elsewhere.ts';
+import { asTaken } from './webmail/redundant-copies.ts';
 
 const OPENED_AT_ONCE = 8; // Mails opened between two turns of the event loop: some milliseconds.
 const DUE_AT_ONCE = 250; // Of those that were tried before, between two ticks: a thousand a second.

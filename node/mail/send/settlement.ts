@@ -5,22 +5,29 @@
  * before the file is removed. So a crash repeats a step or a delivery whose mark was not yet written, and loses nothing.
  */
 
+import type { PatienceOf } from '#node/mail/routing/mailer-table.ts';
+import { type Answer, answerOfReply, ownAnswer } from '#node/mail/smtp-client/delivery-result.ts';
 import { type Cancellation, QUARANTINED, type QueuedState } from '#node/storage/queue/queue-state.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
 import type { SpareKeeper } from '#node/storage/spool/spare-files.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
-import { type Answer, answerOfReply, ownAnswer } from './answer.ts';
+import {
+  noteAnswer,
+  type Round,
+  recipientAt,
+  stateAfter,
+  stateDuring,
+  waitingOf,
+} from './attempts/attempt.ts';
+import { roundMarks } from './attempts/attempt-checkpoints.ts';
+import { type FollowPorts, isFollowed } from './attempts/follow-up.ts';
+import { nextStep } from './attempts/retry-schedule.ts';
+import type { Link } from './connections/connection.ts';
 import { domainPattern } from './domain-pattern.ts';
-import { type FollowPorts, isFollowed } from './follow.ts';
-import type { Link } from './link.ts';
+import type { SendTrace, SendTraceRecord } from './queue/send-trace.ts';
+import type { StateJournal } from './queue/state-journal.ts';
 import { CANCELLED_TEXTS } from './report-mail.ts';
 import { isWanted, type ReportKind, type Reports } from './reports.ts';
-import { nextStep } from './retry-schedule.ts';
-import { noteAnswer, type Round, recipientAt, stateAfter, stateDuring, waitingOf } from './round.ts';
-import { roundMarks } from './round-marks.ts';
-import type { PatienceOf } from './routes.ts';
-import type { SendTrace, SendTraceRecord } from './send-trace.ts';
-import type { StateJournal } from './state-journal.ts';
 
 /** RFC 7372: DKIM, SPF and reverse DNS. 5.7.27 is a sender domain with a null MX (RFC 7505). */
 const FAILED_CHECK = /^5\.7\.2[0-7]$/;

@@ -63,7 +63,7 @@ export const sendSettings = z
     ipVersions: z.enum(['all', 'ipv4', 'ipv6']).default('all'),
     /** For one address. */
     connectTimeoutMs: milliseconds.default(30_000),
-    /** For one reply; the other limits of RFC 5321 §4.5.3.2 follow from it (node/mail/send/smtp-session.ts). */
+    /** For one reply; the other limits of RFC 5321 §4.5.3.2 follow from it (node/mail/smtp-client/session.ts). */
     idleTimeoutMs: milliseconds.default(300_000),
   })
   .prefault({});

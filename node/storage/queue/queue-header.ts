@@ -70,7 +70,7 @@ export interface FollowingMail {
 export interface QueuedForCloud {
   /** The server that sends it on to who has no mailbox in any of them; null: the gateway does. */
   readonly out: string | null;
-  /** By place (domain/mail/cloud/round-mark.ts). */
+  /** By place (domain/mail/cloud/loop-mark.ts). */
   readonly marks: Readonly<Record<string, string>>;
   /** A test: it goes to this server, also while no other mail is given back there. */
   readonly test?: {

@@ -45,7 +45,7 @@ const CEILINGS: Readonly<Record<string, Partial<Record<Unit, number>>>> = {
   'spool/spare/': { files: 1024, 'disk MB': 135 },
 };
 
-/** Octets of heap for the id of each mail that has left; the queue's journal has so many at most (node/mail/send/state-journal.ts). */
+/** Octets of heap for the id of each mail that has left; the queue's journal has so many at most (node/mail/send/queue/state-journal.ts). */
 const ID_BYTES: Readonly<Record<string, number>> = { send: 300, web: 150 };
 const IDS_MAX = 100_000;
 

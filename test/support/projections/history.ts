@@ -15,7 +15,7 @@ import {
   cloudServerDecider,
   cloudServerStream,
 } from '#domain/mail/cloud/cloud-server.ts';
-import { DOOR_STREAM, type DoorEvent, doorDecider } from '#domain/mail/connection-rules/door.ts';
+import { DOOR_STREAM, type DoorEvent, doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
 import { type DeviceEvent, deviceDecider, deviceStream } from '#domain/mail/devices/device.ts';
 import { type DkimEvent, dkimDecider, dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
 import {

@@ -1,7 +1,7 @@
 /** Which mail servers in clouds a mail goes to: into a mailbox there, or by way of one to the world. */
 
 import type { CloudOrigin, Zone } from '#domain/formats/smtp/envelope.ts';
-import type { CloudWays } from '#domain/mail/cloud/cloud-ways.ts';
+import type { CloudWays } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CloudServersProjection } from '#projections/cloud-servers.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
-import { finishCopy, type SigningPorts } from '#node/mail/dkim/leaving-copy.ts';
+import { finishCopy, type SigningPorts } from '#node/mail/dkim/outgoing-copy.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type QueuedKind, type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';

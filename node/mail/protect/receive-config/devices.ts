@@ -1,7 +1,7 @@
 /** Tells `receive` which devices prove that they are inside, and by what. */
 import { X509Certificate } from 'node:crypto';
 import type { DeviceCertificate } from '#domain/mail/devices/device.ts';
-import type { DevicesFile } from '#node/mail/receive/inside/told-devices.ts';
+import type { DevicesFile } from '#node/mail/receive/devices/device-registry.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ReadModels } from '#projections/read-models.ts';

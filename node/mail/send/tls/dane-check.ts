@@ -13,10 +13,17 @@ import {
   type PeerCertificate,
   type TLSSocket,
 } from 'node:tls';
-import type { DaneDemand } from './tls-demand.ts';
-import { TLSA_MISMATCH } from './tls-fault.ts';
-import { MODERN } from './tls-levels.ts';
-import { certificateIn, DANE_EE, DANE_TA, matches, type Tlsa, textOf } from './tlsa.ts';
+import { TLSA_MISMATCH } from '#node/mail/smtp-client/tls/tls-failure.ts';
+import { MODERN } from '#node/mail/smtp-client/tls/tls-levels.ts';
+import type { DaneDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import {
+  certificateIn,
+  DANE_EE,
+  DANE_TA,
+  matches,
+  type Tlsa,
+  textOf,
+} from '#node/mail/smtp-client/tls/tlsa.ts';
 
 const ANCHORS_MAX = 1000;
 const CHAIN_MAX = 20;

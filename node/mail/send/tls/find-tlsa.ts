@@ -6,10 +6,10 @@
  */
 
 import { isIP } from 'node:net';
+import { isAllowedMx, type StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
+import { type DaneDemand, NO_DEMAND, type TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { isUsable, type Tlsa } from '#node/mail/smtp-client/tls/tlsa.ts';
 import type { SecureDns } from '#node/platform/fetch/secure-dns.ts';
-import { isAllowedMx, type StsPolicy } from './sts-policy.ts';
-import { type DaneDemand, NO_DEMAND, type TlsDemand } from './tls-demand.ts';
-import { isUsable, type Tlsa } from './tlsa.ts';
 
 const TLSA_MAX = 50; // Far more than any roll-over needs.
 

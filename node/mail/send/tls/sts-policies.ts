@@ -5,10 +5,11 @@
  * otherwise switch the protection off. So policies are kept on disk, and read anew long before they end. Mail waits for a
  * policy only where none is known yet, or another one is announced. Without a valid one it goes as to any domain.
  */
+
+import { parseStsPolicy, type StsPolicy, stsIdIn } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import type { FetchEnd } from '#node/platform/fetch/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { type KeptPolicy, keptPolicies } from './kept-policies.ts';
-import { parseStsPolicy, type StsPolicy, stsIdIn } from './sts-policy.ts';
+import { type KeptPolicy, keptPolicies } from './sts-policy-store.ts';
 
 const LOOKED_UP_MS = 60_000; // For so long one look at DNS serves all connections to a domain.
 const FETCH_AGAIN_MS = 300_000; // RFC 8461 §3.3: after a failure, not before five minutes.

@@ -3,7 +3,7 @@
  * order, so that a turn that breaks off, or is done by two gateways, harms nothing.
  */
 import { z } from 'zod';
-import { LineFault, type ServerLine } from './server-line.ts';
+import { LineFault, type ServerLine } from './server-client.ts';
 
 const rowSchema = z.object({ key: z.string().max(400), row: z.object({}).loose() });
 const changesSchema = z.object({ changes: z.array(rowSchema.extend({ number: z.number() })) });

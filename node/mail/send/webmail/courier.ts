@@ -14,10 +14,10 @@ import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-file.ts';
 import { NO_WEBMAIL, type WebmailServerState, type WebmailState } from '#node/storage/queue/webmail-state.ts';
-import { copier } from './copier.ts';
 import { type Followed, followServer } from './follow-server.ts';
 import { endedPost, openPostsFolder } from './posts-folder.ts';
-import type { DialServer, LineFault } from './server-line.ts';
+import { copier } from './replicator.ts';
+import type { DialServer, LineFault } from './server-client.ts';
 
 const FREE_DIGITS = 2; // The disk of a server is never quite still; that is no news.
 

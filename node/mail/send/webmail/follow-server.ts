@@ -8,7 +8,7 @@ import { type News, newsSchema } from '#node/partners/webmail/protocol/news.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-file.ts';
 import type { PostsFolder } from './posts-folder.ts';
-import { type DialServer, LineFault, type ServerLine, serverLine } from './server-line.ts';
+import { type DialServer, LineFault, type ServerLine, serverLine } from './server-client.ts';
 
 const AGAIN_MS = 1000;
 const AGAIN_MS_MAX = 30_000;

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
-import type { WebmailTls } from '../routes.ts';
+import type { WebmailTls } from '#node/mail/routing/mailer-table.ts';
 
 export class AnotherServer extends Error {}
 

@@ -2,11 +2,11 @@
 import { stringify } from 'yaml';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { compileRules } from '#domain/mail/connection-rules/compiled-rules.ts';
+import { DOOR_STREAM, doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
 import { type ConnectionRule, readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
-import { DOOR_STREAM, doorDecider } from '#domain/mail/connection-rules/door.ts';
-import { explainVisit } from '#domain/mail/connection-rules/explain-visit.ts';
+import { explainVisit } from '#domain/mail/connection-rules/explain-connection.ts';
 import { type ReceiveLimits, receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
-import { DOOR_REFUSALS } from '#domain/mail/connection-rules/refusals.ts';
+import { DOOR_REFUSALS } from '#domain/mail/connection-rules/rejections.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
 import { listenersForDevices } from '#node/mail/receive/device-listeners.ts';

@@ -1,6 +1,6 @@
 /** What the management may do about connections: rules, limits for all, a dry run, and what was refused. */
 import type { ConnectionRule } from '#domain/mail/connection-rules/connection-rule.ts';
-import type { ExplainedVisit } from '#domain/mail/connection-rules/explain-visit.ts';
+import type { ExplainedVisit } from '#domain/mail/connection-rules/explain-connection.ts';
 import type { ReceiveLimits } from '#domain/mail/connection-rules/receive-limits.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
 import type { FindRule } from '#domain/mail/connection-rules/compiled-rules.ts';
-import { replyLine } from '#domain/mail/connection-rules/explain-visit.ts';
-import { DOOR_REFUSALS, type Refusal } from '#domain/mail/connection-rules/refusals.ts';
+import { replyLine } from '#domain/mail/connection-rules/explain-connection.ts';
+import { DOOR_REFUSALS, type Refusal } from '#domain/mail/connection-rules/rejections.ts';
 import { newLines } from '#node/storage/trace/journal-tail.ts';
 import type { MissedMails, RefusedRow } from './door-port.ts';
 

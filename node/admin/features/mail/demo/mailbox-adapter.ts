@@ -13,7 +13,7 @@ import {
   DEMO_PARTNER_PGP,
   DEMO_USER,
 } from '#node/mail/demo/demo-material.ts';
-import type { KeptMail } from '#node/mail/demo/kept-mails.ts';
+import type { KeptMail } from '#node/mail/demo/message-store.ts';
 import type { KnownToPartner, PartnerReading } from '#node/mail/demo/read-as-partner.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';

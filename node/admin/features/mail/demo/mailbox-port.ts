@@ -1,5 +1,5 @@
 /** The mailbox of the try-out, for the management. */
-import type { KeptMail } from '#node/mail/demo/kept-mails.ts';
+import type { KeptMail } from '#node/mail/demo/message-store.ts';
 
 export interface MailboxRow {
   readonly id: string;

@@ -2,7 +2,7 @@
 import type { DeviceCertificate } from '#domain/mail/devices/device.ts';
 import type { DeviceSettings } from '#domain/mail/devices/device-settings.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { DeviceMarks } from '#node/mail/receive/inside/device-marks.ts';
+import type { DeviceMarks } from '#node/mail/receive/devices/device-activity.ts';
 
 export interface DeviceRow {
   readonly name: string;

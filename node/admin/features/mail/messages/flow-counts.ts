@@ -6,7 +6,7 @@
 import type { Verdict } from '#domain/mail/verdict.ts';
 import { directionOf } from '#domain/policy/facts.ts';
 import type { MailReport, RecipientReport } from '#node/mail/protect/pipeline/contracts/report.ts';
-import type { SendTraceRecord } from '#node/mail/send/send-trace.ts';
+import type { SendTraceRecord } from '#node/mail/send/queue/send-trace.ts';
 import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
 import { type LeftAs, leftAs } from './trace-terms.ts';
 

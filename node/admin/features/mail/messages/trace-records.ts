@@ -53,7 +53,7 @@ const decidedSchema = z.looseObject({
   stages: z.array(z.object({ stage: z.string(), us: z.number() })),
 });
 
-/** Of `send`: one attempt, or what an operator did (send/send-trace.ts). */
+/** Of `send`: one attempt, or what an operator did (node/mail/send/queue/send-trace.ts). */
 const sentSchema = z.looseObject({
   traceId: z.string(),
   queueId: z.string(),

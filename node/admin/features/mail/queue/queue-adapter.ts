@@ -10,7 +10,7 @@ import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/a
 import { type PortParts, perform, unavailable } from '#node/admin/server/api/port-parts.ts';
 import { fitting, meantBy } from '#node/admin/server/api/short-id.ts';
 import type { HeldLooks } from '#node/mail/protect/quarantine/quarantine-client.ts';
-import { explainRoute, type RouteExplained } from '#node/mail/send/explain-route.ts';
+import { explainRoute, type RouteExplained } from '#node/mail/routing/explain-route.ts';
 import { IpcError } from '#node/platform/ipc/client.ts';
 import {
   type CommandOutcome,

@@ -1,13 +1,13 @@
 /** What would protect a mail to a domain on its way, found as `send` finds it. */
 import { join } from 'node:path';
 import { type ReportUri, reportUris } from '#node/mail/protect/tls-reports/send-reports.ts';
-import { type DestinationSpec, routesBy } from '#node/mail/send/routes.ts';
+import { type DestinationSpec, routesBy } from '#node/mail/routing/mailer-table.ts';
 import { demandAt } from '#node/mail/send/tls/find-tlsa.ts';
-import { keptPolicies } from '#node/mail/send/tls/kept-policies.ts';
-import { parseStsPolicy, type StsPolicy, stsIdIn } from '#node/mail/send/tls/sts-policy.ts';
-import { levelFor, proofOf, type TlsDemand } from '#node/mail/send/tls/tls-demand.ts';
-import type { TlsLevel } from '#node/mail/send/tls/tls-levels.ts';
-import { textOf } from '#node/mail/send/tls/tlsa.ts';
+import { keptPolicies } from '#node/mail/send/tls/sts-policy-store.ts';
+import { parseStsPolicy, type StsPolicy, stsIdIn } from '#node/mail/smtp-client/tls/sts-policy.ts';
+import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-levels.ts';
+import { levelFor, proofOf, type TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { textOf } from '#node/mail/smtp-client/tls/tlsa.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { DnsFault, type SecureDns, secureDnsOf } from '#node/platform/fetch/secure-dns.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';

@@ -13,7 +13,7 @@ import { readCounts } from '#node/cluster/shadow/counts-file.ts';
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import { isUp, isWanted, PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { type LineState, readLineState } from '#node/mail/protect/spool/pipeline-state.ts';
-import { lastDoubt } from '#node/mail/receive/cloud/doubts.ts';
+import { lastDoubt } from '#node/mail/receive/cloud/unverified-connections.ts';
 import { endingSoon, endingsOf } from '#node/pki/ca/endings.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';
 import { wrongCertificateFiles } from '#node/pki/tls/given-certificate.ts';

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { addressOf } from '#node/admin/features/users/users/typed-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
-import { rowFinder } from '#node/mail/send/routes.ts';
+import { rowFinder } from '#node/mail/routing/mailer-table.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { found } from './findings.ts';
 import { insideDoor } from './server-lines.ts';

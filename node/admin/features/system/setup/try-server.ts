@@ -1,7 +1,7 @@
 /** Talks to a mail server as `send` would, to see whether it answers, which TLS it has, and whose mail it takes. */
 
-import type { QuestionSession } from '#node/mail/receive/question-session.ts';
-import type { TlsLevel } from '#node/mail/send/tls/tls-levels.ts';
+import type { QuestionSession } from '#node/mail/smtp-client/probe-session.ts';
+import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-levels.ts';
 import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type Finding, found } from './findings.ts';
@@ -20,7 +20,7 @@ export type Asking = Pick<Settings, 'hostname' | 'send'>;
 export const serverName = ({ host, port }: Omit<Server, 'tls'>): string => `${bracketed(host)}:${port}`;
 
 async function open({ host, port, tls }: Server, { hostname, send }: Asking): Promise<QuestionSession> {
-  const { openQuestionSession } = await import('#node/mail/receive/question-session.ts');
+  const { openQuestionSession } = await import('#node/mail/smtp-client/probe-session.ts');
   const spec = { key: host, way: { kind: 'host', host }, port, tls, user: null, passwordFile: null } as const;
   return openQuestionSession(spec, hostname, send, ANSWER_MS);
 }

@@ -3,8 +3,8 @@
  * they could not see would go out as they never decided.
  */
 
-import { mendMail, withHeaderEnded } from '#domain/formats/mime/mend.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
+import { mendMail, withHeaderEnded } from '#domain/formats/mime/repair.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import type { Conversions } from '#domain/mail/conversions.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';

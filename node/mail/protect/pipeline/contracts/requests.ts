@@ -8,7 +8,7 @@ import type { CloudOrigin, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { Author, AuthorClaim, Stranger } from '#domain/mail/author.ts';
 import type { ClientKeys } from '#domain/mail/classify.ts';
-import type { CloudWays } from '#domain/mail/cloud/cloud-ways.ts';
+import type { CloudWays } from '#domain/mail/cloud/cloud-routes.ts';
 import type { NoticeTemplate, NoticeTexts } from '#domain/partners/notices/notice-template.ts';
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
 import type { PdfFacts } from '#domain/partners/pdf/pdf-facts.ts';

@@ -10,7 +10,7 @@ import { reportLanguages } from '#domain/mail/report-texts.ts';
 import type { ProtectedMail } from '#domain/mail/stages.ts';
 import { writtenIn } from '#domain/mail/written-in.ts';
 import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
-import type { LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
+import type { LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
 import type { LinePorts } from '../contracts/ports.ts';
 import { asKnown, queueHeader } from './queue-header.ts';

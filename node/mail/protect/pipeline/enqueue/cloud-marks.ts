@@ -1,9 +1,9 @@
 /** Marks the copies that go to a mail server in a cloud, so that they are known when they come round again. */
 
 import { HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
-import { type CloudWays, placeOf } from '#domain/mail/cloud/cloud-ways.ts';
-import { makeMark } from '#domain/mail/cloud/round-mark.ts';
-import type { LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
+import { type CloudWays, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
+import { makeMark } from '#domain/mail/cloud/loop-mark.ts';
+import type { LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 
 const HEADER_END = '\r\n\r\n';

@@ -7,7 +7,7 @@ import type { Envelope, EnvelopeRecipient, SpoolHeader } from '#domain/formats/s
 import type { MailboxCopy, OutgoingNotice, ProtectedMail } from '#domain/mail/stages.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { onHoldIn } from '#node/cluster/shadow/progress.ts';
-import type { LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
+import type { LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { dropStaleHolds } from '#node/storage/spool/hold-folder.ts';
 import { withBounceTerms } from '../contracts/bounce-policy.ts';

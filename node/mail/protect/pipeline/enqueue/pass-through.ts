@@ -7,8 +7,8 @@
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
-import { type CloudPlace, type CloudWays, placeOf } from '#domain/mail/cloud/cloud-ways.ts';
-import { isMark } from '#domain/mail/cloud/round-mark.ts';
+import { type CloudPlace, type CloudWays, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
+import { isMark } from '#domain/mail/cloud/loop-mark.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { isAutomatic } from '#domain/mail/notice.ts';
 import type { ClassifiedMail } from '#domain/mail/stages.ts';

@@ -62,7 +62,7 @@ export type MaybeOpened = ClassifiedMail & Partial<Pick<OpenedMail, 'versions'>>
 /** One plan for each recipient of the envelope. */
 export const planMail = (mail: MaybeOpened, bookOf: BookOf): RecipientPlan[] => decide(bookOf, viewOf(mail));
 
-export function viewOf(mail: MaybeOpened): DecisionView {
+function viewOf(mail: MaybeOpened): DecisionView {
   const { header, facts, wordsGiven, recipientFacts, versions } = mail;
   const closedOf = closedness(mail);
   const recipients = header.envelope.recipients.map(({ address }) => {

@@ -9,7 +9,7 @@ import { withAddress } from '#domain/formats/address/with-address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
 import { answerableFor } from '#domain/mail/answerable.ts';
-import { type CloudWays, placeOf } from '#domain/mail/cloud/cloud-ways.ts';
+import { type CloudWays, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import type {
   HeldRecipient,

@@ -11,7 +11,7 @@ import { alarmsPort } from '#node/admin/features/monitoring/alerts/alarms-adapte
 import { channelAlarms } from '#node/admin/features/monitoring/alerts/channel-alarms.ts';
 import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
-import { openQueueKey } from '#node/mail/send/queue-key.ts';
+import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { servePulse } from '#node/platform/ipc/pulse.ts';
 import { writeRunLevel } from '#node/platform/levels/run-level.ts';

@@ -6,7 +6,6 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { answerAsPartner } from '#node/mail/demo/answer-as-partner.ts';
 import {
   DEMO_PARTNER,
   DEMO_PARTNER_PGP,
@@ -16,6 +15,7 @@ import {
 } from '#node/mail/demo/demo-material.ts';
 import { type DemoPartner, demoPartner } from '#node/mail/demo/demo-partner.ts';
 import { type KnownToPartner, readAsPartner } from '#node/mail/demo/read-as-partner.ts';
+import { answerAsPartner } from '#node/mail/demo/reply-as-partner.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';

@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { type KeptMail, keptMails } from '#node/mail/demo/kept-mails.ts';
+import { type KeptMail, keptMails } from '#node/mail/demo/message-store.ts';
 import { start } from '#node/mail/demo/start.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';

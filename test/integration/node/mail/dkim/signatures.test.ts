@@ -10,7 +10,7 @@ import { describe, it } from 'node:test';
 import { dkimVerify } from 'mailauth/lib/dkim/verify.js';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { dkimRecord } from '#domain/mail/dkim/dkim-record.ts';
-import { finishCopy, type LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
+import { finishCopy, type LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { MailSigning, SigningKey } from '#node/mail/dkim/signing-key.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
-import { answerOf } from '#node/mail/receive/ask-mail-server.ts';
+import { answerOf } from '#node/mail/receive/recipient-verification.ts';
 import { serveWord } from '#node/platform/ipc/told-word.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import {

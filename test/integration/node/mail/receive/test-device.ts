@@ -1,5 +1,5 @@
 /** A device as `receive` is told of it. */
-import type { DevicesFile } from '#node/mail/receive/inside/told-devices.ts';
+import type { DevicesFile } from '#node/mail/receive/devices/device-registry.ts';
 
 export type TestDevice = DevicesFile['devices'][number];
 

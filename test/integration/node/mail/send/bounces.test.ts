@@ -1,7 +1,7 @@
 /** Who gets a bounce, and how much of the message it returns. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { dialBy } from '#node/mail/send/dial.ts';
+import { dialBy } from '#node/mail/send/connections/dial.ts';
 import { dropQueueCommand, runQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-tools.ts';
 import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';

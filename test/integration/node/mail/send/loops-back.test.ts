@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { dialHost } from '#node/mail/send/dial-host.ts';
+import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import { runningSend, soon } from '../../../../support/node/mail/send/running-send.ts';
 

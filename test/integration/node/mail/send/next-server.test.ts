@@ -1,9 +1,9 @@
 /** What follows a deferral: the next server, no throttling for one recipient, and reports that name the right server. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
-import { type Answer, answerOfReply } from '#node/mail/send/answer.ts';
-import { dialBy } from '#node/mail/send/dial.ts';
-import { asksForLess } from '#node/mail/send/pace.ts';
+import { dialBy } from '#node/mail/send/connections/dial.ts';
+import { asksForLess } from '#node/mail/send/destinations/throttle.ts';
+import { type Answer, answerOfReply } from '#node/mail/smtp-client/delivery-result.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-tools.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';

@@ -25,7 +25,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import type { AdminPorts } from '#node/admin/server/api/context.ts';
 import { replacementPlan, replacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
-import { explainRoute } from '#node/mail/send/explain-route.ts';
+import { explainRoute } from '#node/mail/routing/explain-route.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { demoAlarms } from './demo-alarms.ts';
 import { type DemoApprovals, demoApprovals, demoApprovalsPort } from './demo-approvals.ts';

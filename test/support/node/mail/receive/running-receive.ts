@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { DevicesFile } from '#node/mail/receive/inside/told-devices.ts';
+import type { DevicesFile } from '#node/mail/receive/devices/device-registry.ts';
 import { start } from '#node/mail/receive/start.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';

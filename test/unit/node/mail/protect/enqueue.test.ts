@@ -7,7 +7,7 @@ import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { OutgoingMail, ProtectedMail } from '#domain/mail/stages.ts';
-import type { LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
+import type { LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { relayMail } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';

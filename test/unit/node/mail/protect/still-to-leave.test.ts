@@ -1,7 +1,7 @@
 /** A letter for a mailbox that another gateway has brought there before it was lost: its reader is told of it, once. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { LeavingCopy } from '#node/mail/dkim/leaving-copy.ts';
+import type { LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import { stillToLeave } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
 
 const copy = (queueId: string, followedBy?: LeavingCopy[]): LeavingCopy =>

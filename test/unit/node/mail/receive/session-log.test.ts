@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import pino from 'pino';
-import { SessionLog } from '#node/mail/receive/door/session-log.ts';
+import { SessionLog } from '#node/mail/receive/connection-policy/session-log.ts';
 
 function logged(kind: 'sessions' | 'commands', commands: readonly string[]): string {
   const lines: string[] = [];

@@ -1,9 +1,9 @@
 /** Look-ups that take their time, and the limits that hold for all domains of a provider. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { hostAddresses } from '#node/mail/send/host-addresses.ts';
-import { providersBy } from '#node/mail/send/pace.ts';
-import { routesBy } from '#node/mail/send/routes.ts';
+import { routesBy } from '#node/mail/routing/mailer-table.ts';
+import { providersBy } from '#node/mail/send/destinations/throttle.ts';
+import { hostAddresses } from '#node/mail/smtp-client/host-addresses.ts';
 
 describe('the addresses of a host in the mailer table', () => {
   it('are asked for once by all connections, and known from before while DNS is silent', async () => {

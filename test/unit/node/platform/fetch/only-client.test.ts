@@ -7,8 +7,8 @@ const CLIENTS = [
   'node/admin/cli/admin-client.ts', // The admin API, on its Unix socket.
   'node/cluster/membership/join/ask-to-join.ts', // Other gateways.
   'node/cluster/peer/link/peer-client.ts', // Other gateways.
-  'node/mail/send/webmail-link.ts', // The gateway's own webmail server.
-  'node/mail/send/webmail/server-line.ts',
+  'node/mail/send/connections/webmail-connection.ts', // The gateway's own webmail server.
+  'node/mail/send/webmail/server-client.ts',
   'node/partners/webmail/front-end/pass-on.ts', // A session process, on its Unix socket.
   'node/platform/fetch/forward-proxy.ts',
   'node/platform/fetch/http-client.ts',

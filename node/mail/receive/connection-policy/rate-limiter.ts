@@ -1,0 +1,41 @@
+/**
+ * How often a client does something: so many times in a minute, and evenly so from then on.
+ */
+import { isIPv6 } from 'node:net';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { ipv6Groups } from './client-address.ts';
+
+const REMEMBERED_MAX = 100_000; // Then the client that was silent for the longest time is forgotten.
+
+interface Allowance {
+  readonly left: number;
+  readonly atMs: number;
+}
+
+export class PeerRates {
+  readonly #allowances = new Map<string, Allowance>();
+  readonly #nowMs: () => number;
+
+  constructor(nowMs: () => number = () => performance.now()) {
+    this.#nowMs = nowMs;
+  }
+
+  /** Counts it, and is true, when it is not too much. `what`: the limit that is asked about. */
+  take(what: string, peer: string, perMinute: number): boolean {
+    const key = `${what} ${networkOf(peer)}`;
+    const atMs = this.#nowMs();
+    const known = this.#allowances.get(key);
+    const grown = known ? known.left + ((atMs - known.atMs) * perMinute) / MINUTE_MS : perMinute;
+    const left = Math.min(perMinute, grown);
+    const isTaken = left >= 1;
+    this.#allowances.delete(key); // Behind the others: it is the newest now.
+    this.#allowances.set(key, { left: isTaken ? left - 1 : left, atMs });
+    if (this.#allowances.size > REMEMBERED_MAX) {
+      this.#allowances.delete(this.#allowances.keys().next().value as string);
+    }
+    return isTaken;
+  }
+}
+
+/** An IPv6 client has a whole /64 of addresses (RFC 4291 §2.5.4). */
+const networkOf = (peer: string): string => (isIPv6(peer) ? ipv6Groups(peer).slice(0, 4).join(':') : peer);

@@ -1,0 +1,91 @@
+/**
+ * XCLIENT, by which a proxy says for whom it speaks (an extension of Postfix, described in its XCLIENT_README): line → attributes.
+ * Pure.
+ */
+import { isIP } from 'node:net';
+import { isHostName } from './client-address.ts';
+
+/** As EHLO names them. */
+export const XCLIENT_ATTRIBUTES = ['NAME', 'ADDR', 'PORT', 'PROTO', 'HELO', 'LOGIN', 'DESTADDR', 'DESTPORT'];
+
+/** Null: not available. Absent: not said, so that it stays as it is. */
+export interface NamedClient {
+  readonly address?: string | null;
+  /** The name that the proxy has verified. */
+  readonly name?: string | null;
+  readonly port?: number | null;
+  readonly isExtended?: boolean;
+  readonly helo?: string | null;
+  readonly login?: string | null;
+  readonly localAddress?: string | null;
+  readonly localPort?: number | null;
+}
+
+const VALUE_CHARS_MAX = 255;
+const NOT_AVAILABLE = /^\[(?:UNAVAILABLE|TEMPUNAVAIL)\]$/i;
+
+/** `line` is the whole command. Null when anything in it is wrong: half of it must not count. */
+export function readXclient(line: string): NamedClient | null {
+  const words = line.split(' ').filter((word) => word !== '');
+  const client: { -readonly [K in keyof NamedClient]: NamedClient[K] } = {};
+  const seen = new Set<string>();
+  for (const word of words.slice(1)) {
+    const at = word.indexOf('=');
+    const name = word.slice(0, at).toUpperCase();
+    const value = at === -1 ? undefined : xtextIn(word.slice(at + 1));
+    if (value === undefined || seen.has(name) || !take(client, name, value)) return null;
+    seen.add(name);
+  }
+  return seen.size === 0 ? null : client;
+}
+
+type Draft = { -readonly [K in keyof NamedClient]: NamedClient[K] };
+
+function take(client: Draft, name: string, value: string | null): boolean {
+  switch (name) {
+    case 'NAME':
+      client.name = value !== null && isHostName(value) ? value : null;
+      return true;
+    case 'ADDR':
+      client.address = value === null ? null : addressIn(value);
+      return client.address !== undefined;
+    case 'DESTADDR':
+      client.localAddress = value === null ? null : addressIn(value);
+      return client.localAddress !== undefined;
+    case 'PORT':
+      client.port = value === null ? null : Number(value);
+      return isPort(value);
+    case 'DESTPORT':
+      client.localPort = value === null ? null : Number(value);
+      return isPort(value);
+    case 'PROTO':
+      client.isExtended = value?.toUpperCase() === 'ESMTP';
+      return value === null || /^E?SMTP$/i.test(value);
+    case 'HELO':
+      client.helo = value;
+      return true;
+    case 'LOGIN':
+      client.login = value === '' ? null : value;
+      return true;
+    default:
+      return false;
+  }
+}
+
+function addressIn(value: string): string | undefined {
+  const address = value.replace(/^IPV6:/i, '').replace(/^::ffff:(?=\d+\.)/i, '');
+  return isIP(address) === 0 ? undefined : address;
+}
+
+const isPort = (value: string | null): boolean =>
+  value === null || (/^\d{1,5}$/.test(value) && Number(value) <= 65_535);
+
+/** RFC 3461 §4 `xtext`, undone; null: not available; undefined: no such value. */
+function xtextIn(written: string): string | null | undefined {
+  if (NOT_AVAILABLE.test(written)) return null;
+  const value = written.replace(/\+([0-9A-F]{2})/g, (_, hex: string) =>
+    String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+  if (NOT_AVAILABLE.test(value)) return null;
+  return value.length > VALUE_CHARS_MAX || /[\x00-\x20\x7f-\x9f]/.test(value) ? undefined : value;
+}

@@ -1,0 +1,55 @@
+/** What the sessions share that let devices in. */
+
+import { join } from 'node:path';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { type MarkDevices, markDevices } from './device-activity.ts';
+import { type ToldDevices, toldDevices } from './device-registry.ts';
+import { type PasswordCheck, passwordCheck } from './password-check.ts';
+
+/** How many mails each device has brought within an hour: what the last full hour left, weighed, and this one's. */
+class HourlyCount {
+  readonly #counts = new Map<string, Count>();
+
+  add(name: string, nowMs: number): void {
+    this.#at(name, nowMs).now += 1;
+  }
+
+  of(name: string, nowMs: number): number {
+    const { now, before } = this.#at(name, nowMs);
+    return now + before * (1 - (nowMs % HOUR_MS) / HOUR_MS);
+  }
+
+  #at(name: string, nowMs: number): Count {
+    const hour = Math.floor(nowMs / HOUR_MS);
+    const known = this.#counts.get(name);
+    if (known?.hour === hour) return known;
+    const count = { hour, now: 0, before: known?.hour === hour - 1 ? known.now : 0 };
+    this.#counts.set(name, count);
+    return count;
+  }
+}
+
+export interface Inside {
+  readonly devices: ToldDevices;
+  readonly passwords: PasswordCheck;
+  readonly mails: HourlyCount;
+  readonly marks: MarkDevices;
+}
+
+/** Read by `web`. */
+export const deviceMarksPath = ({ trace }: Pick<Layout, 'trace'>): string =>
+  join(trace, 'receive.devices.json');
+
+export function insideOf(layout: Layout, log: Log): Inside {
+  const devices = toldDevices(layout.receiveDevices, log);
+  const marks = markDevices(deviceMarksPath(layout), log);
+  return { devices, marks, passwords: passwordCheck(devices, marks.lastPeer), mails: new HourlyCount() };
+}
+
+interface Count {
+  hour: number;
+  now: number;
+  before: number;
+}

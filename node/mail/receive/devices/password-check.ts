@@ -1,0 +1,139 @@
+/**
+ * Whether a device gave its password: slowed and locked out as the other sign-ins, for the address that guesses alone, so
+ * that no stranger locks out a printer.
+ *
+ * A device that sends a mail a second signs in each time. What was right from its address is remembered as a digest under
+ * a key of this process, and costs nothing the next time, also while somebody else there guesses.
+ */
+import { randomBytes } from 'node:crypto';
+import { lockOut, networkOf } from '#node/platform/auth/lock-out.ts';
+import {
+  hmac,
+  passwordFits,
+  ROUNDS,
+  SALT_BYTES,
+  type ScramVerifier,
+  sha256,
+} from '#node/platform/auth/scram.ts';
+import { counting, type ToldDevice, type ToldDevices } from './device-registry.ts';
+
+const RUNNING_MAX = 2; // Of the thread pool, where mails are synced to disk.
+const WAITING_MAX = 100; // Some 100 ms. A flood of guesses gets "later".
+const REMEMBERED_MAX = 5000;
+
+/** `wait`: not looked at now. */
+export type Checked = ToldDevice | 'wrong' | 'wait';
+
+/** What SCRAM tells a client before it knows anything of it. */
+export interface Salted {
+  readonly salt: Buffer;
+  readonly rounds: number;
+}
+
+export interface PasswordCheck {
+  byPassword(name: string, password: string, peer: string): Promise<Checked>;
+  saltFor(name: string, peer: string): Salted;
+  /** `fits`: the client proved that it knows the password with this verifier. */
+  byProof(name: string, peer: string, fits: (verifier: ScramVerifier) => boolean): Checked;
+}
+
+/** `usualPeer`: where a device was let in last, also before this process began. */
+export function passwordCheck(
+  devices: ToldDevices,
+  usualPeer: (device: string) => string | null,
+): PasswordCheck {
+  const guard = lockOut();
+  const secret = randomBytes(32);
+  /** Digests of what was right: device, network, password. Without a password: something was, there. */
+  const right = new Set<string>();
+  const underWay = new Map<string, Promise<Checked>>();
+  let running = 0;
+  const waiting: (() => void)[] = [];
+
+  const placeOf = (name: string, peer: string): string => `${name.toLowerCase()} ${networkOf(peer)}`;
+  /**
+   * Failures count for the device at this network, and for the network as a whole: but not for a device that is there since
+   * long, or one printer with an old password would lock out all others of a branch office.
+   */
+  const guarded = (name: string, peer: string): [string, string] => {
+    const place = placeOf(name, peer);
+    const usual = usualPeer(name.toLowerCase());
+    return [place, usual !== null && networkOf(usual) === networkOf(peer) ? place : peer];
+  };
+  const digestOf = (device: ToldDevice, peer: string, password: string): string => {
+    // With the verifiers: a password that was changed is forgotten.
+    const keys = counting(device).map(({ storedKey }) => storedKey.toString('hex'));
+    return hmac(secret, [placeOf(device.name, peer), ...keys, password].join('\n')).toString('hex');
+  };
+
+  function succeeded(device: ToldDevice, peer: string, password: string): ToldDevice {
+    guard.succeeded(...guarded(device.name, peer));
+    for (const one of [password, '']) right.add(digestOf(device, peer, one));
+    while (right.size > REMEMBERED_MAX) right.delete(right.values().next().value as string);
+    return device;
+  }
+
+  async function tried(
+    device: ToldDevice | null,
+    verifiers: readonly ScramVerifier[],
+    password: string,
+    peer: string,
+  ): Promise<Checked> {
+    for (const verifier of verifiers.length > 0 ? verifiers : [NOBODYS]) {
+      if ((await inTurn(() => passwordFits(password, verifier))) && device)
+        return succeeded(device, peer, password);
+    }
+    return 'wrong';
+  }
+
+  async function inTurn<T>(run: () => Promise<T>): Promise<T> {
+    if (running >= RUNNING_MAX) await new Promise<void>((resolve) => waiting.push(resolve));
+    else running += 1;
+    try {
+      return await run();
+    } finally {
+      const next = waiting.shift();
+      if (next) next();
+      else running -= 1;
+    }
+  }
+
+  return {
+    async byPassword(name, password, peer) {
+      const device = devices.named(name, peer);
+      const verifiers = device ? counting(device) : [];
+      const digest = device && digestOf(device, peer, password);
+      if (digest && right.has(digest)) return device;
+      // An application that opens ten connections at once has tried once.
+      const same = digest && underWay.get(digest);
+      if (same) return same;
+      if (waiting.length >= WAITING_MAX || guard.attempt(...guarded(name, peer), Date.now()) > 0)
+        return 'wait';
+      const checking = tried(device, verifiers, password, peer);
+      if (digest) underWay.set(digest, checking);
+      return checking.finally(() => digest && underWay.delete(digest));
+    },
+    saltFor(name, peer) {
+      const device = devices.named(name, peer);
+      const [verifier] = device ? counting(device) : [];
+      // An unknown name has a salt as well, and always the same.
+      const salt = hmac(secret, name.toLowerCase()).subarray(0, SALT_BYTES);
+      return verifier ?? { salt, rounds: ROUNDS };
+    },
+    byProof(name, peer, fits) {
+      const device = devices.named(name, peer);
+      const isRight = device !== null && counting(device).some(fits);
+      if (isRight && right.has(digestOf(device, peer, ''))) return device;
+      if (guard.attempt(...guarded(name, peer), Date.now()) > 0) return 'wait';
+      return isRight ? succeeded(device, peer, '') : 'wrong';
+    },
+  };
+}
+
+/** Nothing fits it; it costs as much as another one. */
+const NOBODYS: ScramVerifier = {
+  rounds: ROUNDS,
+  salt: randomBytes(SALT_BYTES),
+  storedKey: sha256(randomBytes(32)),
+  serverKey: randomBytes(32),
+};

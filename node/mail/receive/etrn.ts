@@ -1,0 +1,67 @@
+/**
+ * ETRN (RFC 1985): a mail server that was away asks for the mail that waits for its domain.
+ *
+ * The mail leaves on the way that it always takes, never to the client that asks. Who is inside may ask for any domain, others for
+ * one whose mail the mailer table brings to their own address.
+ */
+import { lookup } from 'node:dns/promises';
+import { isIP } from 'node:net';
+import { domainToASCII } from 'node:url';
+import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { askQueue } from '#node/storage/queue/queue-question.ts';
+import { REPLIES, type Reply } from './replies.ts';
+
+const COMMAND_CHARS = 5; // With its space.
+const DOMAIN = /^(?=.{1,255}$)[a-z0-9_](?:[a-z0-9_-]*[a-z0-9])?(?:\.[a-z0-9_](?:[a-z0-9_-]*[a-z0-9])?)+$/;
+const SAME_MS = 5000; // Whoever asks again at once gets the same answer: a pass over a long queue is not free.
+const ANSWERS_MAX = 1000;
+
+export type StartQueue = (command: Buffer, session: Omit<SessionFacts, 'receivedAtMs'>) => Promise<Reply>;
+
+/** `folder`: where the sending process looks for questions. */
+export function queueStarter(folder: string, { send }: Pick<Settings, 'send'>, log: Log): StartQueue {
+  const answers = new Map<string, { readonly atMs: number; readonly reply: Promise<Reply> }>();
+
+  async function mayAsk(domain: string, peerAddress: string): Promise<boolean> {
+    const { rowFinder } = await import('#node/mail/routing/mailer-table.ts');
+    const row = rowFinder(send.routes)(`postmaster@${domain}`);
+    // The row for all others names a server that passes mail on, not the one of this domain.
+    if (row === null || row.domain === '*' || row.host.startsWith('mx:')) return false;
+    const { host } = row;
+    if (isIP(host)) return host === peerAddress;
+    const found = await lookup(host, { all: true }).catch(() => []);
+    return found.some(({ address }) => address === peerAddress);
+  }
+
+  async function ask(domain: string): Promise<Reply> {
+    const node = domain.replace(/^\./, '');
+    try {
+      const waiting = await askQueue(folder, domain);
+      if (waiting === null) return { ...REPLIES.queueStarted, text: `OK, queuing for node ${node} started` };
+      if (waiting === 0) return { ...REPLIES.queueEmpty, text: `OK, no messages waiting for node ${node}` };
+      return { ...REPLIES.queueWaiting, text: `OK, ${waiting} pending messages for node ${node} started` };
+    } catch (error) {
+      log.error({ error: (error as Error).message }, 'the queue cannot be asked');
+      return { ...REPLIES.queueNotStarted, text: `Unable to queue messages for node ${node}` };
+    }
+  }
+
+  return async (command, { zone, peerAddress }) => {
+    const written = command.toString('utf8').slice(COMMAND_CHARS).trim();
+    if (written.startsWith('#')) return REPLIES.queueNotAllowed; // A queue by its name: there are none.
+    const isTree = written.startsWith('@');
+    const domain = domainToASCII(isTree ? written.slice(1) : written);
+    if (!DOMAIN.test(domain)) return REPLIES.syntax;
+    if (zone !== 'inside' && (isTree || !(await mayAsk(domain, peerAddress)))) return REPLIES.queueNotAllowed;
+    const wanted = isTree ? `.${domain}` : domain;
+    const nowMs = performance.now();
+    const last = answers.get(wanted);
+    if (last && nowMs - last.atMs < SAME_MS) return last.reply;
+    if (answers.size >= ANSWERS_MAX) answers.clear();
+    const reply = ask(wanted);
+    answers.set(wanted, { atMs: nowMs, reply });
+    return reply;
+  };
+}

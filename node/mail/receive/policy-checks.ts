@@ -1,0 +1,175 @@
+/**
+ * What the door says to a client at each step: the rule that fits its connection, how often it comes, and what DNS knows of it.
+ *
+ * Order: what costs nothing first, DNS last. Null = nothing is against it.
+ */
+
+import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
+import type { CompiledRule, Visit } from '#domain/mail/connection-rules/compiled-rules.ts';
+import { checksOf, type DnsCheck } from '#domain/mail/connection-rules/dns-checks.ts';
+import { DOOR_REFUSALS, dnsRefusal, type Refusal } from '#domain/mail/connection-rules/rejections.ts';
+import { type RouteOf, routesBy } from '#node/mail/routing/mailer-table.ts';
+import { peersIn } from '#node/platform/auth/peer-list.ts';
+import type { ReceiveContext } from './context.ts';
+import { parseMail, parseRecipient, withoutAuthParameter } from './mail-command.ts';
+import { REPLIES } from './replies.ts';
+
+export interface Judged {
+  /** Null: the limits for all apply, and no rule fits. */
+  readonly rule: CompiledRule | null;
+  readonly facts: Omit<SessionFacts, 'receivedAtMs'>;
+  /** TLS 1.2 or later. */
+  readonly isSecure: boolean;
+}
+
+/** MAIL and RCPT without their verb. */
+const argumentsOf = (command: Buffer): string => command.toString('utf8').slice(4);
+
+export function connectionRefusal(context: ReceiveContext, visit: Visit): Refusal | null {
+  const { door, rates } = context;
+  const { ruleFor } = door.current();
+  if (ruleFor === null) return door.isUnreadable() ? REPLIES.notAccepting : null;
+  const found = ruleFor(visit);
+  const refused = found && (found.connection ?? tooMany(rates, found, 'connections', visit.peer));
+  if (refused) traceConnection(context, visit, refused, found.rule.name);
+  return refused;
+}
+
+/** Whoever knocks all day fills no journal: once a minute is enough to see it. */
+export function traceConnection(
+  { rates, journal }: ReceiveContext,
+  visit: Visit,
+  reply: Refusal,
+  rule: string,
+): void {
+  if (!rates.take(`told ${rule}`, visit.peer, 1)) return;
+  const { peer, listener } = visit;
+  const told = {
+    event: 'refused',
+    listener,
+    peer,
+    reply: `${reply.code} ${reply.status} ${reply.text}`,
+    rule,
+  };
+  journal.write({ atMs: Date.now(), ...told, spoolId: null, sender: null, recipients: [], sizeBytes: 0 });
+}
+
+const TOO_MANY = {
+  connections: DOOR_REFUSALS.tooManyConnections,
+  mails: DOOR_REFUSALS.tooManyMails,
+  recipients: DOOR_REFUSALS.tooManyRecipients,
+};
+
+function tooMany(
+  rates: ReceiveContext['rates'],
+  { rule }: CompiledRule,
+  what: keyof typeof TOO_MANY,
+  peer: string,
+): Refusal | null {
+  const most = rule.perMinute?.[what];
+  return most === undefined || rates.take(`${what} ${rule.name}`, peer, most) ? null : TOO_MANY[what];
+}
+
+export async function mailRefusal(
+  context: ReceiveContext,
+  { rule, facts, isSecure }: Judged,
+  command: Buffer,
+): Promise<Refusal | null> {
+  const text = argumentsOf(command);
+  const parsed = parseMail(argumentsOf(withoutAuthParameter(command)), { requireTls: true });
+  if (!parsed.ok) return null; // The session says what is wrong with it.
+  const { sender } = parsed.value;
+  if (rule) {
+    if (rule.rule.tls === 'required' && !isSecure) return DOOR_REFUSALS.tlsFirst;
+    const refused =
+      parameterRefusal(rule, text) ??
+      rule.ofSender(sender) ??
+      tooMany(context.rates, rule, 'mails', facts.peerAddress);
+    if (refused) return refused;
+  }
+  const about: Partial<Record<DnsCheck, string>> = {};
+  if (!isPrivate(facts.peerAddress))
+    Object.assign(about, { peerName: facts.peerAddress, heloName: facts.helo });
+  const domain = sender === null ? null : domainOf(sender);
+  if (domain !== null && context.recipients.isOurs(domain) !== true) about.senderDomain = domain;
+  return dnsRefusalFor(context, rule, facts.zone, about);
+}
+
+export async function recipientRefusal(
+  context: ReceiveContext,
+  { rule, facts }: Judged,
+  command: Buffer,
+): Promise<Refusal | null> {
+  const text = argumentsOf(command);
+  const parsed = parseRecipient(text, true, context.settings.hostname);
+  if (!parsed.ok) return null;
+  const { address } = parsed.value;
+  const refused =
+    rule &&
+    (parameterRefusal(rule, text) ??
+      rule.ofRecipient(address) ??
+      tooMany(context.rates, rule, 'recipients', facts.peerAddress));
+  if (refused) return refused;
+  const domain = domainOf(address);
+  const isElsewhere = context.recipients.isOurs(domain) === false && domain !== context.settings.hostname;
+  // A stranger's recipient elsewhere is refused anyway.
+  if (facts.zone === 'outside' || !isElsewhere || hasRoute(context, address)) return null;
+  return dnsRefusalFor(context, rule, facts.zone, { recipientDomain: domain });
+}
+
+/**
+ * Of the own network, whose names are in no public DNS: the gateway itself, which brings what one organisation writes to another, or
+ * a router that hides who connects.
+ */
+const isPrivate = peersIn([
+  ...['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '169.254.0.0/16', '100.64.0.0/10'],
+  ...['::1/128', 'fc00::/7', 'fe80::/10'],
+]);
+
+const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
+
+async function dnsRefusalFor(
+  { door, dns }: ReceiveContext,
+  rule: CompiledRule | null,
+  zone: SessionFacts['zone'],
+  about: Partial<Record<DnsCheck, string>>,
+): Promise<Refusal | null> {
+  const { dns: all = {} } = door.current().limits;
+  // Our own servers have seldom a name in public DNS: only a rule asks for it.
+  const forAll = zone === 'outside' ? all : { recipientDomain: all.recipientDomain };
+  const asked = checksOf(rule?.rule.dns, forAll).filter(([check]) => about[check] !== undefined);
+  const answers = await Promise.all(asked.map(([check]) => dns.ask(check, about[check] ?? '')));
+  const wrong = asked.find((_, i) => answers[i] === 'no');
+  return wrong ? dnsRefusal(...wrong) : null;
+}
+
+const tables = new WeakMap<object, RouteOf>();
+
+/** A domain of its own in the mailer table need not be in DNS. */
+function hasRoute({ settings }: ReceiveContext, address: string): boolean {
+  const { routes } = settings.send;
+  const routeOf = tables.get(routes) ?? routesBy(routes.filter(({ domain }) => domain !== '*'));
+  tables.set(routes, routeOf);
+  return routeOf(address, false).way.kind === 'host';
+}
+
+/** The parameters of MAIL and RCPT that an extension brings. */
+const PARAMETERS: readonly (readonly [extension: string, parameter: RegExp])[] = [
+  ['SIZE', /^SIZE=/i],
+  ['8BITMIME', /^BODY=/i],
+  ['BINARYMIME', /^BODY=BINARYMIME$/i],
+  ['SMTPUTF8', /^SMTPUTF8$/i],
+  ['DSN', /^(?:RET|ENVID|NOTIFY|ORCPT)=/i],
+  ['REQUIRETLS', /^REQUIRETLS$/i],
+  ['CHECKPOINT', /^TRANSID=/i],
+  ['AUTH', /^AUTH=/i],
+];
+
+function parameterRefusal({ without }: CompiledRule, text: string): Refusal | null {
+  if (without.size === 0) return null;
+  const words = text.slice(text.lastIndexOf('>') + 1).split(' ');
+  const isMissing = PARAMETERS.some(
+    ([extension, parameter]) => without.has(extension) && words.some((word) => parameter.test(word)),
+  );
+  return isMissing ? DOOR_REFUSALS.parameter : null;
+}

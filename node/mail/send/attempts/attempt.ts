@@ -1,0 +1,168 @@
+/**
+ * One round of a mail: its waiting recipients, tried once at each of their destinations. Pure but for its own fields.
+ */
+
+import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
+import { type DestinationSpec, ignoringDemands, type RouteOf } from '#node/mail/routing/mailer-table.ts';
+import type { Answer } from '#node/mail/smtp-client/delivery-result.ts';
+import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
+import type { Cancellation, QueuedState, RecipientState } from '#node/storage/queue/queue-state.ts';
+
+export interface Round {
+  readonly queueId: string;
+  readonly header: QueueHeader;
+  /** Of the recipient who is given up first. */
+  expiresAtMs: number;
+  /** In the order of the envelope. */
+  readonly recipients: RecipientState[];
+  /** With this round; one in which the destination was left alone counts, so that waits grow. */
+  attempts: number;
+  readonly delayTold: boolean;
+  openJobs: number;
+  /** The destination that could not be reached, and until when it is left alone. */
+  unreachable: { readonly key: string; readonly untilMs: number } | null;
+  /** Why it waits. */
+  lastAnswer: string;
+  unreadable: boolean;
+  /** Somebody was given an answer in this round. */
+  isTried: boolean;
+  /** Rejected recipients that cannot be bounced: it is a report itself, or its sender is forged. */
+  readonly kept: Set<number>;
+  /** A filter has rejected it in this round, and its sender is unverified. */
+  isFiltered: boolean;
+  /** On hold by order of an operator. */
+  held: boolean;
+  /** Carried out when the round ends. */
+  cancellations: readonly Cancellation[];
+  /** One for each job: takes the job back from its destination, unless it has begun. */
+  readonly withdrawals: (() => void)[];
+}
+
+export function newRound(header: QueueHeader, known: QueuedState | null, lifetimeMs: number): Round {
+  return {
+    queueId: header.queueId,
+    header,
+    expiresAtMs: known?.expiresAtMs ?? header.expiresAtMs ?? header.createdAtMs + lifetimeMs,
+    recipients: header.envelope.recipients.map(
+      (recipient, index) =>
+        known?.recipients[index] ?? { address: recipient.address, state: 'waiting', answer: '' },
+    ),
+    attempts: (known?.attempts ?? 0) + 1,
+    delayTold: known?.delayTold ?? false,
+    openJobs: 0,
+    unreachable: null,
+    lastAnswer: known?.lastAnswer ?? '',
+    unreadable: false,
+    isTried: false,
+    kept: new Set(),
+    isFiltered: false,
+    held: known?.held ?? header.onHold ?? false,
+    cancellations: known?.cancellations ?? [],
+    withdrawals: [],
+  };
+}
+
+/** True when no further delivery may begin in this round. */
+export const isCalledOff = (round: Round): boolean => round.held || round.cancellations.length > 0;
+
+/** Indices of the recipients that are neither delivered nor failed. */
+export function waitingOf(round: Round): number[] {
+  return round.recipients.flatMap((recipient, index) => (recipient.state === 'waiting' ? [index] : []));
+}
+
+export function recipientAt(round: Round, index: number): EnvelopeRecipient {
+  return round.header.envelope.recipients[index] as EnvelopeRecipient;
+}
+
+const STATES = { accepted: 'delivered', refused: 'failed', later: 'waiting' } as const;
+
+export function noteAnswer(round: Round, index: number, answer: Answer): void {
+  const { nextHop } = answer;
+  const address = recipientAt(round, index).address;
+  round.recipients[index] = {
+    address,
+    state: STATES[answer.outcome],
+    answer: answer.text,
+    ...(nextHop && { nextHop }),
+  };
+  if (answer.outcome === 'later') round.lastAnswer = answer.text;
+}
+
+/** The record for the journal. */
+export function stateAfter(
+  round: Round,
+  change: Pick<QueuedState, 'nextAtMs' | 'held' | 'delayTold' | 'heldUntilMs'>,
+): QueuedState {
+  const { header } = round;
+  const others = othersOf(header);
+  return {
+    queueId: round.queueId,
+    spoolId: header.spoolId,
+    traceId: header.traceId,
+    kind: header.kind,
+    sender: header.envelope.sender,
+    queuedAtMs: header.createdAtMs,
+    expiresAtMs: round.expiresAtMs,
+    attempts: round.attempts,
+    nextAtMs: change.nextAtMs,
+    held: change.held || round.held,
+    ...(change.heldUntilMs === undefined ? {} : { heldUntilMs: change.heldUntilMs }),
+    delayTold: change.delayTold,
+    unreachable: round.unreachable?.key ?? null,
+    recipients: round.recipients,
+    lastAnswer: round.lastAnswer,
+    ...(others.length > 0 && { asksFor: others }),
+    ...(round.cancellations.length > 0 && { cancellations: round.cancellations }),
+  };
+}
+
+/** The record for the journal while the round is in progress. An attempt counts once it has had a reply. */
+export function stateDuring(round: Round, nowMs: number): QueuedState {
+  const state = stateAfter(round, { nextAtMs: nowMs, held: false, delayTold: round.delayTold });
+  return round.isTried ? state : { ...state, attempts: round.attempts - 1 };
+}
+
+/** What follows it is queued once, and copies beside it change what it is: that may have been weeks ago. */
+const othersOf = ({ then = [], webmail }: QueueHeader): string[] => [
+  ...then.map(({ header }) => header.queueId),
+  ...(webmail?.beside ?? []),
+];
+
+/** The record of a mail whose header cannot be read: it is held, so that an operator sees it. */
+export function unknownState(queueId: string, nowMs: number, lifetimeMs: number): QueuedState {
+  return {
+    queueId,
+    spoolId: '',
+    traceId: '',
+    kind: 'mail',
+    sender: null,
+    queuedAtMs: nowMs,
+    expiresAtMs: nowMs + lifetimeMs,
+    attempts: 0,
+    nextAtMs: nowMs,
+    held: true,
+    delayTold: false,
+    unreachable: null,
+    recipients: [],
+    lastAnswer: '',
+  };
+}
+
+export interface Group {
+  readonly spec: DestinationSpec;
+  readonly indices: number[];
+}
+
+/** The recipients that a round still waits for, by their destination. */
+export function groupsOf(round: Round, routeOf: RouteOf): Group[] {
+  const groups = new Map<string, Group>();
+  for (const index of waitingOf(round)) {
+    const { address, comesBack } = recipientAt(round, index);
+    const routed = routeOf(address, round.header.envelope.requireTls, comesBack, round.header);
+    const spec = round.header.ignoresTlsDemands ? ignoringDemands(routed) : routed;
+    const group = groups.get(spec.key) ?? { spec, indices: [] };
+    group.indices.push(index);
+    groups.set(spec.key, group);
+  }
+  return [...groups.values()];
+}

@@ -1,0 +1,38 @@
+/** Queues what follows a mail once it is there, as the word to the owner of a mailbox that it has arrived. */
+
+import type { NewsClient } from '#node/cluster/shadow/news-client.ts';
+import type { Answer } from '#node/mail/smtp-client/delivery-result.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { FollowingMail } from '#node/storage/queue/queue-header.ts';
+import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
+import type { Round } from './attempt.ts';
+
+export interface FollowPorts {
+  /** Durable when it resolves. Rejects with `QueueWriteError`. */
+  readonly follow: (mails: readonly FollowingMail[]) => Promise<void>;
+  /** For the copy on another gateway. */
+  readonly news: Pick<NewsClient, 'tell'>;
+  readonly now: () => number;
+  readonly log: Log;
+}
+
+/** False: it was taken, and what follows it cannot be queued now; it is given there again. */
+export async function isFollowed(
+  { follow, news, now, log }: FollowPorts,
+  { header }: Round,
+  answers: readonly Answer[],
+): Promise<boolean> {
+  const { then } = header;
+  if (!then || !answers.some(({ outcome }) => outcome === 'accepted')) return true;
+  try {
+    // Its own time begins now: the mail before it may have waited for days.
+    await follow(then.map(({ header, mail }) => ({ header: { ...header, createdAtMs: now() }, mail })));
+    for (const { header: next } of then)
+      news.tell({ type: 'reported', spoolId: header.spoolId, queueId: next.queueId });
+    return true;
+  } catch (error) {
+    if (!(error instanceof QueueWriteError)) throw error;
+    log.error({ queueId: header.queueId, error: error.message }, 'what follows cannot be queued');
+    return false;
+  }
+}

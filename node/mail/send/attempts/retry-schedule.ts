@@ -1,0 +1,86 @@
+/**
+ * When a mail that could not leave is tried again, when its sender is told of the delay, when it is given up. Pure.
+ */
+
+import type { PatienceOf } from '#node/mail/routing/mailer-table.ts';
+import { type Round, recipientAt } from './attempt.ts';
+
+export interface RetrySettings {
+  /** Waits between attempts; the last one repeats. */
+  readonly retryAfterMs: readonly number[];
+  readonly delayNoticeAfterMs: number;
+}
+
+/** Milliseconds to wait after attempt number `attempts` (1 = the first one failed). */
+export function waitAfter(attempts: number, settings: RetrySettings): number {
+  const waits = settings.retryAfterMs;
+  return waits[Math.min(Math.max(attempts, 1), waits.length) - 1] as number;
+}
+
+export interface MailAge {
+  readonly queuedAtMs: number;
+  readonly expiresAtMs: number;
+  readonly attempts: number;
+  readonly delayTold: boolean;
+}
+
+export interface NextStep {
+  readonly giveUp: boolean;
+  readonly tellDelay: boolean;
+  /** Never after the end of the lifetime: the last attempt is made then. */
+  readonly nextAtMs: number;
+}
+
+/** What follows an attempt that failed for now. `notBeforeMs`: the destination is left alone until then. */
+export function afterDeferral(
+  mail: MailAge,
+  nowMs: number,
+  notBeforeMs: number,
+  settings: RetrySettings,
+): NextStep {
+  const giveUp = nowMs >= mail.expiresAtMs;
+  const wait = nowMs + waitAfter(mail.attempts, settings);
+  return {
+    giveUp,
+    tellDelay: !giveUp && !mail.delayTold && nowMs - mail.queuedAtMs >= settings.delayNoticeAfterMs,
+    nextAtMs: Math.min(Math.max(wait, notBeforeMs), Math.max(mail.expiresAtMs, nowMs)),
+  };
+}
+
+export interface MailStep {
+  /** Recipients whose time is over. */
+  readonly over: readonly number[];
+  readonly tellDelay: boolean;
+  /** For the others. */
+  readonly nextAtMs: number;
+}
+
+/** What follows a round for its waiting recipients, each with the patience that the mailer table has for him. */
+export function nextStep(
+  round: Round,
+  waiting: readonly number[],
+  nowMs: number,
+  { patienceOf, delayNoticeAfterMs }: { patienceOf: PatienceOf; delayNoticeAfterMs: number },
+): MailStep {
+  const { attempts, delayTold } = round;
+  const queuedAtMs = round.header.createdAtMs;
+  const notBeforeMs = round.unreachable?.untilMs ?? 0;
+  const steps = waiting.map((index) => {
+    const { retryAfterMs, lifetimeMs } = patienceOf(recipientAt(round, index).address);
+    const expiresAtMs = round.header.expiresAtMs ?? queuedAtMs + lifetimeMs;
+    const age = { queuedAtMs, expiresAtMs, attempts, delayTold };
+    return {
+      index,
+      expiresAtMs,
+      ...afterDeferral(age, nowMs, notBeforeMs, { retryAfterMs, delayNoticeAfterMs }),
+    };
+  });
+  const open = steps.filter(({ giveUp }) => !giveUp);
+  const first = open.length > 0 ? open : steps;
+  round.expiresAtMs = Math.min(...first.map(({ expiresAtMs }) => expiresAtMs));
+  return {
+    over: steps.flatMap(({ index, giveUp }) => (giveUp ? [index] : [])),
+    tellDelay: open.some(({ tellDelay }) => tellDelay),
+    nextAtMs: round.isTried ? Math.min(...first.map(({ nextAtMs }) => nextAtMs)) : nowMs,
+  };
+}

@@ -1,0 +1,219 @@
+/**
+ * One SMTP session with a next hop, from its greeting to its end; it carries one mail after the other.
+ *
+ * Errors: `openLink` rejects with `LinkError`; `deliver` never rejects, it gives an answer for every recipient.
+ */
+import { isIP } from 'node:net';
+import type { Readable } from 'node:stream';
+import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
+import { type Answer, answerOfReply, ownAnswer } from '#node/mail/smtp-client/delivery-result.ts';
+import { DialError, type Dialled } from '#node/mail/smtp-client/dial-host.ts';
+import {
+  type CommandLimits,
+  certificateFaultOf,
+  commandLimits,
+  openSession,
+  type SessionOptions,
+  type SmtpSession,
+  TLS_WANTED,
+  tlsOf,
+} from '#node/mail/smtp-client/session.ts';
+import { ANCHOR_LEARNED, LOOPS_BACK, SessionFault } from '#node/mail/smtp-client/session-error.ts';
+import type { TlsLevel, TlsOptionsOf } from '#node/mail/smtp-client/tls/tls-levels.ts';
+import { type Proof, proofOf, type TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { type Delivered, transact } from '#node/mail/smtp-client/transaction.ts';
+import type { NextHopOffer, Transmission } from '#node/mail/smtp-client/transmission.ts';
+import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
+import type { DaneChecks } from '../tls/dane-check.ts';
+
+const CLOSE_WAIT_MS = 1000;
+
+export interface LinkSettings {
+  /** Given with EHLO. */
+  readonly hostname: string;
+  /** For one address. */
+  readonly connectTimeoutMs: number;
+  /** For one reply; see node/mail/smtp-client/session.ts. */
+  readonly idleTimeoutMs: number;
+  readonly tlsOptionsOf: TlsOptionsOf;
+  readonly daneChecks: DaneChecks;
+}
+
+export interface Link {
+  /** For the trace: `mx.example.org[192.0.2.1]:25`. */
+  readonly nextHop: string;
+  /** `TLSv1.3 TLS_AES_256_GCM_SHA384`, null in clear. */
+  readonly tls: string | null;
+  /** Null: whoever sits between could have posed as the next hop. */
+  readonly proof: Proof | null;
+  /** Null: the certificate would do for a `verified` route, or there is none. */
+  readonly certificateFault: string | null;
+  readonly offer: NextHopOffer;
+  readonly usable: boolean;
+  /** Mails carried so far. */
+  readonly carried: number;
+  /** On the monotonic clock. */
+  readonly openedAtMs: number;
+  deliver(transmission: Transmission, content: Buffer | Readable, sizeBytes: number): Promise<Delivered>;
+  /** Called once when the session is over, whoever ended it. */
+  onEnd(tell: () => void): void;
+  /** Says QUIT and closes. */
+  quit(): void;
+  /** Closes at once. */
+  drop(): void;
+}
+
+/** `isTlsFailure`: TLS was refused, or its handshake failed. See reach.ts for what follows. */
+export class LinkError extends DialError {
+  readonly isTlsFailure: boolean;
+  /** See SessionFault. */
+  readonly code: string;
+  constructor(answer: Answer, isTlsFailure: boolean, code: string) {
+    super(answer);
+    this.isTlsFailure = isTlsFailure;
+    this.code = code;
+  }
+}
+
+/** `level`: what holds for this connection; more or less than the route's when a policy or a failure says so. */
+export async function openLink(
+  dialled: Dialled,
+  level: TlsLevel,
+  spec: DestinationSpec,
+  settings: LinkSettings,
+): Promise<Link> {
+  const limits = commandLimits(settings.idleTimeoutMs);
+  try {
+    const session = await openSession({
+      socket: dialled.socket,
+      hostname: dialled.hostname,
+      port: dialled.port,
+      ownName: settings.hostname,
+      isFromDns: spec.way.kind === 'mx',
+      tls: TLS_WANTED[level],
+      limits,
+      ...(spec.tenant
+        ? { tlsOptions: spec.tenant.tlsOptions }
+        : certificateRules(dialled.demand, level, settings)),
+    });
+    if (spec.requiresTls && session.offered('REQUIRETLS') === null)
+      throw new SessionFault('tls', 'REQUIRETLS is not offered');
+    await authenticate(session, spec);
+    const isFallback = spec.tls !== 'none' && tlsOf(session) === null && session.offered('STARTTLS') !== null;
+    return linkOver(session, dialled, proofOf(dialled.demand, level), limits, isFallback);
+  } catch (error) {
+    dialled.socket.destroy();
+    const fault = error instanceof SessionFault ? error : null;
+    const answer = { ...answerOfFailedStart(error), nextHop: nextHopOf(dialled) };
+    throw new LinkError(answer, fault?.kind === 'tls', fault?.code ?? '');
+  }
+}
+
+type CertificateRules = Pick<SessionOptions, 'tlsOptions' | 'refusalOf'> & { hostname?: string };
+
+function certificateRules(demand: TlsDemand, level: TlsLevel, settings: LinkSettings): CertificateRules {
+  if (demand.kind !== 'dane' || demand.usable.length === 0)
+    return { tlsOptions: settings.tlsOptionsOf(level) };
+  const check = settings.daneChecks(demand);
+  return {
+    hostname: demand.host,
+    tlsOptions: check.options,
+    refusalOf(socket) {
+      const verdict = check.verdictOn(socket);
+      if (verdict === 'right') return null;
+      if (verdict === 'learned') return new SessionFault('tls', 'connect again', null, ANCHOR_LEARNED);
+      return new SessionFault('tls', verdict.text, null, verdict.code);
+    },
+  };
+}
+
+async function authenticate(session: SmtpSession, spec: DestinationSpec): Promise<void> {
+  if (spec.user === null) return;
+  // RFC 4954 §9: an operator who wants a password sent in clear must say `tls: none`.
+  if (tlsOf(session) === null && spec.tls !== 'none') throw new Error('no TLS, the password is not sent');
+  // A password has one line; empty ones behind it are the editor's.
+  const password =
+    spec.passwordFile === null
+      ? (spec.tenant?.password ?? '')
+      : readPasswordFile(spec.passwordFile).replace(/[\r\n]+$/, '');
+  await session.logIn({ user: spec.user, password });
+}
+
+function answerOfFailedStart(error: unknown): Answer {
+  const { message } = error as Error;
+  if (!(error instanceof SessionFault)) return ownAnswer('later', '4.4.2', message);
+  if (error.code === LOOPS_BACK) return ownAnswer('later', '4.4.6', message);
+  if (error.reply !== null) {
+    const answer = answerOfReply(error.reply, false);
+    // RFC 5321 §3.1 allows a 554 greeting; it speaks of the server, not of our mail, so the mail waits.
+    return { ...answer, outcome: 'later', status: answer.status.replace(/^[25]/, '4') };
+  }
+  return ownAnswer('later', error.kind === 'tls' ? '4.7.5' : '4.4.2', message);
+}
+
+const nextHopOf = ({ hostname, address, port }: Dialled): string =>
+  `${isIP(hostname) ? '' : hostname}[${address}]:${port}`;
+
+/** A server that rejects plain text after its own TLS has failed will accept the message once TLS works (RFC 3207 §4). */
+function untilTlsWorks(answer: Answer): Answer {
+  const { outcome, remote, stage, text } = answer;
+  const namesTls =
+    stage !== 'data' && /(?:^|\s)(?:STARTTLS|TLS|SSL|encrypt(?:ed|ion))(?![\w.-]*@)\b/i.test(text);
+  const wantsTls = outcome === 'refused' && remote && (text.startsWith('530') || namesTls);
+  return wantsTls ? { ...answer, outcome: 'later', status: '4.7.5' } : answer;
+}
+
+/** `isFallback`: the server offers STARTTLS, but rejected the command or failed the handshake. */
+function linkOver(
+  session: SmtpSession,
+  dialled: Dialled,
+  proof: Proof | null,
+  limits: CommandLimits,
+  isFallback: boolean,
+): Link {
+  const { socket, replies } = session;
+  let carried = 0;
+  // Between two mails the next hop speaks only to say that it closes (RFC 5321 §3.8).
+  const listen = (): void => {
+    replies.wake = () => socket.destroy();
+    if (replies.isEarly) socket.destroy();
+  };
+  listen();
+  const offers = (extension: string): boolean => session.offered(extension) !== null;
+  return {
+    nextHop: nextHopOf(dialled),
+    tls: tlsOf(session),
+    proof: tlsOf(session) === null ? null : proof,
+    certificateFault: certificateFaultOf(session),
+    offer: {
+      dsn: offers('DSN'),
+      eightBitMime: offers('8BITMIME'),
+      binaryMime: offers('BINARYMIME') && offers('CHUNKING'),
+      smtpUtf8: offers('SMTPUTF8'),
+      requireTls: offers('REQUIRETLS'),
+      sizeBytesMax: Number.parseInt(session.offered('SIZE') ?? '', 10) || 0,
+    },
+    get usable() {
+      return !socket.destroyed && socket.writable;
+    },
+    get carried() {
+      return carried;
+    },
+    openedAtMs: performance.now(),
+    async deliver(transmission, content, sizeBytes) {
+      carried += 1;
+      replies.wake = null;
+      const delivered = await transact(session, transmission, content, sizeBytes, limits);
+      listen();
+      return isFallback ? { ...delivered, answers: delivered.answers.map(untilTlsWorks) } : delivered;
+    },
+    onEnd: (tell) => void socket.once('close', tell),
+    quit() {
+      replies.wake = null;
+      socket.end('QUIT\r\n');
+      const cut = setTimeout(() => socket.destroy(), CLOSE_WAIT_MS).unref();
+      socket.once('close', () => clearTimeout(cut));
+    },
+    drop: () => void socket.destroy(),
+  };
+}

@@ -1,0 +1,197 @@
+/**
+ * Finds a server of one destination that gets as far as MAIL, and decides when opportunistic TLS falls back to plain text.
+ *
+ * As in Postfix, a failed handshake defers the message: the server may only be restarting. Plain text is used when the
+ * handshake fails again at a later attempt and no other server of the destination is available.
+ */
+
+import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
+import { ownAnswer } from '#node/mail/smtp-client/delivery-result.ts';
+import { DialError, type Dialled, serverOf } from '#node/mail/smtp-client/dial-host.ts';
+import { ANCHOR_LEARNED, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
+import { isAllowedMx } from '#node/mail/smtp-client/tls/sts-policy.ts';
+import { NO_STARTTLS, NOT_IN_POLICY, TLSA_UNUSABLE } from '#node/mail/smtp-client/tls/tls-failure.ts';
+import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-levels.ts';
+import { levelFor, type TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { TlsTally } from '../tls/tls-statistics.ts';
+import { type Link, LinkError, type LinkSettings, openLink } from './connection.ts';
+import type { Dial } from './dial.ts';
+import { openWebmailLink } from './webmail-connection.ts';
+
+const DEMANDED_BY = {
+  'mta-sts': "the domain's MTA-STS policy demands TLS with a valid certificate",
+  dane: 'the domain demands TLS by DANE',
+};
+
+const FAILED_SERVERS_MAX = 10; // Servers that accept TCP but no SMTP, in one search.
+const HANDSHAKE_MEMORY_MS = 600_000;
+
+export type NoteSession = (spec: DestinationSpec, dialled: Dialled, outcome: Link | LinkError) => void;
+
+export interface ReachPorts {
+  readonly dial: Dial;
+  readonly linkSettings: LinkSettings;
+  /** How long to leave a destination alone after `failures` failed attempts in a row. */
+  readonly waitAfter: (failures: number) => number;
+  /** Records the result of a connection that was to use TLS. */
+  readonly noteSession?: NoteSession | undefined;
+  readonly now: () => number;
+  readonly log: Log;
+}
+
+export interface Reached {
+  readonly link: Link;
+  /** As `serverOf` writes it. */
+  readonly server: string;
+  /** The destination has more than one server. */
+  readonly hasOthers: boolean;
+}
+
+export interface Reach {
+  /** `failedBefore`: a waiting message was deferred by a failed handshake. Rejects with `DialError`. */
+  connect(avoid: readonly string[], failedBefore: () => boolean): Promise<Reached>;
+  /** There is no failed handshake to remember. */
+  readonly isAtRest: boolean;
+}
+
+export function reach(spec: DestinationSpec, ports: ReachPorts): Reach {
+  const { now, linkSettings } = ports;
+  /** By server: handshakes that failed with no successful one in between. */
+  const handshakes = new Map<string, { firstMs: number; lastMs: number }>();
+
+  function forgetOld(): void {
+    for (const [server, { lastMs }] of handshakes)
+      if (now() - lastMs > HANDSHAKE_MEMORY_MS) handshakes.delete(server);
+  }
+
+  /** True when its handshakes have been failing for at least one retry interval. */
+  function noteFailedHandshake(server: string): boolean {
+    forgetOld();
+    const { firstMs = now() } = handshakes.get(server) ?? {};
+    handshakes.set(server, { firstMs, lastMs: now() });
+    return now() - firstMs >= ports.waitAfter(1);
+  }
+
+  async function open(dialled: Dialled, level: TlsLevel): Promise<Link | LinkError> {
+    const opening = spec.webmail
+      ? openWebmailLink(dialled, spec.webmail, linkSettings)
+      : openLink(dialled, level, spec, linkSettings);
+    const outcome = await opening.catch((error: unknown) => {
+      if (error instanceof LinkError) return error;
+      throw error;
+    });
+    const code = outcome instanceof LinkError ? outcome.code : '';
+    if (code === LOOPS_BACK) throw outcome; // Its other servers would only bring the message here again.
+    if (code === ANCHOR_LEARNED || level === 'none') return outcome;
+    ports.noteSession?.(spec, dialled, outcome);
+    if (!(outcome instanceof LinkError)) handshakes.delete(serverOf(dialled));
+    return outcome;
+  }
+
+  /** Tries one server after the other; those in `plain` without TLS, unless their domain demands it. */
+  async function search(
+    avoid: readonly string[],
+    plain: readonly string[],
+  ): Promise<Reached | { error: DialError; failed: Failed[] }> {
+    const failed: Failed[] = [];
+    while (failed.length < FAILED_SERVERS_MAX) {
+      const options = {
+        connectTimeoutMs: linkSettings.connectTimeoutMs,
+        avoid: [...avoid, ...failed.map(({ server }) => server)],
+      };
+      const dialled = await ports.dial(spec, options).catch((error: unknown) => {
+        if (failed.length === 0) throw error;
+        return null; // What a server said is worth more than `no address is left`.
+      });
+      if (dialled === null) break;
+      const server = serverOf(dialled);
+      const level = levelFor(dialled.demand, spec.tls);
+      const isOptional = level === 'opportunistic';
+      const link = await open(dialled, isOptional && plain.includes(server) ? 'none' : level);
+      if (!(link instanceof LinkError)) return { link, server, hasOthers: dialled.hasOthers === true };
+      if (link.code === ANCHOR_LEARNED) continue;
+      const error = spec.requiresTls ? notAsRequired(link) : demandedByDomain(link, dialled.demand);
+      // A password is never sent in plain text.
+      failed.push({ server, error, mayFallBack: isOptional && link.isTlsFailure && spec.user === null });
+    }
+    // The next attempt has to know of a failed handshake; a server that may recover keeps the message here.
+    const decisive =
+      failed.find(({ mayFallBack }) => mayFallBack) ??
+      failed.findLast(({ error }) => error.answer.outcome === 'later') ??
+      (failed.at(-1) as Failed);
+    return { error: decisive.error, failed };
+  }
+
+  return {
+    async connect(avoid, failedBefore) {
+      if (spec.notKnown) throw new DialError(ownAnswer('later', '4.3.5', spec.notKnown));
+      const first = await search(avoid, []);
+      if ('link' in first) return first;
+      const plain = first.failed
+        .filter(({ server, mayFallBack }) => mayFallBack && (noteFailedHandshake(server) || failedBefore()))
+        .map(({ server }) => server);
+      if (plain.length === 0) throw first.error;
+      ports.log.warn(
+        { destination: spec.key, servers: plain, error: first.error.message },
+        'TLS handshake failed again, falling back to plain text',
+      );
+      const others = first.failed.map(({ server }) => server).filter((server) => !plain.includes(server));
+      const second = await search([...avoid, ...others], plain);
+      if ('link' in second) return second;
+      throw second.error;
+    },
+    get isAtRest() {
+      forgetOld();
+      return handshakes.size === 0;
+    },
+  };
+}
+
+interface Failed {
+  readonly server: string;
+  readonly error: DialError;
+  /** Its handshake failed, and nothing requires TLS. */
+  readonly mayFallBack: boolean;
+}
+
+/** What a failure of TLS means where more than opportunistic TLS was demanded: by the domain, or by the sender. */
+function demandedByDomain(error: LinkError, { kind }: TlsDemand): DialError {
+  if (kind === 'none' || !(error.isTlsFailure || error.code === NO_STARTTLS)) return error;
+  return new DialError({ ...error.answer, text: `${error.answer.text} (${DEMANDED_BY[kind]})` });
+}
+
+/** Other servers of the domain are tried first; then the mail is returned, since no later try may send it otherwise either. */
+function notAsRequired(error: LinkError): DialError {
+  if (!(error.isTlsFailure || error.code === NO_STARTTLS)) return error;
+  const text = `the sender demands REQUIRETLS, and the next hop cannot do it: ${error.answer.text}`;
+  return new DialError(ownAnswer('refused', '5.7.30', text));
+}
+
+/**
+ * How a connection to the mail server of another domain is counted (RFC 8460 §4.2, §4.3).
+ * What goes by the mailer table is between its operator and us.
+ */
+export function notingSessions(tally: Pick<TlsTally, 'note'>): NoteSession {
+  return ({ way, ignoresDemands }, { demand, hostname, address, from = '' }, outcome) => {
+    if (way.kind !== 'mx' || ignoresDemands) return;
+    const fault =
+      outcome instanceof LinkError ? faultOfFailure(outcome) : faultOfLink(outcome, demand, hostname);
+    if (fault !== 'network')
+      tally.note({ domain: way.domain, demand, host: hostname.toLowerCase(), address, from, fault });
+  };
+}
+
+/** §4.3.4: a line that breaks is not reported. */
+function faultOfFailure({ isTlsFailure, code }: LinkError): string {
+  if (code === NO_STARTTLS) return code;
+  return isTlsFailure ? code || 'HANDSHAKE_FAILED' : 'network';
+}
+
+/** Null: as the domain wants it. Where its policy is only tested, the mail has left all the same. */
+function faultOfLink({ tls, certificateFault }: Link, demand: TlsDemand, host: string): string | null {
+  if (tls === null) return NO_STARTTLS;
+  if (demand.kind === 'dane' && demand.usable.length === 0) return TLSA_UNUSABLE;
+  if (demand.kind !== 'mta-sts' || demand.policy.mode !== 'testing') return null;
+  return isAllowedMx(demand.policy, host) ? certificateFault : NOT_IN_POLICY;
+}

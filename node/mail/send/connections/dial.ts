@@ -1,0 +1,203 @@
+/**
+ * Opens a TCP connection to a destination: to the host the mailer table names, or to the best MX that answers.
+ *
+ * RFC 5321 §5.1 (MX in order of preference, A/AAAA without MX, every address of a host), RFC 7505 (null MX), RFC 8461
+ * (MTA-STS). An MX may not point at private or local addresses: a foreign DNS must not make the gateway talk to its own
+ * neighbours. Own servers belong in the table. Mail for a domain whose best MX is the gateway itself waits for a route.
+ *
+ * Errors: `DialError`; `answer` is permanent only when DNS says that the domain takes no mail, or names only addresses
+ * at which no mail server can ever be reached.
+ */
+
+import { Resolver } from 'node:dns/promises';
+import type { DestinationSpec, Way } from '#node/mail/routing/mailer-table.ts';
+import { type Answer, ownAnswer } from '#node/mail/smtp-client/delivery-result.ts';
+import {
+  DialError,
+  type Dialled,
+  type DialOptions,
+  dialHost,
+  type Source,
+  serverOf,
+} from '#node/mail/smtp-client/dial-host.ts';
+import { LOOP_TEXT, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
+import { NO_TLSA, NOT_IN_POLICY } from '#node/mail/smtp-client/tls/tls-failure.ts';
+import type { TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import type { SecureDns } from '#node/platform/fetch/secure-dns.ts';
+import type { StsPolicies } from '../tls/sts-policies.ts';
+import { mxRecords, type OwnHost, type ResolveRecords } from './mx-records.ts';
+
+const REST_MS = 60_000;
+
+export type Dial = (spec: DestinationSpec, options: DialOptions) => Promise<Dialled>;
+
+export interface MxResolver {
+  readonly resolveRecords: ResolveRecords;
+  readonly blockLocalAddresses: boolean;
+  /** Absent: no MX host is recognised as this gateway before it answers. */
+  readonly own?: OwnHost | undefined;
+  /** null: MTA-STS is switched off. */
+  readonly policies: Pick<StsPolicies, 'policyOf'> | null;
+  /** null: no resolver that validates is set, so DANE is not looked for. */
+  readonly dns: SecureDns | null;
+  /** None of the domain's mail servers was as it demands; `fault` is of node/mail/smtp-client/tls/tls-failure.ts. */
+  readonly onNoneFit?: (domain: string, demand: TlsDemand, fault: string) => void;
+}
+
+/** Three rounds, each twice as long as the one before: half a minute where DNS is silent, not several. */
+const resolver = new Resolver({ timeout: 4000, tries: 3 });
+
+export const systemRecords: ResolveRecords = async (domain, type) =>
+  (await resolver.resolve(domain, type)) as unknown[];
+
+const NOTHING = { policies: null, dns: null };
+
+/** `source`: for SMTP connections to other servers. */
+export function dialBy(mx: MxResolver, source: Source = {}): Dial {
+  return (spec, given) => {
+    const options = spec.isOwn || spec.webmail ? given : { ...given, source };
+    return spec.way.kind === 'host'
+      ? dialHost(spec.way.host, spec.port, options)
+      : dialMx(spec.way.domain, spec.port, options, resolverFor(spec, mx)).catch((error: unknown) => {
+          throw spec.way.kind === 'mx' && spec.way.isNamed ? forNow(error) : error;
+        });
+  };
+}
+
+function resolverFor({ way, ignoresDemands }: DestinationSpec, mx: MxResolver): MxResolver {
+  // Servers that an operator names may be neighbours, as a host of the mailer table may be one.
+  const isNamed = way.kind === 'mx' && way.isNamed === true;
+  return {
+    ...mx,
+    ...(ignoresDemands ? NOTHING : {}),
+    ...(isNamed ? { blockLocalAddresses: false, own: undefined } : {}),
+  };
+}
+
+/** What the mailer table names is there, or will be. */
+function forNow(error: unknown): unknown {
+  if (!(error instanceof DialError) || error.answer.outcome === 'later') return error;
+  const { status, text } = error.answer;
+  return new DialError(ownAnswer('later', status.replace(/^5/, '4'), text));
+}
+
+/** What mx-connect adds to its errors. */
+interface MxError extends Error {
+  readonly code?: string;
+  readonly category?: string;
+  readonly temporary?: boolean;
+  /** Ours, in plain words. */
+  readonly detail?: string;
+}
+
+async function dialMx(domain: string, port: number, options: DialOptions, mx: MxResolver): Promise<Dialled> {
+  const { source = {} } = options;
+  const policy = (await mx.policies?.policyOf(domain)) ?? null;
+  const records = mxRecords(mx.resolveRecords, { port, policy, dns: mx.dns }, mx.own, source);
+  // Loaded at the first need: a gateway whose mailer table names every next hop never does.
+  const { default: mxConnect } = await import('mx-connect');
+  try {
+    const found = await mxConnect({
+      target: domain,
+      port,
+      maxConnectTime: options.connectTimeoutMs,
+      ignoreMXHosts: options.avoid.flatMap((server) => {
+        const address = server.slice(1, server.lastIndexOf(']'));
+        return server === serverOf({ address, port }) ? [address] : [];
+      }),
+      localAddressIPv4: source.bindAddress,
+      localAddressIPv6: source.bindAddress6,
+      dnsOptions: { resolveRecords: records.resolveRecords, blockLocalAddresses: mx.blockLocalAddresses },
+    });
+    found.socket.setNoDelay(true);
+    const { socket, hostname, host } = found;
+    const demand = records.demandAt(hostname);
+    if (demand === null) {
+      socket.destroy();
+      throw new Error(`what ${domain} demands for ${hostname} is not known`);
+    }
+    return {
+      socket,
+      hostname,
+      address: host,
+      port: found.port,
+      from: socket.localAddress,
+      demand,
+      hasOthers: records.addresses > 1,
+    };
+  } catch (error) {
+    const { code } = error as MxError;
+    if (code === NO_TLSA || code === NOT_IN_POLICY) mx.onNoneFit?.(domain, records.byPolicy, code);
+    if (code === 'ENOTFOUND' && records.hasExcluded)
+      throw new DialError(
+        ownAnswer('later', '4.4.4', `${domain}: send.ipVersions excludes all its addresses`),
+      );
+    throw new DialError(answerOfMxError(domain, error as MxError, records.hasFailed || records.hasExcluded));
+  }
+}
+
+function answerOfMxError(domain: string, error: MxError, isIncomplete: boolean): Answer {
+  if (error.code === 'ENULLMX') return ownAnswer('refused', '5.1.10', `${domain} accepts no mail`); // RFC 7505 §4.2
+  if (error.code === LOOPS_BACK) return ownAnswer('later', '4.4.6', LOOP_TEXT);
+  if (error.code === NOT_IN_POLICY) {
+    return ownAnswer('later', '4.7.5', `the MTA-STS policy of ${domain} allows none of its mail servers`);
+  }
+  if (error.code === NO_TLSA) {
+    const text = `whether ${domain} protects its mail servers by DANE cannot be told now: ${error.detail}`;
+    return ownAnswer('later', '4.7.5', text);
+  }
+  if (error.category === 'dns' && error.temporary !== true && !isIncomplete) {
+    if (error.code === 'ENOTFOUND') {
+      return ownAnswer('refused', '5.1.2', `${domain} does not exist or has no mail server`);
+    }
+    // Loopback, private networks, multicast and the like: no attempt will ever get through.
+    if (error.code === 'InvalidIpAddress') return ownAnswer('refused', '5.1.2', error.message);
+  }
+  return ownAnswer('later', error.category === 'dns' ? '4.4.3' : '4.4.1', error.detail ?? error.message);
+}
+
+interface Hop {
+  readonly way: Way;
+  readonly port: number;
+}
+
+const nameOf = ({ way, port }: Hop): string =>
+  `${way.kind === 'host' ? way.host : `mx:${way.domain}`}:${port}`;
+
+/**
+ * Several hosts of one row of the mailer table: the first that answers gets the mail; with `spread` they take turns.
+ *
+ * One that did not answer is tried last for a while, so that a dead host does not cost its time again for each connection.
+ * `now`: wall clock, milliseconds since 1970.
+ */
+export function dialWays(dial: Dial, now: () => number): Dial {
+  const restUntilMs = new Map<string, number>();
+  let turn = 0;
+
+  function inOrder({ way, port, others = [], spread }: DestinationSpec): Hop[] {
+    const all: Hop[] = [{ way, port }, ...others];
+    const from = spread ? turn++ % all.length : 0;
+    const turned = [...all.slice(from), ...all.slice(0, from)];
+    const isResting = (hop: Hop): boolean => now() < (restUntilMs.get(nameOf(hop)) ?? 0);
+    return [...turned.filter((hop) => !isResting(hop)), ...turned.filter(isResting)];
+  }
+
+  return async (spec, options) => {
+    if (spec.others === undefined) return dial(spec, options);
+    let last: DialError | null = null;
+    for (const hop of inOrder(spec)) {
+      try {
+        const dialled = await dial({ ...spec, ...hop }, options);
+        restUntilMs.delete(nameOf(hop));
+        return { ...dialled, hasOthers: true };
+      } catch (error) {
+        if (!(error instanceof DialError)) throw error;
+        // A host that is only being avoided has answered.
+        if (options.avoid.length === 0) restUntilMs.set(nameOf(hop), now() + REST_MS);
+        // A host that may come back keeps the mail here, whatever is said of the others.
+        if (last === null || last.answer.outcome === 'refused') last = error;
+      }
+    }
+    throw last ?? new Error('a row of the mailer table without a host');
+  };
+}

@@ -1,0 +1,54 @@
+/** The way to the mail servers of other domains: DNS, and what the domains demand of it by DANE and MTA-STS. */
+import { resolveTxt } from 'node:dns/promises';
+import { join } from 'node:path';
+import { ownAddresses } from '#node/mail/smtp-client/dial-host.ts';
+import { guardedGet } from '#node/platform/fetch/guarded-request.ts';
+import { secureDnsOf } from '#node/platform/fetch/secure-dns.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { stsPolicies } from '../tls/sts-policies.ts';
+import type { TlsTally } from '../tls/tls-statistics.ts';
+import { type Dial, dialBy, dialWays, systemRecords } from './dial.ts';
+
+const POLICY_MS_MAX = 30_000; // RFC 8461 §3.3 leaves the time to the sender; the first mail waits for it.
+const POLICY_BYTES_MAX = 64 * 1024; // RFC 8461 §3.3
+const RENEW_POLL_MS = 3_600_000;
+
+export function internet(
+  { settings, layout, log }: ProcessContext,
+  now: () => number,
+  tally: TlsTally,
+): { readonly dial: Dial; stop(): void } {
+  const get = (url: string): ReturnType<typeof guardedGet> =>
+    // RFC 8461 §3.3: a redirect must not be followed.
+    guardedGet(
+      { url, timeoutMs: POLICY_MS_MAX, bytesMax: POLICY_BYTES_MAX, redirects: 'none' },
+      null,
+      settings.fetch,
+    );
+  const path = join(layout.queueState, 'mta-sts.json');
+  const dns = secureDnsOf(settings);
+  // A domain that is read by a resolver which validates is not read by another one beside it.
+  const txt = async (name: string): Promise<string[][]> =>
+    dns === null ? resolveTxt(name) : ((await dns(name, 'TXT')).records as string[][]);
+  const policies = settings.send.mtaSts
+    ? stsPolicies({ txt, get, path, now, log, onFault: tally.noPolicy })
+    : null;
+  const timer = setInterval(() => void policies?.renew(), RENEW_POLL_MS);
+  return {
+    dial: dialWays(
+      dialBy(
+        {
+          resolveRecords: systemRecords,
+          blockLocalAddresses: true,
+          own: { name: settings.hostname, addresses: ownAddresses },
+          dns,
+          policies,
+          onNoneFit: (domain, demand, fault) => tally.note({ domain, demand, host: '', address: '', fault }),
+        },
+        settings.send,
+      ),
+      now,
+    ),
+    stop: () => clearInterval(timer),
+  };
+}

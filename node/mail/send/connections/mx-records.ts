@@ -1,0 +1,173 @@
+/**
+ * DNS as the MX look-up sees it: hosts of equal preference in random order (RFC 5321 §5.1), only those that the domain's
+ * own rules for the way there allow (RFC 8461 §4.1, RFC 7672 §2.2) and that it prefers to this gateway, and a note of
+ * look-ups that failed for now.
+ */
+import { isIP } from 'node:net';
+import { isUsable, type Source } from '#node/mail/smtp-client/dial-host.ts';
+import { LOOP_TEXT, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
+import { NO_TLSA, NOT_IN_POLICY } from '#node/mail/smtp-client/tls/tls-failure.ts';
+import { NO_DEMAND, type TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { type DemandRules, demandAt } from '../tls/find-tlsa.ts';
+
+/** Rejects with `code` ENOTFOUND or ENODATA when there is no such record. */
+export type ResolveRecords = (domain: string, type: string) => Promise<unknown[]>;
+
+/** How DNS may name this gateway. */
+export interface OwnHost {
+  readonly name: string;
+  addresses(): readonly string[];
+}
+
+export interface MxRecords {
+  readonly resolveRecords: ResolveRecords;
+  /** A look-up failed for another reason than that there is no such record: the next attempt may find more. */
+  readonly hasFailed: boolean;
+  /** Addresses were left out because of their IP version. */
+  readonly hasExcluded: boolean;
+  /** How many different addresses were found. */
+  readonly addresses: number;
+  /** What the domain wants of a connection to this host of it; null: that was never asked, so nothing may go there. */
+  demandAt(host: string): TlsDemand | null;
+  /** What it wants wherever DANE does not count. */
+  readonly byPolicy: TlsDemand;
+}
+
+const HOSTS_MAX = 30; // Who has more of them does not need the rest.
+
+interface MxRecord {
+  readonly exchange?: string;
+  readonly priority?: number;
+}
+
+export function mxRecords(
+  resolve: ResolveRecords,
+  rules: DemandRules,
+  own?: OwnHost,
+  source: Source = {},
+): MxRecords {
+  const { policy, dns } = rules;
+  let hasFailed = false;
+  let hasExcluded = false;
+  const usable = new Set<string>();
+  const asked = new Map<string, Promise<string[]>>();
+  const demands = new Map<string, TlsDemand>();
+  const byPolicy: TlsDemand = policy === null ? NO_DEMAND : { kind: 'mta-sts', policy };
+
+  /** What a certificate of a host may name beside it; null: the way from the domain to its hosts is not signed. */
+  let nextHop: readonly string[] | null = null;
+
+  async function ask(name: string, type: string): Promise<unknown[]> {
+    if (dns === null) return resolve(name, type);
+    const { records, isSecure, owner } = await dns(name, type as 'MX' | 'A' | 'AAAA');
+    if (type === 'MX') nextHop = isSecure ? [...new Set([folded(name), owner])] : null;
+    if (records.length === 0) throw Object.assign(new Error(`no ${type} record`), { code: 'ENODATA' });
+    return [...records];
+  }
+
+  async function lookUp(name: string, type: string): Promise<unknown[]> {
+    try {
+      return await ask(name, type);
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      if (code !== 'ENOTFOUND' && code !== 'ENODATA') hasFailed = true;
+      else if (type === 'MX') return [];
+      throw error;
+    }
+  }
+
+  /** Asks DNS once, for the loop check and for the connection. */
+  function addressesOf(host: string, type: string): Promise<string[]> {
+    const key = `${type} ${folded(host)}`;
+    const answer = asked.get(key) ?? (lookUp(host, type) as Promise<string[]>);
+    asked.set(key, answer);
+    return answer;
+  }
+
+  /** RFC 5321 §5.1: hosts that are not preferred to this gateway would only send the message back. */
+  async function beforeOwn(records: readonly MxRecord[]): Promise<readonly MxRecord[]> {
+    if (own === undefined) return records;
+    const local = new Set(own.addresses());
+    const isOwn = await Promise.all(
+      records.map(async ({ exchange }) => {
+        if (!exchange || isIP(exchange)) return local.has(exchange ?? '');
+        if (folded(exchange) === folded(own.name)) return true;
+        const found = await Promise.all(
+          ['A', 'AAAA'].map((type) => addressesOf(exchange, type).catch(() => [])),
+        );
+        return found.flat().some((address) => local.has(address));
+      }),
+    );
+    const first = records[isOwn.indexOf(true)];
+    if (first === undefined) return records;
+    const preferred = records.filter(({ priority = 0 }) => priority < (first.priority ?? 0));
+    if (preferred.length === 0) throw Object.assign(new Error(LOOP_TEXT), { code: LOOPS_BACK });
+    return preferred;
+  }
+
+  async function usableAddresses(host: string, type: string): Promise<string[]> {
+    const all = await addressesOf(host, type);
+    const kept = all.filter((address) => isUsable(address, source));
+    hasExcluded ||= kept.length < all.length;
+    for (const address of kept) usable.add(address);
+    return kept;
+  }
+
+  async function allowed(hosts: readonly string[]): Promise<Set<string>> {
+    let fault: Error | null = null;
+    const found = await Promise.all(
+      hosts.map(async (host) => {
+        const demand = await demandAt(host, nextHop, rules).catch((error: Error) => {
+          fault = error;
+          hasFailed = true;
+          return null;
+        });
+        if (demand !== null) demands.set(folded(host), demand);
+        return demand === null ? [] : [host];
+      }),
+    );
+    const fit = new Set(found.flat());
+    if (fit.size > 0 || hosts.length === 0) return fit;
+    const detail = (fault as Error | null)?.message ?? 'no MX host is in the policy';
+    throw Object.assign(new Error(detail), { detail, code: fault === null ? NOT_IN_POLICY : NO_TLSA });
+  }
+
+  return {
+    async resolveRecords(name, type) {
+      if (type !== 'MX') return usableAddresses(name, type);
+      const found = best((await lookUp(name, type)) as MxRecord[]);
+      if (found.length === 0) await beforeOwn([{ exchange: name }]);
+      const records = await beforeOwn(found);
+      const hosts = records.flatMap(({ exchange }) => (exchange ? [exchange] : []));
+      // Without MX records the domain is its own host.
+      const fit = await allowed(records.length === 0 ? [name] : hosts);
+      return shuffled(records.filter(({ exchange }) => !exchange || fit.has(exchange)));
+    },
+    get hasFailed() {
+      return hasFailed;
+    },
+    get hasExcluded() {
+      return hasExcluded;
+    },
+    get addresses() {
+      return usable.size;
+    },
+    // An address in place of a domain is not looked up.
+    demandAt: (host) => demands.get(folded(host)) ?? (isIP(host) === 0 ? null : byPolicy),
+    byPolicy,
+  };
+}
+
+const folded = (host: string): string => host.toLowerCase().replace(/\.$/, '');
+
+function best(records: readonly MxRecord[]): MxRecord[] {
+  return [...records].sort((a, b) => (a.priority ?? 0) - (b.priority ?? 0)).slice(0, HOSTS_MAX);
+}
+
+/** mx-connect sorts by preference and keeps this order among equals. */
+function shuffled<T>(list: readonly T[]): T[] {
+  return list
+    .map((item) => ({ item, at: Math.random() }))
+    .sort((a, b) => a.at - b.at)
+    .map(({ item }) => item);
+}

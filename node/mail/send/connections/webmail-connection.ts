@@ -1,0 +1,104 @@
+/**
+ * One connection to a webmail server, as a destination of the queue has it: mail after mail, each a request of its own.
+ *
+ * What was sent without an answer may be there: it is sent again, and the server knows it.
+ */
+import { Agent, type IncomingMessage, request } from 'node:http';
+import type { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import type { WebmailTls } from '#node/mail/routing/mailer-table.ts';
+import { type Answer, answerOfReply, ownAnswer } from '#node/mail/smtp-client/delivery-result.ts';
+import type { Dialled } from '#node/mail/smtp-client/dial-host.ts';
+import { DELIVERY_BYTES_MAX } from '#node/partners/webmail/protocol/delivery.ts';
+import { securedSocket } from '../webmail/webmail-tls.ts';
+import { type Link, LinkError, type LinkSettings } from './connection.ts';
+
+const END_MS = 600_000; // As for the final dot of SMTP (RFC 5321 §4.5.3.2.6).
+const ANSWER_CHARS_MAX = 300;
+const FRONT_BYTES_MAX = 64 * 1024; // What stands in front of the mail.
+
+/** What a webmail server answers, as a mail server would say it. */
+const REPLIES: Readonly<Record<number, string>> = {
+  204: '250 2.0.0 in the mailbox',
+  403: '454 4.7.0 the webmail server does not know this gateway',
+  413: '552 5.3.4 too large for the webmail server',
+  507: '452 4.3.1 the disk of the webmail server is full',
+};
+
+/** The content could not be read to its end. */
+class Unreadable extends Error {}
+
+export async function openWebmailLink(
+  dialled: Dialled,
+  tls: WebmailTls,
+  settings: Pick<LinkSettings, 'idleTimeoutMs'>,
+): Promise<Link> {
+  const socket = await securedSocket(dialled.socket, tls, settings.idleTimeoutMs).catch((error: Error) => {
+    throw new LinkError(ownAnswer('later', '4.7.5', `webmail server: ${error.message}`), true, '');
+  });
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  agent.createConnection = () => socket;
+  socket.on('error', () => {}); // The close that follows ends what was under way.
+  let carried = 0;
+
+  /** `isWhole`: all of the mail was said. */
+  function post(
+    content: Buffer | Readable,
+    sizeBytes: number,
+  ): Promise<{ response: IncomingMessage; isWhole: () => boolean }> {
+    return new Promise((resolve, reject) => {
+      const headers = { 'content-type': 'application/octet-stream', 'content-length': sizeBytes };
+      const asked = request({ agent, method: 'POST', path: '/deliveries', headers, timeout: END_MS });
+      asked.once('response', (response) => resolve({ response, isWhole: () => asked.writableFinished }));
+      asked.once('error', reject);
+      asked.once('timeout', () => asked.destroy(new Error('no answer in time')));
+      if (Buffer.isBuffer(content)) asked.end(content);
+      else content.once('error', ({ message }) => asked.destroy(new Unreadable(message))).pipe(asked);
+    });
+  }
+
+  return {
+    nextHop: `webmail ${dialled.hostname}[${dialled.address}]:${dialled.port}`,
+    tls: `${socket.getProtocol()} ${socket.getCipher().name}`,
+    proof: null,
+    certificateFault: null,
+    offer: {
+      dsn: true, // It is the last one: nobody behind it could report.
+      eightBitMime: true,
+      binaryMime: true,
+      smtpUtf8: true,
+      requireTls: true,
+      sizeBytesMax: DELIVERY_BYTES_MAX - FRONT_BYTES_MAX,
+    },
+    get usable() {
+      return !socket.destroyed && socket.writable;
+    },
+    get carried() {
+      return carried;
+    },
+    openedAtMs: performance.now(),
+    async deliver({ addresses }, content, sizeBytes) {
+      const isFirst = carried === 0;
+      carried += 1;
+      const all = (answer: Answer): Answer[] => addresses.map(() => answer);
+      try {
+        const { response, isWhole } = await post(content, sizeBytes);
+        const { statusCode = 0 } = response;
+        const said = (await text(response)).slice(0, ANSWER_CHARS_MAX);
+        if (!isWhole()) socket.destroy(); // Refused before its end: what would follow is no request.
+        const reply = REPLIES[statusCode] ?? `451 4.3.0 the webmail server says ${statusCode}: ${said}`;
+        return { answers: all(answerOfReply(reply, false)), end: 'replied' };
+      } catch (error) {
+        socket.destroy();
+        const answer = ownAnswer('later', '4.4.2', `lost connection: ${(error as Error).message}`);
+        if (error instanceof Unreadable) return { answers: all(answer), end: 'unreadable' };
+        return { answers: all(answer), end: isFirst ? 'lost' : 'lost-unused' };
+      } finally {
+        if (!Buffer.isBuffer(content)) content.destroy(); // Lets go of the file it reads, sent or not.
+      }
+    },
+    onEnd: (tell) => void socket.once('close', tell),
+    quit: () => void socket.end(),
+    drop: () => void socket.destroy(),
+  };
+}

@@ -1,0 +1,145 @@
+/**
+ * Runs the queue commands that other processes leave as files (node/storage/queue/queue-command.ts), in the order of their names.
+ */
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import {
+  COMMAND_SUFFIX,
+  type CommandResult,
+  type QueueCommand,
+  queueCommandSchema,
+  resultFileOf,
+  timeOfCommand,
+} from '#node/storage/queue/queue-command.ts';
+import { isQuarantined } from '#node/storage/queue/queue-state.ts';
+import { spoolIdOf } from './delivery-jobs.ts';
+import { domainPattern } from './domain-pattern.ts';
+import { type Applied, applyCommand, type MessageCommandPorts } from './message-command.ts';
+import { stateOf } from './queue/state-journal.ts';
+
+export interface CommandPorts extends MessageCommandPorts {
+  readonly folder: string;
+  readonly fence: Pick<DeliveryFence, 'forget'>;
+  readonly log: Log;
+}
+
+export interface CommandRunner {
+  /** Takes the name of a file in the command folder. */
+  notice(name: string): void;
+  /** True until the commands that were given while the process was down have run. No delivery may begin before that. */
+  hasBacklog(): boolean;
+  stop(): void;
+}
+
+const BATCH_SIZE = 500; // Messages whose changes share one sync of the journal.
+
+export function commandRunner(ports: CommandPorts): CommandRunner {
+  const { folder, journal, scheduler, log } = ports;
+  const isCommand = (name: string): boolean => name.endsWith(COMMAND_SUFFIX);
+  const backlog = new Set(readdirSync(folder).filter(isCommand));
+  const noticed = new Set(backlog);
+  let isRunning = false;
+  let isStopped = false;
+
+  async function runAll(): Promise<void> {
+    isRunning = true;
+    while (noticed.size > 0 && !isStopped) {
+      for (const name of [...noticed].sort()) {
+        if (isStopped) break;
+        await runFile(name).catch((error: Error) =>
+          log.error({ error: error.message }, 'queue command failed'),
+        );
+        noticed.delete(name);
+        backlog.delete(name);
+      }
+    }
+    isRunning = false;
+  }
+
+  async function runFile(name: string): Promise<void> {
+    const path = join(folder, name);
+    let text: string;
+    try {
+      text = readFileSync(path, 'utf8');
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return; // The notification of our own removal.
+      throw error;
+    }
+    const command = parseCommand(text);
+    if (command === null) log.warn('unreadable queue command dropped');
+    const queuedByMs = backlog.has(name) ? timeOfCommand(name) : Number.POSITIVE_INFINITY;
+    const applied = command ? await run(command, queuedByMs) : [];
+    if (isStopped) return; // It may be incomplete, and runs again at the next start.
+    rmSync(path, { force: true });
+    void report(path, applied); // The next command does not wait for running SMTP transactions.
+  }
+
+  /** `queuedByMs`: a command for a domain spares the messages that were queued after it had been given. */
+  async function run(command: QueueCommand, queuedByMs: number): Promise<Applied[]> {
+    if (command.command === 'forget') {
+      for (const queueId of command.queueIds) ports.fence.forget(spoolIdOf(queueId));
+      await journal.forget(command.queueIds);
+      return [];
+    }
+    if ('queueId' in command) {
+      const { command: act, queueId, ...given } = command;
+      return [await applyCommand(ports, queueId, { act, ...given })];
+    }
+    const { command: _, ...given } = { act: 'retry' as const, ...command };
+    const domain = domainPattern(given.domain);
+    await scheduler.register();
+    const queueIds = [...journal.waiting].flatMap(([queueId, mail]) => {
+      // Resuming would release quarantined spam, and bouncing it would be backscatter.
+      if (given.act !== 'delete' && mail.held && isQuarantined(stateOf(mail))) return [];
+      const isSkipped = (given.act === 'retry' && mail.held) || (given.act === 'release' && !mail.held);
+      return !isSkipped && domain.isWaitedFor(mail) && stateOf(mail).queuedAtMs <= queuedByMs
+        ? [queueId]
+        : [];
+    });
+    if (given.act === 'retry') {
+      scheduler.tryNow((mail) => domain.isWaitedFor(mail));
+      return queueIds.map(() => ({ outcome: 'done' }));
+    }
+    const applied: Applied[] = [];
+    for (let at = 0; at < queueIds.length; at += BATCH_SIZE) {
+      const batch = queueIds.slice(at, at + BATCH_SIZE);
+      applied.push(...(await Promise.all(batch.map((queueId) => applyCommand(ports, queueId, given)))));
+    }
+    return applied;
+  }
+
+  async function report(commandFile: string, applied: readonly Applied[]): Promise<void> {
+    const result: CommandResult = {};
+    for (const one of applied) {
+      const outcome = await one.outcome;
+      result[outcome] = (result[outcome] ?? 0) + 1;
+    }
+    try {
+      writeFileSync(resultFileOf(commandFile), JSON.stringify(result), { flag: 'r+' });
+    } catch (error) {
+      const { code, message } = error as NodeJS.ErrnoException;
+      if (code !== 'ENOENT') log.warn({ error: message }, 'result of a queue command not written');
+    }
+  }
+
+  return {
+    notice(name) {
+      if (isCommand(name)) noticed.add(name);
+      if (!isRunning) void runAll();
+    },
+    hasBacklog: () => backlog.size > 0,
+    stop() {
+      isStopped = true;
+    },
+  };
+}
+
+function parseCommand(text: string): QueueCommand | null {
+  try {
+    return queueCommandSchema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}

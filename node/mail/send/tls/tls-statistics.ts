@@ -1,0 +1,149 @@
+/**
+ * Counts how TLS with other domains' mail servers goes, for reports to them (RFC 8460) and for the page: one entry a
+ * connection, in memory, on disk now and then. What a crash takes along are the counts of a minute.
+ */
+
+import { mkdirSync, renameSync, rmSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { faultTypeOf } from '#node/mail/smtp-client/tls/tls-failure.ts';
+import type { TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { textOf } from '#node/mail/smtp-client/tls/tlsa.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import {
+  dayOf,
+  daysWithResults,
+  type PolicyResults,
+  readTlsResults,
+  type TlsFaultRow,
+  tlsResultsFile,
+  tlsResultsFolder,
+} from '#node/storage/queue/tls-results.ts';
+
+const WRITE_MS = 60_000;
+const KEPT_DAYS = 30;
+const DOMAINS_MAX = 20_000; // Some MB. The mails of the others leave as ever, uncounted.
+const POLICIES_MAX = 20; // Of one domain and day: who changes them more often hides something.
+const FAULTS_MAX = 50;
+
+export interface TlsSession {
+  /** That the mail is for. */
+  readonly domain: string;
+  readonly demand: TlsDemand;
+  /** Of the mail server; empty: none was reached. */
+  readonly host: string;
+  readonly address: string;
+  /** Our own address. */
+  readonly from?: string;
+  /** Why it was not as the policy wants it, or not encrypted; null: all was well. */
+  readonly fault: string | null;
+}
+
+export interface TlsTally {
+  note(session: TlsSession): void;
+  /** The policy of a domain could not be had; `type` as in RFC 8460 §4.3.2.2. */
+  noPolicy(domain: string, type: string): void;
+  stop(): Promise<void>;
+}
+
+export function tlsTally(layout: Layout, now: () => number, log: Log): TlsTally {
+  let day = dayOf(now());
+  let results = new Map(Object.entries(readTlsResults(layout, day)));
+  let isChanged = false;
+  let writing = Promise.resolve();
+
+  async function write(): Promise<void> {
+    if (!isChanged) return;
+    isChanged = false;
+    const path = tlsResultsFile(layout, day);
+    try {
+      mkdirSync(tlsResultsFolder(layout), { recursive: true, mode: FOLDER_MODE });
+      await writeFile(`${path}.tmp`, JSON.stringify(Object.fromEntries(results)), { mode: FILE_MODE });
+      renameSync(`${path}.tmp`, path);
+    } catch (error) {
+      log.warn({ error: (error as Error).message }, 'results of TLS are not written');
+    }
+  }
+
+  const save = (): Promise<void> => {
+    writing = writing.then(write);
+    return writing;
+  };
+
+  /** What belongs to yesterday is written before today begins. */
+  async function turn(): Promise<void> {
+    await save();
+    const today = dayOf(now());
+    if (today === day) return;
+    await save();
+    day = today;
+    results = new Map(Object.entries(readTlsResults(layout, day)));
+    for (const old of daysWithResults(layout).slice(0, -KEPT_DAYS)) rmSync(tlsResultsFile(layout, old));
+  }
+
+  function policyAt(domain: string, demand: TlsDemand): PolicyResults | null {
+    if (!results.has(domain) && results.size >= DOMAINS_MAX) return null;
+    const all = results.get(domain) ?? [];
+    results.set(domain, all);
+    const { type, domain: at, lines, hosts } = policyOf(domain, demand);
+    const text = lines.join();
+    const same = all.find((one) => one.type === type && one.domain === at && one.lines.join() === text);
+    if (same) return same;
+    if (all.length >= POLICIES_MAX) return null;
+    const fresh = { type, domain: at, lines, hosts, succeeded: 0, failed: 0, faults: [] };
+    all.push(fresh);
+    return fresh;
+  }
+
+  function noteFault(policy: PolicyResults, fault: Omit<TlsFaultRow, 'sessions'>): void {
+    const { type, code, host, address, from = '' } = fault;
+    const isSame = (one: TlsFaultRow): boolean =>
+      one.type === type && one.code === code && one.host === host && one.address === address;
+    const same = policy.faults.find(isSame);
+    if (same) same.sessions += 1;
+    else if (policy.faults.length < FAULTS_MAX)
+      policy.faults.push({ type, code, host, address, from, sessions: 1 });
+  }
+
+  const timer = setInterval(() => void turn(), WRITE_MS);
+  return {
+    note({ domain, demand, fault, ...where }) {
+      const policy = policyAt(domain, demand);
+      if (policy === null) return;
+      isChanged = true;
+      if (fault === null) policy.succeeded += 1;
+      else {
+        policy.failed += 1;
+        noteFault(policy, { type: faultTypeOf(fault), code: fault, ...where });
+      }
+    },
+    noPolicy(domain, type) {
+      const policy = policyAt(domain, { kind: 'none' });
+      if (policy === null) return;
+      isChanged = true;
+      noteFault(policy, { type, code: '', host: '', address: '' });
+    },
+    async stop() {
+      clearInterval(timer);
+      await turn();
+    },
+  };
+}
+
+type Policy = Pick<PolicyResults, 'type' | 'domain' | 'lines' | 'hosts'>;
+
+/** RFC 8460 §4.5, §1.1 */
+function policyOf(domain: string, demand: TlsDemand): Policy {
+  if (demand.kind === 'dane')
+    return { type: 'tlsa', domain: demand.host, lines: demand.records.map(textOf).sort(), hosts: [] };
+  if (demand.kind === 'none') return { type: 'no-policy-found', domain, lines: [], hosts: [] };
+  const { mode, maxAgeS, mx } = demand.policy;
+  const lines = [
+    'version: STSv1',
+    `mode: ${mode}`,
+    ...mx.map((host) => `mx: ${host}`),
+    `max_age: ${maxAgeS}`,
+  ];
+  return { type: 'sts', domain, lines, hosts: [...mx] };
+}

@@ -1,0 +1,97 @@
+/**
+ * The webmail servers as `protect` tells them: where mail for a mailbox goes, and nowhere else. A file that cannot be read changes
+ * nothing; without one the mails wait.
+ */
+import { statSync } from 'node:fs';
+import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-file.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import type { OpenBox } from './queue/queue-key.ts';
+
+const POLL_MS = 250;
+const KEY = 'webmail/';
+
+export interface WebmailWays {
+  /** Routes that ask here first. */
+  before(others: RouteOf): RouteOf;
+  /** Tells the file, if there is one, and each newer one. */
+  follow(tell: (file: WebmailFile) => void): void;
+  stop(): void;
+}
+
+export async function openWebmailWays(path: string, openBox: OpenBox, log: Log): Promise<WebmailWays> {
+  let file: WebmailFile | null = null;
+  let version = '';
+  const followers: ((file: WebmailFile) => void)[] = [];
+  /** Servers that are none any more, while mails still wait for them. */
+  const left = new Set<string>();
+
+  async function look(): Promise<void> {
+    const found = statSync(path, { throwIfNoEntry: false });
+    const stamp = found ? `${found.ino} ${found.mtimeMs} ${found.size}` : '';
+    if (stamp === version || !found) return;
+    const opened = await openSealedFile<WebmailFile>(path, openBox);
+    opened.close();
+    file = opened.header;
+    version = stamp;
+    left.clear();
+    for (const tell of followers) tell(file);
+  }
+
+  const turn = (): Promise<void> =>
+    look().catch((error: Error) => log.error({ error: error.message }, 'webmail servers not read'));
+  await turn();
+  const timer = setInterval(() => void turn(), POLL_MS);
+
+  /** The mails of one that was removed go to another, which may have them already: the same mail lies there once. */
+  function wayFor(server: string): WebmailWay | undefined {
+    const way = file?.servers.find(({ name }) => name === server);
+    const other = file?.servers[0];
+    if (way || !other) return way;
+    if (!left.has(server))
+      log.warn({ server, other: other.name }, 'mails for a removed webmail server go to another');
+    left.add(server);
+    return other;
+  }
+
+  return {
+    before: (others) => (address, requireTls, comesBack, header) => {
+      if (!header?.webmail) return others(address, requireTls, comesBack, header);
+      const { server } = header.webmail;
+      const way = wayFor(server);
+      return way ? specOf(way) : nowhere(server);
+    },
+    follow(tell) {
+      followers.push(tell);
+      if (file) tell(file);
+    },
+    stop: () => clearInterval(timer),
+  };
+}
+
+/** Whether a mail waits because this server could not be reached; absent: any of them. */
+export const waitsForWebmail = (unreachable: string | null, server = ''): boolean =>
+  unreachable?.startsWith(`${KEY}${server}`) ?? false;
+
+function specOf({ name, host, port, fingerprint, identity }: WebmailWay): DestinationSpec {
+  return {
+    key: `${KEY}${name}/${fingerprint.slice(0, 12)}`,
+    way: { kind: 'host', host },
+    port,
+    tls: 'verified',
+    user: null,
+    passwordFile: null,
+    webmail: { fingerprint, identity },
+  };
+}
+
+const nowhere = (server: string): DestinationSpec => ({
+  key: `${KEY}${server}`,
+  way: { kind: 'host', host: server },
+  port: 0,
+  notKnown: `the webmail server ${server} is not known here`,
+  tls: 'verified',
+  user: null,
+  passwordFile: null,
+});

@@ -1,0 +1,135 @@
+/**
+ * Opens a TCP connection to a host: each of its addresses is tried, with a time of its own (RFC 5321 §5.1).
+ *
+ * Errors: `DialError`, never permanent: the mailer table names the host, so it is there, or will be.
+ */
+
+import { connect, isIP, isIPv6, type Socket } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { type Answer, ownAnswer } from './delivery-result.ts';
+import { hostAddresses } from './host-addresses.ts';
+import { NO_DEMAND, type TlsDemand } from './tls/tls-requirement.ts';
+
+export interface Dialled {
+  readonly socket: Socket;
+  /** Name to be verified in the peer's certificate, and for SNI. */
+  readonly hostname: string;
+  readonly address: string;
+  readonly port: number;
+  /** Own address. */
+  readonly from?: string | undefined;
+  /** What the domain that the mail is for wants of this connection. */
+  readonly demand: TlsDemand;
+  /** The destination has more than this one server. */
+  readonly hasOthers?: boolean;
+}
+
+/** Identifies a server: one address can have several, on different ports. */
+export const serverOf = ({ address, port }: Pick<Dialled, 'address' | 'port'>): string =>
+  `[${address}]:${port}`;
+
+export class DialError extends Error {
+  readonly answer: Answer;
+  constructor(answer: Answer) {
+    super(answer.text);
+    this.answer = answer;
+  }
+}
+
+export interface DialOptions {
+  /** For one address. */
+  readonly connectTimeoutMs: number;
+  /** Servers that this attempt has already tried, as `serverOf` writes them. */
+  readonly avoid: readonly string[];
+  /** Absent: the system chooses. */
+  readonly source?: Source | undefined;
+}
+
+const addressesOf = hostAddresses();
+
+export async function dialHost(
+  host: string,
+  port: number,
+  options: DialOptions,
+): Promise<Dialled & { readonly server: string }> {
+  const failed = (status: string, error: unknown): DialError => {
+    const { code, message } = error as NodeJS.ErrnoException;
+    return new DialError(ownAnswer('later', status, `${host}:${port}: ${code ?? message}`));
+  };
+  const { source = {} } = options;
+  let addresses = [host];
+  if (!isIP(host)) {
+    try {
+      addresses = (await addressesOf(host)).filter((address) => isUsable(address, source));
+    } catch (error) {
+      throw failed('4.4.3', error);
+    }
+  }
+  if (addresses.length === 0) throw failed('4.4.4', new Error('send.ipVersions excludes all its addresses'));
+  let last = failed('4.4.1', new Error('no address is left to try'));
+  for (const address of addresses) {
+    const server = serverOf({ address, port });
+    if (options.avoid.includes(server)) continue;
+    const localAddress = bindAddressFor(address, source);
+    try {
+      const socket = await connected(address, port, localAddress, options.connectTimeoutMs);
+      return {
+        socket,
+        server,
+        hostname: host,
+        address,
+        port,
+        demand: NO_DEMAND,
+        hasOthers: addresses.length > 1,
+      };
+    } catch (error) {
+      const isBind = (error as NodeJS.ErrnoException).syscall === 'bind';
+      last = failed('4.4.1', isBind ? new Error(`cannot bind to the source address ${localAddress}`) : error);
+    }
+  }
+  throw last;
+}
+
+function connected(
+  address: string,
+  port: number,
+  localAddress: string | undefined,
+  limitMs: number,
+): Promise<Socket> {
+  return new Promise((resolve, reject) => {
+    const socket = connect({ host: address, port, noDelay: true, ...(localAddress && { localAddress }) });
+    const fail = (error: Error): void => {
+      clearTimeout(timer);
+      socket.destroy();
+      reject(error);
+    };
+    const timer = setTimeout(() => fail(new Error('connection timed out')), limitMs);
+    socket.once('error', fail);
+    socket.once('connect', () => {
+      clearTimeout(timer);
+      socket.off('error', fail);
+      resolve(socket);
+    });
+  });
+}
+
+export type Source = Partial<Pick<Settings['send'], 'bindAddress' | 'bindAddress6' | 'ipVersions'>>;
+
+const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
+
+/** Which of the machine's addresses outgoing SMTP connections use, and which IP versions (Postfix: smtp_bind_address, inet_protocols). */
+export const isUsable = (address: string, { ipVersions = 'all' }: Source): boolean =>
+  ipVersions === 'all' || isIPv6(address) === (ipVersions === 'ipv6');
+
+/** Undefined: the system chooses. A server on the loopback expects its clients to come from there. */
+function bindAddressFor(address: string, source: Source): string | undefined {
+  const wanted = isIPv6(address) ? source.bindAddress6 : source.bindAddress;
+  return wanted !== undefined && isLoopback(address) && !isLoopback(wanted) ? undefined : wanted;
+}
+
+/** The addresses at which other hosts reach this machine. */
+export const ownAddresses = (): string[] =>
+  Object.values(networkInterfaces())
+    .flatMap((entries = []) => entries.map(({ address }) => address))
+    .filter((address) => !isLoopback(address));

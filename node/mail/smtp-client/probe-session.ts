@@ -1,0 +1,82 @@
+/**
+ * An SMTP session with the mail server behind the gateway, in which single commands are asked. It never signs in: the process
+ * that talks to strangers has no password, and for its own recipients a server wants none.
+ */
+import { resolveMx } from 'node:dns/promises';
+import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
+import { tlsLevels } from '#node/mail/smtp-client/tls/tls-levels.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { type Dialled, dialHost, type Source } from './dial-host.ts';
+import { commandLimits, openSession, TLS_WANTED } from './session.ts';
+
+export interface QuestionSession {
+  /** Open, and nothing was said without a question: the next reply would else be taken for another's. */
+  readonly isQuiet: boolean;
+  /** The whole reply. Rejects when the session ends before it. */
+  ask(command: string): Promise<string>;
+  quit(): void;
+  close(): void;
+}
+
+/** Rejects when the server cannot be reached as the mailer table wants it. */
+export async function openQuestionSession(
+  spec: DestinationSpec,
+  hostname: string,
+  send: Settings['send'],
+  timeoutMs: number,
+): Promise<QuestionSession> {
+  const dialled = await dialFirst(spec, hostname, send, timeoutMs);
+  const { socket, replies, write } = await openSession({
+    socket: dialled.socket,
+    hostname: dialled.hostname,
+    port: dialled.port,
+    ownName: hostname,
+    tls: TLS_WANTED[spec.tls],
+    tlsOptions: tlsLevels(send.tlsCaFile ?? null)(spec.tls),
+    limits: commandLimits(timeoutMs),
+  });
+  return {
+    get isQuiet() {
+      return !socket.destroyed && !replies.isEarly;
+    },
+    ask(command) {
+      write([command]);
+      return replies.next(timeoutMs);
+    },
+    quit: () => void socket.end('QUIT\r\n'),
+    close: () => void socket.destroy(),
+  };
+}
+
+/** Tries the hosts of the route in the order in which `send` does. They share the timeout, because a client is waiting. */
+async function dialFirst(
+  spec: DestinationSpec,
+  ownName: string,
+  source: Source,
+  timeoutMs: number,
+): Promise<Dialled> {
+  const hops = await Promise.all(
+    [spec, ...(spec.others ?? [])].map(async ({ way, port }) => {
+      const hosts = way.kind === 'host' ? [way.host] : way.isNamed ? await mxHosts(way.domain, ownName) : [];
+      return hosts.map((host) => ({ host, port }));
+    }),
+  );
+  const targets = hops.flat();
+  let failure: unknown = new Error('the route names no host that can be asked');
+  for (const { host, port } of targets) {
+    try {
+      return await dialHost(host, port, { connectTimeoutMs: timeoutMs / targets.length, avoid: [], source });
+    } catch (error) {
+      failure = error;
+    }
+  }
+  throw failure;
+}
+
+async function mxHosts(domain: string, ownName: string): Promise<string[]> {
+  const records = await resolveMx(domain).catch(() => []);
+  return records
+    .sort((a, b) => a.priority - b.priority)
+    .map(({ exchange }) => exchange.toLowerCase())
+    .filter((host) => host !== '' && host !== ownName.toLowerCase());
+}

@@ -1,0 +1,138 @@
+/**
+ * The replies of a next hop, one after the other, each within a time of its own (RFC 5321 §4.2, §4.5.3.2).
+ *
+ * The time is for the whole reply: a peer that trickles does not get more of it. What comes without having been asked
+ * for is kept, since it is the answer to a command that is still being written (RFC 2920), or the end of the session.
+ */
+import { isUtf8 } from 'node:buffer';
+import type { Socket } from 'node:net';
+import { SessionFault } from './session-error.ts';
+
+const REPLY_CHARS_MAX = 256 * 1024; // Real replies have some hundred; this only stops a peer that never ends one.
+
+export interface ReplyReader {
+  /** Lines joined by LF. Rejects with `SessionFault`, `closed` or `timeout`. */
+  next(limitMs: number): Promise<string>;
+  /** A reply is there that nobody has waited for. */
+  readonly isEarly: boolean;
+  /** Called whenever such a reply comes, and when the connection ends; null = nobody. */
+  wake: (() => void) | null;
+  /** Reads no more and forgets what it has: what was sent in clear must not count after STARTTLS (RFC 3207 §4.2). */
+  detach(): void;
+}
+
+interface Waiter {
+  readonly resolve: (reply: string) => void;
+  readonly reject: (error: Error) => void;
+  readonly timer: NodeJS.Timeout;
+}
+
+export function replyReader(socket: Socket): ReplyReader {
+  let ended: SessionFault | null = null;
+  let cause = '';
+  let rest = '';
+  let lines: string[] = [];
+  let chars = 0;
+  let speaksSmtp = false;
+  const replies: string[] = [];
+  let waiter: Waiter | null = null;
+
+  function settle(how: (waiting: Waiter) => void): void {
+    const waiting = waiter;
+    waiter = null;
+    if (waiting === null) return;
+    clearTimeout(waiting.timer);
+    how(waiting);
+  }
+
+  function give(reply: string): void {
+    if (waiter !== null) settle(({ resolve }) => resolve(reply));
+    else {
+      replies.push(reply);
+      reader.wake?.();
+    }
+  }
+
+  function onData(chunk: Buffer): void {
+    const text = chunk.toString('latin1');
+    chars += text.length;
+    if (chars > REPLY_CHARS_MAX) {
+      cause = 'a reply without end';
+      socket.destroy();
+      return;
+    }
+    rest += text;
+    if (!text.includes('\n')) return;
+    const complete = rest.split(/\r?\n/);
+    rest = complete.pop() ?? '';
+    for (const line of complete) {
+      if (line.trim() === '') continue;
+      const code = /^\d{3}(?!\d)/.exec(line)?.[0];
+      if (code === undefined) {
+        // As in Postfix, a line without a code is no reply: counting it would shift all later replies by one command.
+        if (speaksSmtp) continue;
+        cause = `not an SMTP reply: ${readable(line)}`;
+        socket.destroy();
+        return;
+      }
+      speaksSmtp = true;
+      lines.push(line);
+      if (/^\d{3}-/.test(line)) continue;
+      // The last line decides, as in Postfix: a filter may turn `250-` into `550` half way.
+      const reply = lines.filter((one) => one.startsWith(code)).join('\n');
+      lines = [];
+      chars = rest.length;
+      give(readable(reply));
+    }
+  }
+
+  function onError(error: NodeJS.ErrnoException): void {
+    cause ||= error.code ?? error.message;
+  }
+
+  function onClose(): void {
+    // TLS 1.3 refuses a client only after its side of the handshake has ended.
+    const kind = cause.startsWith('ERR_SSL') ? 'tls' : 'closed';
+    ended ??= new SessionFault(kind, `connection closed${cause === '' ? '' : `: ${cause}`}`);
+    const error = ended;
+    settle(({ reject }) => reject(error));
+    reader.wake?.();
+  }
+
+  socket.on('data', onData);
+  socket.on('error', onError);
+  socket.on('close', onClose);
+  const reader: ReplyReader = {
+    next(limitMs) {
+      const early = replies.shift();
+      if (early !== undefined) return Promise.resolve(early);
+      if (ended !== null || socket.destroyed) {
+        return Promise.reject(ended ?? new SessionFault('closed', 'connection closed'));
+      }
+      return new Promise((resolve, reject) => {
+        const timer = setTimeout(
+          () => settle((waiting) => waiting.reject(new SessionFault('timeout', 'no answer in time'))),
+          limitMs,
+        );
+        waiter = { resolve, reject, timer };
+      });
+    },
+    get isEarly() {
+      return replies.length > 0;
+    },
+    wake: null,
+    detach() {
+      socket.off('data', onData);
+      socket.off('close', onClose);
+      replies.length = 0;
+      reader.wake = null;
+    },
+  };
+  return reader;
+}
+
+/** RFC 5321 gives reply texts no charset; UTF-8 is usual, Latin-1 keeps every other octet. */
+function readable(octets: string): string {
+  const bytes = Buffer.from(octets, 'latin1');
+  return isUtf8(bytes) ? bytes.toString('utf8') : octets;
+}

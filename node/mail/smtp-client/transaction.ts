@@ -1,0 +1,252 @@
+/**
+ * One mail in one SMTP transaction: MAIL, RCPT, DATA or BDAT, the content, and what the next hop said to each recipient.
+ *
+ * RFC 5321 §3.3; RFC 2920: with PIPELINING all commands leave at once, and every reply is read and counts for its own
+ * command. So a refused MAIL is the answer for everybody, whatever the server then says to RCPT and DATA ("need MAIL
+ * command", "no valid recipients"). Never rejects.
+ */
+import type { Readable } from 'node:stream';
+import { type Answer, answerOfReply, ownAnswer } from './delivery-result.ts';
+import { dotStuffing } from './dot-stuffing.ts';
+import type { CommandLimits, SmtpSession } from './session.ts';
+import { SessionFault } from './session-error.ts';
+import type { Transmission } from './transmission.ts';
+
+const BLOCK_BYTES = 64 * 1024;
+
+export interface Delivered {
+  /** One for each recipient of the transmission, in its order. */
+  readonly answers: readonly Answer[];
+  /**
+   * `lost`: the session is over. `lost-unused`: so it is, before the mail was asked for; on a kept connection this says
+   * nothing about the mail. `unreadable`: the content could not be read to its end; the next hop has not got it.
+   */
+  readonly end: 'replied' | 'lost' | 'lost-unused' | 'unreadable';
+}
+
+class Unreadable extends Error {}
+
+export async function transact(
+  session: SmtpSession,
+  transmission: Transmission,
+  content: Buffer | Readable,
+  sizeBytes: number,
+  limits: CommandLimits,
+): Promise<Delivered> {
+  const { socket } = session;
+  /** What was said to each recipient alone; null = taken so far. */
+  const own: (Answer | null)[] = transmission.addresses.map(() => null);
+  const all = (answer: Answer): Answer[] => own.map((given) => given ?? answer);
+  let isAskedFor = false;
+  try {
+    const refusal = await offer(session, transmission, sizeBytes, limits, own);
+    isAskedFor = refusal === null;
+    const wire = transmission.isBinary ? counted(sizeBytes) : dotStuffing();
+    const answer = refusal ?? answerToData(await sendContent(session, content, wire, limits));
+    if (answer.outcome !== 'accepted' && !socket.destroyed) await reset(session, limits);
+    return { answers: all(answer), end: socket.destroyed ? 'lost' : 'replied' };
+  } catch (error) {
+    // Without the final dot the next hop must not take what it has got so far (RFC 5321 §4.1.1.4).
+    socket.destroy();
+    if (error instanceof Unreadable) return { answers: all(lost(error.message)), end: 'unreadable' };
+    if (!(error instanceof SessionFault)) throw error;
+    const answer = error.reply === null ? lost(error.message) : answerOfReply(error.reply, false);
+    if (!isAskedFor) return { answers: all(answer), end: 'lost-unused' };
+    return { answers: all({ ...answer, stage: 'data' }), end: 'lost' };
+  } finally {
+    if ('destroy' in content) content.destroy(); // Lets go of the file it reads, sent or not.
+  }
+}
+
+const answerToData = (reply: string): Answer => ({ ...answerOfReply(reply, false), stage: 'data' });
+
+function lost(why: string): Answer {
+  return ownAnswer('later', '4.4.2', `lost connection: ${why}`);
+}
+
+/** MAIL, RCPT, DATA. null: the mail is asked for, or can come by BDAT; else the answer for all who have none of their own in `own`. */
+async function offer(
+  session: SmtpSession,
+  transmission: Transmission,
+  sizeBytes: number,
+  limits: CommandLimits,
+  own: (Answer | null)[],
+): Promise<Answer | null> {
+  const [mail, ...recipients] = commandsFor(session, transmission, sizeBytes);
+  const isPipelined = session.offered('PIPELINING') !== null;
+  const data = transmission.isBinary ? [] : ['DATA'];
+  if (isPipelined) session.write([mail, ...recipients, ...data]);
+  const say = (line: string, limitMs: number): Promise<string> => {
+    if (!isPipelined) session.write([line]);
+    return heard(session, limitMs);
+  };
+  const toMail = await say(mail, limits.replyMs);
+  if (!toMail.startsWith('2')) {
+    if (isPipelined) await passOver(session, recipients.length, transmission.isBinary, limits);
+    return answerOfReply(toMail, false);
+  }
+  for (const [index, line] of recipients.entries()) {
+    const reply = await say(line, limits.replyMs);
+    if (!reply.startsWith('2')) own[index] = { ...answerOfReply(reply, true), stage: 'rcpt' };
+  }
+  const isTaken = own.includes(null);
+  if (transmission.isBinary) return isTaken ? null : (own[0] ?? null);
+  if (!isTaken && !isPipelined) return own[0] ?? null;
+  const toData = await say('DATA', limits.dataMs);
+  const isAskedFor = /^[23]/.test(toData); // Some servers say 250 and mean 354.
+  if (isTaken) return isAskedFor ? null : answerToData(toData);
+  if (isAskedFor) {
+    session.write(['.']); // RFC 2920 §3.1: it has taken DATA without a recipient; the empty mail goes to nobody.
+    await heard(session, limits.endMs);
+  }
+  return own[0] ?? null;
+}
+
+/** 421 answers every command: the next hop is about to close (RFC 5321 §3.8). */
+async function heard(session: SmtpSession, limitMs: number): Promise<string> {
+  const reply = await session.replies.next(limitMs);
+  if (reply.startsWith('421')) throw new SessionFault('reply', 'the next hop closes', reply);
+  return reply;
+}
+
+/** What is said to RCPT and DATA after a refused MAIL counts for nothing. Never rejects. */
+async function passOver(
+  session: SmtpSession,
+  recipients: number,
+  isBinary: boolean,
+  limits: CommandLimits,
+): Promise<void> {
+  try {
+    for (let n = 0; n < recipients; n++) await heard(session, limits.replyMs);
+    if (isBinary) return;
+    const toData = await heard(session, limits.dataMs);
+    if (toData.startsWith('3')) session.socket.destroy(); // It waits for a mail that it has refused.
+  } catch {
+    session.socket.destroy();
+  }
+}
+
+function commandsFor(
+  session: SmtpSession,
+  { sender, addresses, parameters }: Transmission,
+  sizeBytes: number,
+): [string, ...string[]] {
+  const isInternational = [sender, ...addresses].some((address) => /[^\x00-\x7f]/.test(address));
+  const isSaid = / SMTPUTF8\b/.test(parameters.mail);
+  const utf8 = isInternational && !isSaid && session.offered('SMTPUTF8') !== null ? ' SMTPUTF8' : ''; // RFC 6531 §3.4
+  const size = session.offered('SIZE') === null ? '' : ` SIZE=${sizeBytes}`; // RFC 1870 §6
+  return [
+    `MAIL FROM:<${sender}>${utf8}${size}${parameters.mail}`,
+    ...addresses.map((address, index) => `RCPT TO:<${address}>${parameters.recipients[index] ?? ''}`),
+  ];
+}
+
+/** How the octets of a mail go on the wire. */
+type Wire = ReturnType<typeof dotStuffing>;
+
+const WRONG_SIZE = 'its size is not the one it had';
+
+/**
+ * The whole mail as one chunk (RFC 3030 §2), octet by octet. Its size stands in front: when the content ends early, the
+ * connection is closed, and the next hop has not got it.
+ */
+function counted(sizeBytes: number): Wire {
+  const command = Buffer.from(`BDAT ${sizeBytes} LAST\r\n`);
+  let left = sizeBytes;
+  return {
+    take(piece) {
+      const octets = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
+      const isFirst = left === sizeBytes;
+      left -= octets.length;
+      if (left < 0) throw new Unreadable(WRONG_SIZE); // The rest would be read as commands.
+      return isFirst ? Buffer.concat([command, octets]) : octets;
+    },
+    end() {
+      if (left !== 0) throw new Unreadable(WRONG_SIZE);
+      return sizeBytes === 0 ? command : Buffer.alloc(0);
+    },
+  };
+}
+
+/** Gives the reply to the final dot, or an earlier one; then the connection is closed before that dot. */
+async function sendContent(
+  session: SmtpSession,
+  content: Buffer | Readable,
+  wire: Wire,
+  limits: CommandLimits,
+): Promise<string> {
+  const { socket, replies } = session;
+  let held: Buffer | null = null; // A small mail leaves in one piece with its final dot.
+  let isLong = false;
+  for await (const piece of piecesOf(content)) {
+    const octets = wire.take(piece);
+    for (let at = 0; at < octets.length; at += BLOCK_BYTES) {
+      if (held !== null) {
+        isLong = true;
+        if (!(await isTaken(session, held, limits.blockMs))) return earlyReply(session, limits);
+      }
+      held = octets.subarray(at, at + BLOCK_BYTES);
+    }
+  }
+  if (replies.isEarly) return earlyReply(session, limits);
+  socket.write(Buffer.concat([held ?? Buffer.alloc(0), wire.end()]));
+  const reply = await replies.next(limits.endMs);
+  // A refusal of a long mail may have been said before its end; then another one could follow, and be taken for the
+  // answer to the next command.
+  if (reply.startsWith('421') || (isLong && !reply.startsWith('2'))) socket.destroy();
+  return reply;
+}
+
+async function* piecesOf(content: Buffer | Readable): AsyncGenerator<Uint8Array> {
+  if (!('destroy' in content)) {
+    yield content;
+    return;
+  }
+  const pieces = content[Symbol.asyncIterator]() as AsyncIterator<Uint8Array>;
+  for (;;) {
+    let next: IteratorResult<Uint8Array>;
+    try {
+      next = await pieces.next();
+    } catch (error) {
+      throw new Unreadable((error as Error).message);
+    }
+    if (next.done) return;
+    yield next.value;
+  }
+}
+
+/** False: the next hop said something, or is gone. Rejects when it takes nothing for `limitMs`. */
+function isTaken({ socket, replies }: SmtpSession, block: Buffer, limitMs: number): Promise<boolean> {
+  if (replies.isEarly || !socket.writable) return Promise.resolve(false);
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => {
+      replies.wake = null;
+      reject(new SessionFault('timeout', 'the next hop takes no more of the mail'));
+    }, limitMs);
+    const end = (taken: boolean): void => {
+      clearTimeout(timer);
+      replies.wake = null;
+      resolve(taken);
+    };
+    replies.wake = () => end(false);
+    socket.write(block, (error) => end(!error));
+  });
+}
+
+async function earlyReply({ socket, replies }: SmtpSession, limits: CommandLimits): Promise<string> {
+  const reply = await replies.next(limits.replyMs);
+  socket.destroy();
+  if (reply.startsWith('2')) throw new SessionFault('closed', 'an answer before the end of the mail');
+  return reply;
+}
+
+/** A refusal can leave half a transaction behind. A session that cannot be reset is not used again. */
+async function reset(session: SmtpSession, limits: CommandLimits): Promise<void> {
+  session.write(['RSET']);
+  try {
+    if ((await heard(session, limits.replyMs)).startsWith('2') && !session.replies.isEarly) return;
+  } catch {
+    // Closed below.
+  }
+  session.socket.destroy();
+}

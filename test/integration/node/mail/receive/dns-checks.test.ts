@@ -1,0 +1,102 @@
+/** What DNS says of clients and domains, by a real resolver on the loopback; and what a silent one says: nothing. */
+import assert from 'node:assert/strict';
+import { createSocket } from 'node:dgram';
+import { after, before, describe, it } from 'node:test';
+import { dnsQuestions } from '#node/mail/receive/connection-policy/dns-checks.ts';
+import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
+import { runningReceive } from '../../../../support/node/mail/receive/running-receive.ts';
+import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+
+const A = 1;
+const MX = 15;
+const nameOf = (name: string): Buffer =>
+  Buffer.concat([
+    ...name
+      .split('.')
+      .filter(Boolean)
+      .map((label) => Buffer.from([label.length, ...Buffer.from(label)])),
+    Buffer.from([0]),
+  ]);
+const mx = (name: string): Buffer => Buffer.concat([Buffer.from([0, 10]), nameOf(name)]);
+
+describe('questions to DNS', () => {
+  let resolver: Resolver;
+  before(async () => {
+    resolver = await startResolver([
+      {
+        zone: 'sender.example',
+        signed: false,
+        records: [
+          { name: 'mail', type: A, data: Buffer.from([192, 0, 2, 7]) },
+          { name: 'local', type: A, data: Buffer.from([127, 0, 0, 7]) },
+          { name: 'with-mx', type: MX, data: mx('mail.sender.example') },
+          { name: 'no-mail', type: MX, data: mx('') },
+        ],
+      },
+      {
+        zone: '2.0.192.in-addr.arpa',
+        signed: false,
+        records: [
+          { name: '7', type: 12, data: nameOf('mail.sender.example') },
+          { name: '8', type: 12, data: nameOf('mail.sender.example') },
+        ],
+      },
+      {
+        zone: '0.0.127.in-addr.arpa',
+        signed: false,
+        records: ['7', '8'].map((name) => ({ name, type: 12, data: nameOf('local.sender.example') })),
+      },
+    ]);
+  });
+  after(() => resolver?.stop());
+
+  it('tell yes from no', async () => {
+    const { ask } = dnsQuestions(resolver.server);
+    assert.equal(await ask('peerName', '192.0.2.7'), 'yes');
+    assert.equal(await ask('peerName', '192.0.2.8'), 'no', 'the name leads elsewhere');
+    assert.equal(await ask('peerName', '192.0.2.9'), 'no');
+    assert.equal(await ask('heloName', 'mail.sender.example'), 'yes');
+    assert.equal(await ask('heloName', 'scanner.sender.example'), 'no');
+    assert.equal(await ask('heloName', '[192.0.2.9]'), 'yes');
+    assert.equal(await ask('senderDomain', 'with-mx.sender.example'), 'yes');
+    assert.equal(await ask('senderDomain', 'mail.sender.example'), 'yes', 'an address is enough');
+    assert.equal(await ask('senderDomain', 'no-mail.sender.example'), 'no', 'null MX');
+    assert.equal(await ask('recipientDomain', 'slip.sender.example'), 'no');
+  });
+
+  it('give the Received field the name of a client, if the name resolves to its address', async () => {
+    const gateway = await runningReceive({}, undefined, { fetch: { resolver: resolver.server } });
+    try {
+      for (const [localAddress, from] of [
+        ['127.0.0.7', 'client.example (local.sender.example [127.0.0.7])'],
+        ['127.0.0.8', 'client.example ([127.0.0.8])'],
+      ]) {
+        const talk = await SmtpTalk.to(gateway.outside, '127.0.0.1', localAddress);
+        await talk.expect(220);
+        await talk.says('EHLO client.example', 250);
+        await talk.envelope();
+        await talk.says('Subject: x\r\n\r\n.', 250);
+        talk.close();
+        assert.equal(
+          (await gateway.mails()).at(-1)?.octets.toString().split('\r\n')[0],
+          `Received: from ${from}`,
+        );
+      }
+    } finally {
+      gateway.remove();
+    }
+  });
+
+  it('say nothing when the resolver is silent, or not there', async () => {
+    const silent = createSocket('udp4');
+    await new Promise<void>((resolve) => silent.bind(0, '127.0.0.1', resolve));
+    const { port } = silent.address();
+    try {
+      assert.equal(await dnsQuestions(`127.0.0.1:${port}`).ask('senderDomain', 'x.example'), 'unsure');
+      assert.equal(await dnsQuestions(`127.0.0.1:${port}`).nameOf('192.0.2.7'), null);
+    } finally {
+      silent.close();
+    }
+    assert.equal(await dnsQuestions(`127.0.0.1:${port}`).ask('peerName', '192.0.2.7'), 'unsure');
+  });
+});

@@ -1,0 +1,238 @@
+/** Every address here is the one at which a server of the test listens, so a guard that fails reaches nobody else. */
+import assert from 'node:assert/strict';
+import { afterEach, describe, it } from 'node:test';
+import { routesBy } from '#node/mail/routing/mailer-table.ts';
+import { type Dial, dialBy } from '#node/mail/send/connections/dial.ts';
+import type { OwnHost } from '#node/mail/send/connections/mx-records.ts';
+import { DialError, type Source } from '#node/mail/smtp-client/dial-host.ts';
+import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
+import { type NextHop, nextHop } from '../../../../../support/node/mail/send/next-hop.ts';
+import { soon } from '../../../../../support/node/mail/send/running-send.ts';
+
+const hops: NextHop[] = [];
+afterEach(async () => {
+  for (const hop of hops.splice(0)) await hop.close();
+});
+
+async function ownHop(): Promise<NextHop> {
+  const hop = await nextHop();
+  hops.push(hop);
+  return hop;
+}
+
+type Records = Record<string, unknown[] | string>;
+
+/** DNS as the test wants it; a text is the code of an error, what is not there does not exist. */
+function dns(records: Records): (domain: string, type: string) => Promise<unknown[]> {
+  return async (domain, type) => {
+    const found = records[`${type} ${domain}`] ?? 'ENOTFOUND';
+    if (typeof found !== 'string') return found;
+    throw Object.assign(new Error(`${found} ${type} ${domain}`), { code: found });
+  };
+}
+
+const route = routesBy([]);
+const HERE = '127.0.0.1';
+
+interface Wanted {
+  readonly blockLocalAddresses?: boolean;
+  readonly avoid?: string[];
+  readonly policy?: StsPolicy;
+  readonly own?: OwnHost;
+  readonly source?: Source;
+}
+
+async function dialTo(domain: string, records: Records, port: number, wanted: Wanted = {}) {
+  const { blockLocalAddresses = false, avoid = [], policy, own, source } = wanted;
+  const policies = policy ? { policyOf: async () => policy } : null;
+  const dial: Dial = dialBy(
+    { resolveRecords: dns(records), blockLocalAddresses, policies, dns: null, own },
+    source,
+  );
+  const dialled = await dial({ ...route(`x@${domain}`, false), port }, { connectTimeoutMs: 3000, avoid });
+  dialled.socket.destroy();
+  return dialled;
+}
+
+async function refusalOf(domain: string, records: Records, port: number, wanted: Wanted = {}) {
+  const error = await dialTo(domain, records, port, wanted).catch((e: unknown) => e);
+  assert.ok(error instanceof DialError);
+  return error.answer;
+}
+
+const mx = (...hosts: [string, number][]) => hosts.map(([exchange, priority]) => ({ exchange, priority }));
+
+describe('without a row in the mailer table', () => {
+  it('the best MX that is there is taken, and none that is to be avoided', async () => {
+    const { port } = await ownHop();
+    const records = { 'MX o.example': mx(['b.example', 20], ['a.example', 10]), 'A b.example': [HERE] };
+    assert.equal((await dialTo('o.example', records, port)).hostname, 'b.example');
+    const both = { ...records, 'A a.example': [HERE] };
+    assert.equal((await dialTo('o.example', both, port)).hostname, 'a.example');
+    assert.equal(
+      (await refusalOf('o.example', both, port, { avoid: [`[${HERE}]:${port}`] })).outcome,
+      'later',
+    );
+  });
+
+  it('hosts of equal preference take turns (RFC 5321 §5.1)', async () => {
+    const { port } = await ownHop();
+    const names = ['a.example', 'b.example', 'c.example'];
+    const records: Records = Object.fromEntries(names.map((name) => [`A ${name}`, [HERE]]));
+    records['MX o.example'] = mx(...names.map((name): [string, number] => [name, 10]), ['last.example', 20]);
+    records['A last.example'] = [HERE];
+    const taken = new Set<string>();
+    for (let n = 0; n < 100; n++) taken.add((await dialTo('o.example', records, port)).hostname);
+    assert.deepEqual([...taken].sort(), names); // One is missing once in 10^17 runs.
+  });
+
+  it('a domain without MX is its own host (RFC 5321 §5.1)', async () => {
+    const { port } = await ownHop();
+    assert.equal((await dialTo('o.example', { 'A o.example': [HERE] }, port)).hostname, 'o.example');
+    const noData = { 'MX o.example': 'ENODATA', 'A o.example': [HERE] };
+    assert.equal((await dialTo('o.example', noData, port)).hostname, 'o.example');
+  });
+
+  it('a null MX and a domain that does not exist are final (RFC 7505)', async () => {
+    const { port } = await ownHop();
+    const nullMx = await refusalOf('o.example', { 'MX o.example': mx(['', 0]) }, port);
+    assert.deepEqual([nullMx.outcome, nullMx.status], ['refused', '5.1.10']);
+    const unknown = await refusalOf('o.example', {}, port);
+    assert.deepEqual([unknown.outcome, unknown.status], ['refused', '5.1.2']);
+  });
+
+  it('a DNS that fails is not', async () => {
+    const { port } = await ownHop();
+    for (const code of ['ETIMEOUT', 'ESERVFAIL']) {
+      const answer = await refusalOf('o.example', { 'MX o.example': code }, port);
+      assert.deepEqual([answer.outcome, answer.status], ['later', '4.4.3'], code);
+    }
+  });
+
+  it('an MX at an address that no mail server can have is final, with the reason, and not tried', async () => {
+    const hop = await ownHop();
+    const cases: [string, Records][] = [
+      ['o.example', { 'MX o.example': mx(['m.example', 1]), 'A m.example': [HERE] }],
+      ['o.example', { 'MX o.example': mx(['m.example', 1]), 'AAAA m.example': [`::ffff:${HERE}`] }],
+      ['o.example', { 'MX o.example': mx([HERE, 1]) }],
+      ['o.example', { 'A o.example': [HERE] }],
+      [`[${HERE}]`, {}],
+    ];
+    for (const [domain, records] of cases) {
+      const answer = await refusalOf(domain, records, hop.port, { blockLocalAddresses: true });
+      assert.deepEqual([answer.outcome, answer.status], ['refused', '5.1.2'], JSON.stringify(records));
+      assert.match(answer.text, /127\.0\.0\.1.*loopback/);
+    }
+    assert.equal(hop.sessions, 0);
+  });
+
+  it('but it waits while another of its hosts cannot be looked up', async () => {
+    const { port } = await ownHop();
+    const records: Records = {
+      'MX o.example': mx(['m.example', 1], ['n.example', 2]),
+      'A m.example': [HERE],
+      'A n.example': 'ESERVFAIL',
+    };
+    const answer = await refusalOf('o.example', records, port, { blockLocalAddresses: true });
+    assert.equal(answer.outcome, 'later');
+  });
+});
+
+describe('an MX that is the gateway itself', () => {
+  const byAddress: OwnHost = { name: 'other.example', addresses: () => [HERE] };
+  const byName: OwnHost = { name: 'Gateway.example', addresses: () => [] };
+  const hosts = { 'A gateway.example': [HERE], 'A b.example': ['127.0.0.2'] };
+
+  it('defers the message, and no server of equal or lower preference is tried (RFC 5321 §5.1)', async () => {
+    const hop = await ownHop();
+    const backup = await nextHop({}, hop.port, '127.0.0.2');
+    hops.push(backup);
+    const cases: [OwnHost, Records][] = [
+      [byAddress, { 'MX o.example': mx(['gateway.example', 10]) }],
+      [byAddress, { 'MX o.example': mx(['b.example', 10], ['gateway.example', 10]) }],
+      [byAddress, { 'A o.example': [HERE] }],
+      [byName, { 'MX o.example': mx(['gateway.example', 10], ['b.example', 20]) }],
+    ];
+    for (const [own, records] of cases) {
+      for (const blockLocalAddresses of [true, false]) {
+        const answer = await refusalOf('o.example', { ...hosts, ...records }, hop.port, {
+          own,
+          blockLocalAddresses,
+        });
+        assert.deepEqual([answer.outcome, answer.status], ['later', '4.4.6'], JSON.stringify(records));
+      }
+    }
+    assert.equal(hop.sessions + backup.sessions, 0);
+    const asBackup = { ...hosts, 'MX o.example': mx(['b.example', 5], ['gateway.example', 10]) };
+    assert.equal((await dialTo('o.example', asBackup, hop.port, { own: byAddress })).hostname, 'b.example');
+  });
+});
+
+describe('the source of connections', () => {
+  it('is the bind address, for an MX and for a route', async () => {
+    const hop = await ownHop();
+    const source = { bindAddress: '127.0.0.7' };
+    await dialTo('o.example', { 'A o.example': [HERE] }, hop.port, { source });
+    const spec = routesBy([{ domain: '*', host: HERE, port: hop.port, tls: 'none' }])('x@o.example', false);
+    const dial = dialBy(
+      { resolveRecords: dns({}), blockLocalAddresses: true, policies: null, dns: null },
+      source,
+    );
+    const { socket } = await dial(spec, { connectTimeoutMs: 3000, avoid: [] });
+    await soon(() => hop.sessions === 2, 'both connections');
+    socket.destroy();
+    assert.deepEqual(hop.clients, ['127.0.0.7', '127.0.0.7']);
+  });
+
+  it('has an IP version that is switched on; without such an address the message is deferred', async () => {
+    const hop = await ownHop();
+    const records = {
+      'MX o.example': mx(['a.example', 1], ['b.example', 2]),
+      'AAAA a.example': [`::ffff:${HERE}`],
+    };
+    const ipv4 = { source: { ipVersions: 'ipv4' } } as const;
+    const answers = [
+      await refusalOf('o.example', records, hop.port, ipv4),
+      await refusalOf('o.example', { 'A o.example': [HERE] }, hop.port, { source: { ipVersions: 'ipv6' } }),
+    ];
+    for (const { outcome, text } of answers) assert.match(`${outcome} ${text}`, /^later .*send\.ipVersions/);
+    assert.equal(hop.sessions, 0);
+    const dialled = await dialTo('o.example', { ...records, 'A b.example': [HERE] }, hop.port, ipv4);
+    assert.equal(dialled.hostname, 'b.example');
+  });
+});
+
+describe('with an MTA-STS policy that is enforced', () => {
+  const policy: StsPolicy = { mode: 'enforce', maxAgeS: 1000, mx: ['*.good.example'] };
+  const hosts = { 'A evil.example': [HERE], 'A m.good.example': [HERE], 'A o.example': [HERE] };
+
+  it('only the hosts that it names are tried, and TLS is demanded of them', async () => {
+    const { port } = await ownHop();
+    const records = { ...hosts, 'MX o.example': mx(['evil.example', 1], ['m.good.example', 9]) };
+    const dialled = await dialTo('o.example', records, port, { policy });
+    assert.deepEqual([dialled.hostname, dialled.demand.kind], ['m.good.example', 'mta-sts']);
+    assert.equal((await dialTo('o.example', records, port)).demand.kind, 'none');
+  });
+
+  it('mail waits when it names none of them', async () => {
+    const hop = await ownHop();
+    for (const records of [hosts, { ...hosts, 'MX o.example': mx(['evil.example', 1]) }]) {
+      const answer = await refusalOf('o.example', records, hop.port, { policy });
+      assert.equal(answer.outcome, 'later');
+      assert.match(answer.text, /MTA-STS/);
+    }
+    assert.equal(hop.sessions, 0);
+  });
+});
+
+describe('a route', () => {
+  it('whose host does not answer leaves the mail waiting', async () => {
+    const hop = await nextHop();
+    await hop.close();
+    const spec = routesBy([{ domain: '*', host: HERE, port: hop.port, tls: 'none' }])('x@o.example', false);
+    const dial = dialBy({ resolveRecords: dns({}), blockLocalAddresses: true, policies: null, dns: null });
+    const error = await dial(spec, { connectTimeoutMs: 3000, avoid: [] }).catch((e: unknown) => e);
+    assert.ok(error instanceof DialError);
+    assert.deepEqual([error.answer.outcome, error.answer.status], ['later', '4.4.1']);
+  });
+});

@@ -1,0 +1,246 @@
+/**
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { connect } from 'node:net';
+import { afterEach, describe, it } from 'node:test';
+import { answerOfReply } from '#node/mail/smtp-client/delivery-result.ts';
+import { commandLimits, openSession, type SmtpSession, tlsOf } from '#node/mail/smtp-client/session.ts';
+import { type Delivered, transact } from '#node/mail/smtp-client/transaction.ts';
+import {
+  EXCHANGE,
+  EXIM,
+  type HopScript,
+  type NextHop,
+  nextHop,
+  POSTFIX,
+} from '../../../../support/node/mail/send/next-hop.ts';
+import { testCa } from '../../../../support/node/mail/send/test-ca.ts';
+
+const limits = commandLimits(20_000);
+const CONTENT = Buffer.from('Subject: x\r\n\r\nx\r\n');
+let hop: NextHop;
+let session: SmtpSession;
+
+afterEach(async () => {
+  session?.socket.destroy();
+  await hop.close();
+});
+
+async function connected(script: HopScript): Promise<void> {
+  hop = await nextHop(script);
+  session = await openSession({
+    socket: connect(hop.port, '127.0.0.1'),
+    hostname: '127.0.0.1',
+    port: hop.port,
+    ownName: 'me.example',
+    tls: 'never',
+    tlsOptions: {},
+    limits,
+  });
+}
+
+function sent(mail = '', recipients: readonly string[] = [], content = CONTENT): Promise<Delivered> {
+  const transmission = {
+    sender: 'a@x.example',
+    addresses: ['b@y.example', 'c@y.example'],
+    parameters: { mail, recipients },
+    asciiHeader: false,
+    sevenBit: false,
+    isBinary: false,
+  };
+  return transact(session, transmission, content, content.length, limits);
+}
+
+const said = ({ answers }: Delivered): string[] => answers.map(({ outcome, text }) => `${outcome}: ${text}`);
+
+for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
+  describe(`a session ${ehlo.includes('DSN') ? 'with' : 'without'} pipelining`, () => {
+    it('knows what is offered', async () => {
+      await connected({ ehlo });
+      assert.equal(session.offered('DSN'), ehlo.includes('DSN') ? '' : null);
+      assert.equal(session.offered('SIZE'), ehlo.includes('DSN') ? '1234' : null);
+      assert.equal(session.offered('AUTH'), ehlo.includes('DSN') ? null : 'LOGIN');
+    });
+
+    it('adds the parameters of each recipient, for one mail only', async () => {
+      await connected({ ehlo });
+      await sent(' RET=HDRS', [' NOTIFY=NEVER', '']);
+      await sent();
+      const size = ehlo.includes('DSN') ? ` SIZE=${CONTENT.length}` : '';
+      assert.deepEqual(
+        hop.lines.filter((line) => /^(MAIL|RCPT)/.test(line)),
+        [
+          `MAIL FROM:<a@x.example>${size} RET=HDRS`,
+          'RCPT TO:<b@y.example> NOTIFY=NEVER',
+          'RCPT TO:<c@y.example>',
+          `MAIL FROM:<a@x.example>${size}`,
+          'RCPT TO:<b@y.example>',
+          'RCPT TO:<c@y.example>',
+        ],
+      );
+      assert.equal(hop.mails.length, 2);
+    });
+
+    it('gives everybody the answer to a refused MAIL, whatever is said to RCPT and DATA', async () => {
+      const refusals = [
+        [POSTFIX, '452 4.3.1 Insufficient system storage', 'later'],
+        [EXCHANGE, '452 4.3.1 Insufficient system resources (UsedDiskSpace)', 'later'],
+        [EXIM, '550 sender verify fail', 'refused'],
+      ] as const;
+      await connected({ ehlo });
+      for (const [disorder, refusal, outcome] of refusals) {
+        hop.script = { ehlo, disorder, on: (line) => (line.startsWith('MAIL') ? refusal : undefined) };
+        const delivered = await sent();
+        assert.deepEqual(said(delivered), [`${outcome}: ${refusal}`, `${outcome}: ${refusal}`]);
+        assert.equal(delivered.end, 'replied');
+      }
+      hop.script = { ehlo };
+      assert.deepEqual(said(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
+      assert.equal(hop.sessions, 1);
+    });
+
+    it('does so when the server closes behind its refusal, or takes DATA all the same', async () => {
+      await connected({
+        ehlo,
+        on: (line) => {
+          if (line.startsWith('MAIL')) return '451 4.7.1 Service unavailable';
+          return line.startsWith('RCPT') ? 'drop' : undefined;
+        },
+      });
+      assert.deepEqual(said(await sent()), Array(2).fill('later: 451 4.7.1 Service unavailable'));
+      await hop.close();
+      session.socket.destroy();
+      await connected({
+        ehlo,
+        on: (line) => {
+          if (line.startsWith('MAIL')) return '550 5.7.1 no';
+          return line === 'DATA' ? '354 go on' : undefined;
+        },
+      });
+      assert.deepEqual(said(await sent()), Array(2).fill('refused: 550 5.7.1 no'));
+      assert.equal(hop.mails.length, 0);
+    });
+
+    it('keeps the refusal of a recipient when the content is refused later', async () => {
+      await connected({
+        ehlo,
+        on: (line) => (line.startsWith('RCPT TO:<b@') ? '550-5.1.1 no b\r\n550 5.1.1 here' : undefined),
+        body: () => '451 4.3.0 not now',
+      });
+      const delivered = await sent();
+      assert.deepEqual(said(delivered), [
+        'refused: 550-5.1.1 no b 550 5.1.1 here',
+        'later: 451 4.3.0 not now',
+      ]);
+    });
+
+    it('goes on after all recipients were refused, also when DATA is taken then', async () => {
+      for (const data of [undefined, '354 go on']) {
+        await connected({
+          ehlo,
+          on: (line) =>
+            line.startsWith('RCPT') ? '451 4.7.1 Greylisted' : line === 'DATA' ? data : undefined,
+          body: () => '554 5.5.1 no valid recipients',
+        });
+        assert.deepEqual(said(await sent()), Array(2).fill('later: 451 4.7.1 Greylisted'));
+        hop.script = { ehlo };
+        assert.deepEqual(said(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
+        if (data === undefined) await hop.close();
+      }
+    });
+
+    it('says what it knows when the connection breaks', async () => {
+      await connected({ ehlo, body: () => 'drop' });
+      const delivered = await sent();
+      assert.deepEqual(
+        delivered.answers.map(({ outcome, status }) => [outcome, status]),
+        Array(2).fill(['later', '4.4.2']),
+      );
+      assert.equal(delivered.end, 'lost');
+    });
+
+    it('takes 421 for the end of the session, in whatever place', async () => {
+      const closing = '421 4.4.2 mx.example Error: timeout exceeded';
+      for (const verb of ['MAIL', 'RCPT', 'DATA', 'body']) {
+        await connected({
+          ehlo,
+          on: (line) => (line.startsWith(verb) ? closing : undefined),
+          body: () => (verb === 'body' ? closing : undefined),
+        });
+        const delivered = await sent();
+        assert.deepEqual(said(delivered), Array(2).fill(`later: ${closing}`), verb);
+        assert.equal(delivered.end, verb === 'body' ? 'lost' : 'lost-unused', verb);
+        assert.ok(session.socket.destroyed);
+        if (verb !== 'body') await hop.close();
+      }
+    });
+
+    it('sends no more of a mail that is refused in its middle, and never its final dot', async () => {
+      await connected({ ehlo, midway: { afterBytes: 100_000, reply: '552 5.3.4 Message too big' } });
+      const delivered = await sent('', [], Buffer.alloc(30_000_000, `${'x'.repeat(70)}\r\n`));
+      assert.deepEqual(said(delivered), Array(2).fill('refused: 552 5.3.4 Message too big'));
+      assert.equal(delivered.end, 'lost');
+      assert.equal(hop.mails.length, 0);
+    });
+  });
+}
+
+describe('a server on port 465', () => {
+  it('is spoken to in TLS from the start', async () => {
+    const ca = testCa();
+    hop = await nextHop({ tlsAtOnce: ca.server('IP:127.0.0.1') });
+    for (const tls of ['never', 'offered', 'demanded'] as const) {
+      session = await openSession({
+        socket: connect(hop.port, '127.0.0.1'),
+        hostname: '127.0.0.1',
+        port: 465, // As the route has it; the server of the test listens elsewhere.
+        ownName: 'me.example',
+        tls,
+        tlsOptions: { ca: ca.pem },
+        limits,
+      });
+      assert.match(tlsOf(session) ?? '', /^TLSv1/);
+      assert.deepEqual(said(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
+      session.socket.destroy();
+    }
+    ca.remove();
+  });
+});
+
+describe('a server that does not know EHLO', () => {
+  it('is greeted with HELO, and gets its mail command by command', async () => {
+    for (const refusal of ['500 5.5.1 Command unrecognized', '502 EHLO not implemented']) {
+      await connected({ on: (line) => (line.startsWith('EHLO') ? refusal : undefined) });
+      assert.equal(session.offered('PIPELINING'), null);
+      assert.deepEqual(said(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
+      assert.deepEqual(hop.lines.slice(0, 3), [
+        'EHLO me.example',
+        'HELO me.example',
+        'MAIL FROM:<a@x.example>',
+      ]);
+      if (refusal.startsWith('500')) await hop.close();
+    }
+  });
+});
+
+describe('a reply', () => {
+  const cases: [string, boolean, string, string][] = [
+    ['250 2.0.0 Ok', false, 'accepted', '2.0.0'],
+    ['250 Ok', false, 'accepted', '2.0.0'],
+    ['550 5.1.1 unknown', true, 'refused', '5.1.1'],
+    ['550 4.1.1 odd', true, 'refused', '5.0.0'],
+    ['450-4.2.1 first\n450 4.2.1 second', true, 'later', '4.2.1'],
+    ['552 too many recipients', true, 'later', '4.5.3'],
+    ['552 5.2.2 mailbox full', true, 'refused', '5.2.2'],
+    ['354 what', false, 'later', '4.5.0'],
+    ['', false, 'later', '4.5.0'],
+  ];
+  for (const [reply, toRcpt, outcome, status] of cases) {
+    it(`"${reply.slice(0, 24)}" is ${outcome}, ${status}`, () => {
+      const answer = answerOfReply(reply, toRcpt);
+      assert.deepEqual([answer.outcome, answer.status], [outcome, status]);
+      assert.doesNotMatch(answer.text, /[\r\n]/);
+    });
+  }
+});

@@ -1,0 +1,125 @@
+/** Connection rules: how they are read, which one fits, and what it says. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { compileRules, type Visit } from '#domain/mail/connection-rules/compiled-rules.ts';
+import { type DoorCommand, doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
+import { readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
+import { checksOf } from '#domain/mail/connection-rules/dns-checks.ts';
+import { peersIn } from '#node/platform/auth/peer-list.ts';
+
+const visit: Visit = { peer: '192.0.2.7', listener: 'outside', localAddress: '198.51.100.1', localPort: 25 };
+
+function rulesOf(input: unknown) {
+  const read = readConnectionRules(input);
+  assert.ok('rules' in read, JSON.stringify(read));
+  return read.rules;
+}
+const find = (input: unknown) => compileRules(rulesOf(input), peersIn);
+const problems = (input: unknown): string[] => {
+  const read = readConnectionRules(input);
+  return 'problems' in read ? read.problems.map(({ path, message }) => `${path}: ${message}`) : [];
+};
+
+describe('connection rules', () => {
+  it('are asked in their order: the first that fits by peer, listener, local address and port decides', () => {
+    const ruleFor = find([
+      { name: 'one', peers: '192.0.2.7', listeners: 'inside' },
+      {
+        name: 'net',
+        peers: ['2001:db8::/32', '192.0.2.0/24'],
+        localPorts: 25,
+        localAddresses: '198.51.100.0/30',
+      },
+      { name: 'others' },
+    ]);
+    assert.equal(ruleFor(visit)?.rule.name, 'net');
+    assert.equal(ruleFor({ ...visit, listener: 'inside' })?.rule.name, 'one');
+    assert.equal(ruleFor({ ...visit, peer: '2001:db8::5' })?.rule.name, 'net');
+    assert.equal(ruleFor({ ...visit, localPort: 587 })?.rule.name, 'others');
+    assert.equal(ruleFor({ ...visit, localAddress: '198.51.100.9' })?.rule.name, 'others');
+    assert.equal(ruleFor({ ...visit, peer: 'unknown' })?.rule.name, 'others');
+    assert.equal(find([])(visit), null);
+  });
+
+  it('say who may write to whom', () => {
+    const rule = find([
+      {
+        name: 'scanner',
+        senders: {
+          allowed: ['scan@example.org', '.devices.example.org'],
+          refused: 'old.devices.example.org',
+        },
+        recipients: { refused: '/^ceo@/' },
+      },
+    ])(visit);
+    assert.equal(rule?.ofSender('Scan@example.org'), null);
+    assert.equal(rule?.ofSender('x@new.devices.example.org'), null);
+    assert.equal(rule?.ofSender('x@old.devices.example.org')?.code, 550);
+    assert.equal(rule?.ofSender('eve@example.org')?.status, '5.7.1');
+    assert.equal(rule?.ofSender(null), null, 'a report has no sender');
+    assert.equal(rule?.ofRecipient('ceo@example.org')?.code, 550);
+    assert.equal(rule?.ofRecipient('all@example.org'), null);
+    const noReports = find([{ name: 'x', senders: { refused: '<>' } }])(visit);
+    assert.equal(noReports?.ofSender(null)?.code, 550);
+    assert.equal(noReports?.ofSender('a@example.org'), null);
+  });
+
+  it('look at the way that a mail has come', () => {
+    const rule = find([
+      { name: 'x', received: { most: 2, forbidden: ['relay.bad.example', '203.0.113.9'] } },
+    ])(visit);
+    const line = 'from a.example ([192.0.2.1]) by b.example';
+    assert.equal(rule?.ofReceived([line, line]), null);
+    assert.equal(rule?.ofReceived([line, line, line])?.status, '5.4.6');
+    assert.equal(rule?.ofReceived([line, 'from Relay.Bad.example by c'])?.status, '5.7.1');
+  });
+
+  it('take away what belongs together', () => {
+    const rule = find([{ name: 'x', without: ['bdat', 'DSN'] }])(visit);
+    assert.deepEqual([...(rule?.without ?? [])], ['BDAT', 'CHUNKING', 'BINARYMIME', 'DSN']);
+  });
+
+  it('are refused with the place and the reason', () => {
+    assert.deepEqual(problems(null), []);
+    assert.match(
+      problems([{ name: 'x', peers: '192.0.2.0/99' }]).join(),
+      /^0\.peers\.0: an IP address or a range/,
+    );
+    assert.match(problems([{ name: 'x', senders: { allowed: ['a b@'] } }]).join(), /^0\.senders\.allowed: /);
+    assert.match(problems([{ name: 'x' }, { name: 'x' }]).join(), /^1\.name: two rules are called 'x'/);
+    assert.match(problems([{ name: 'x', connects: 'refuse' }]).join(), /unknown key 'connects'/);
+    assert.match(problems([{ name: 'x', without: ['MAIL'] }]).join(), /'MAIL' is none of AUTH/);
+    assert.match(problems([{ name: 'x', received: { forbidden: '/(a+)+/' } }]).join(), /repetition/);
+  });
+
+  it('win over the checks for all, also to switch one off', () => {
+    assert.deepEqual(
+      checksOf({ peerName: 'off', heloName: 'later' }, { peerName: 'refuse', senderDomain: 'refuse' }),
+      [
+        ['senderDomain', 'refuse'],
+        ['heloName', 'later'],
+      ],
+    );
+  });
+});
+
+describe('the door', () => {
+  const after = (...commands: readonly DoorCommand[]) =>
+    commands.reduce((door, command) => {
+      const decision = doorDecider.decide(command, door);
+      assert.ok(decision.kind === 'accepted', JSON.stringify(decision));
+      return decision.events.reduce(doorDecider.evolve, door);
+    }, doorDecider.zero);
+  const set = (name: string, version: number): DoorCommand => {
+    return { type: 'SetConnectionRules', rules: [{ name, connect: 'refuse' }], version, at: 1 };
+  };
+
+  it('records a change once, and none that was made from an old state', () => {
+    assert.equal(after(set('a', 0), set('a', 0)).version, 1);
+    const decision = doorDecider.decide(set('b', 0), after(set('a', 0)));
+    assert.deepEqual(decision, { kind: 'refused', refusal: 'list-changed' });
+    const limits: DoorCommand = { type: 'SetReceiveLimits', limits: { recipientsMax: 5 }, at: 1 };
+    const door = after(set('a', 0), limits, limits);
+    assert.deepEqual([door.version, door.limits, door.rules.length], [1, { recipientsMax: 5 }, 1]);
+  });
+});

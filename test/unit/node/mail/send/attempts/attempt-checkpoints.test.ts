@@ -1,0 +1,41 @@
+/** Marks of a mail to many servers: each answer is durable when it is told so, and they share the writing. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { newRound, noteAnswer } from '#node/mail/send/attempts/attempt.ts';
+import { roundMarks } from '#node/mail/send/attempts/attempt-checkpoints.ts';
+import { ownAnswer } from '#node/mail/smtp-client/delivery-result.ts';
+import type { QueuedState } from '#node/storage/queue/queue-state.ts';
+import { newCopy } from '../../../../../support/node/mail/send/running-send.ts';
+
+describe('answers that come while a mark is written', () => {
+  it('share the next one, and wait for it', async () => {
+    const writes: { marked: number; end: () => void }[] = [];
+    const put = ({ recipients }: QueuedState): Promise<void> =>
+      new Promise((end) =>
+        writes.push({ marked: recipients.filter(({ state }) => state !== 'waiting').length, end }),
+      );
+    const mark = roundMarks({ put }, () => 0);
+    const recipients = Array.from({ length: 50 }, (_, n) => `r@outside-${n}.example`);
+    const round = newRound(newCopy({ recipients }, 0).header, null, 1000);
+    let told = 0;
+    const answer = (index: number): void => {
+      noteAnswer(round, index, ownAnswer('refused', '5.1.1', 'unknown'));
+      void mark(round).then(() => told++);
+    };
+    const toldAfter = async (write: number): Promise<number> => {
+      writes[write]?.end();
+      await nextTurn();
+      return told;
+    };
+    for (let index = 0; index < 48; index++) answer(index);
+    assert.equal(await toldAfter(0), 1);
+    answer(48);
+    assert.deepEqual([await toldAfter(1), await toldAfter(2)], [48, 49]);
+    answer(49);
+    assert.deepEqual(
+      writes.map(({ marked }) => marked),
+      [1, 48, 49, 50],
+    );
+  });
+});

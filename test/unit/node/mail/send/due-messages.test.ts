@@ -1,0 +1,97 @@
+/** Which waiting mails are due, and that a look costs nothing for those that are not. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Destination } from '#node/mail/send/destinations/destination.ts';
+import { dueMails } from '#node/mail/send/due-messages.ts';
+import type { WaitingMail } from '#node/mail/send/queue/state-journal.ts';
+
+const NOW = 1_800_000_000_000;
+const HOUR = 3_600_000;
+const TICK = 250;
+
+class Waiting extends Map<string, WaitingMail> {
+  looks = 0;
+  override get(queueId: string): WaitingMail | undefined {
+    this.looks += 1;
+    return super.get(queueId);
+  }
+}
+
+const mailOf = (given: Partial<WaitingMail>): WaitingMail => ({
+  ...{ line: '', nextAtMs: NOW, held: false, heldUntilMs: Number.POSITIVE_INFINITY },
+  ...{ unreachable: null, lookAtMs: NOW + 100 * HOUR, asksFor: [], isCancelled: false, ...given },
+});
+
+function queueOf(mails: Record<string, Partial<WaitingMail>>) {
+  const waiting = new Waiting(Object.entries(mails).map(([id, given]) => [id, mailOf(given)]));
+  const place = { spec: { key: 'there' }, suspendedUntilMs: 0, isFull: false };
+  const destinations = { known: () => place as Destination };
+  const calendar = dueMails({ journal: { waiting }, destinations, longestWaitMs: HOUR });
+  const due = (afterMs: number): string[] => [...calendar.due(NOW + afterMs)];
+  /** How many mails the ticks of ten seconds look at. */
+  const looksFrom = (afterMs: number): number => {
+    waiting.looks = 0;
+    for (let ms = afterMs; ms < afterMs + 10_000; ms += TICK) assert.deepEqual(due(ms), []);
+    return waiting.looks;
+  };
+  return { waiting, place, calendar, due, looksFrom };
+}
+
+const many = (given: Partial<WaitingMail>) =>
+  Object.fromEntries(Array.from({ length: 200 }, (_, n) => [`m${n}`, given]));
+
+describe('a waiting mail', () => {
+  it('is due from its millisecond on, until it has left or has a new time', () => {
+    const { waiting, due } = queueOf({ a: { nextAtMs: NOW + 2500 }, b: { nextAtMs: NOW + 9000 } });
+    assert.deepEqual([0, 2499, 2500, 3000, 20_000].map(due), [[], [], ['a'], ['a'], ['a', 'b']]);
+    waiting.delete('a');
+    waiting.set('b', mailOf({ nextAtMs: NOW + 30_000 }));
+    assert.deepEqual([21_000, 30_000].map(due), [[], ['b']]);
+  });
+
+  it('is due earlier when that is noted, and so is a new one', () => {
+    const { waiting, calendar, due } = queueOf({ a: { nextAtMs: NOW + HOUR } });
+    due(0);
+    waiting.set('a', mailOf({})).set('b', mailOf({ nextAtMs: NOW + 5000 }));
+    for (const id of ['a', 'b']) calendar.note(id);
+    assert.deepEqual([TICK, 5000].map(due), [['a'], ['a', 'b']]);
+  });
+
+  it('is due when the clock is set far ahead, or far back', () => {
+    for (const jump of [2 * HOUR, -5 * HOUR])
+      assert.deepEqual([0, jump].map(queueOf({ a: { nextAtMs: NOW + HOUR } }).due), [[], ['a']]);
+  });
+
+  it('is never due while it is held, and expires where that has an end', () => {
+    const { calendar, due } = queueOf({
+      kept: { held: true },
+      report: { held: true, heldUntilMs: NOW + 5000 },
+    });
+    const expired = (ms: number): string[] => [...calendar.expired(NOW + ms)].map(([id]) => id);
+    assert.deepEqual([0, 4999, 5000].map(expired), [[], [], ['report']]);
+    assert.deepEqual(due(5000), []);
+  });
+
+  it('is not looked at before its time', () => {
+    const { due, looksFrom } = queueOf(many({ nextAtMs: NOW + HOUR }));
+    due(0);
+    assert.equal(looksFrom(TICK), 0);
+  });
+
+  it('is not looked at while its destination is left alone, and is due afterwards', () => {
+    const { place, due, looksFrom } = queueOf(many({ unreachable: 'there' }));
+    place.suspendedUntilMs = NOW + 30_000;
+    assert.deepEqual([due(0), looksFrom(TICK)], [[], 0]);
+    place.suspendedUntilMs = 0;
+    assert.equal(due(30_000).length, 200);
+  });
+
+  it('is not looked at while its destination has enough to do, unless a notice or its end is due', () => {
+    const ending = { unreachable: 'there', lookAtMs: NOW + 20_000 };
+    const { place, due, looksFrom } = queueOf({ ...many({ unreachable: 'there' }), ending });
+    place.isFull = true;
+    assert.deepEqual([due(0), looksFrom(TICK), due(20_000)], [[], 0, ['ending']]);
+    place.isFull = false;
+    assert.deepEqual(due(21_000), ['ending', ...Object.keys(many({}))]);
+  });
+});

@@ -1,0 +1,62 @@
+/** The journal of waiting mails: what was written is promised, whoever writes next and when. */
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { newRound, stateAfter } from '#node/mail/send/attempts/attempt.ts';
+import { openStateJournal } from '#node/mail/send/queue/state-journal.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { processLog } from '#node/platform/runtime/log.ts';
+import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
+
+describe('the journal of waiting mails', () => {
+  it('writes the next line of who has just heard that his last one is written', {
+    timeout: 30_000,
+  }, async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'sealgate-journal-'));
+    try {
+      const journal = await openStateJournal(layoutOf(folder), processLog('test'), assert.fail);
+      for (let n = 0; n < 50; n++) await journal.gone(`mail-${n}`);
+      await journal.close();
+      const again = await openStateJournal(layoutOf(folder), processLog('test'), assert.fail);
+      assert.equal(again.hasLeft('mail-49'), true);
+      await again.close();
+    } finally {
+      rmSync(folder, { recursive: true, force: true });
+    }
+  });
+
+  it('knows what has followed a mail for as long as that waits for a second server', {
+    timeout: 60_000,
+  }, async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'sealgate-journal-'));
+    const layout = layoutOf(folder);
+    mkdirSync(layout.queueReady, { recursive: true });
+    try {
+      const journal = await openStateJournal(layout, processLog('test'), assert.fail);
+      const header = (queueId: string, more: Partial<QueueHeader> = {}): QueueHeader => ({
+        ...{ v: 1, queueId, spoolId: queueId, createdAtMs: 0, zone: 'outside', kind: 'mail', traceId: '' },
+        envelope: { sender: null, recipients: [{ address: 'mia@client.example' }] } as never,
+        ...more,
+      });
+      const waits = header('for-second', {
+        webmail: { server: 'second', delivery: {}, headerBytes: 0, beside: ['for-first'] },
+        // biome-ignore lint/suspicious/noThenProperty: the name in the stored header.
+        then: [{ header: header('announcement'), mail: '' }],
+      });
+      const change = { nextAtMs: 0, held: false, delayTold: false };
+      await journal.put(stateAfter(newRound(waits, null, 1), change));
+      const others = Array.from({ length: 100_100 }, (_, n) => `mail-${n}`);
+      await Promise.all(['for-first', 'announcement', ...others].map((id) => journal.gone(id)));
+      await journal.gone('last');
+      await journal.close();
+      const again = await openStateJournal(layout, processLog('test'), assert.fail);
+      const known = ['for-first', 'announcement', 'mail-0', 'last'].filter((id) => again.hasLeft(id));
+      assert.deepEqual(known, ['for-first', 'announcement', 'last']);
+      await again.close();
+    } finally {
+      rmSync(folder, { recursive: true, force: true });
+    }
+  });
+});

@@ -1,0 +1,34 @@
+/** A folder is listed as a whole at first, and later piece by piece. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import pino from 'pino';
+import { watchedFolder } from '#node/mail/send/queue/watched-folder.ts';
+
+const FILES = 300;
+
+describe('a long queue', () => {
+  it('is listed again with pauses, and to its end', { timeout: 30_000 }, async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'sealgate-watched-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    for (let n = 0; n < FILES; n++) writeFileSync(join(folder, String(n)), '');
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const timers = t.mock.method(globalThis, 'setTimeout');
+    const names: string[] = [];
+    const watched = await watchedFolder(folder, (name) => names.push(name), pino({ level: 'silent' }));
+    t.after(watched.stop);
+    const namesUntilNextWait = async (): Promise<string[]> => {
+      const before = timers.mock.callCount();
+      t.mock.timers.tick(10_000);
+      while (timers.mock.callCount() === before) await nextTurn();
+      return names.splice(0);
+    };
+    assert.equal(names.splice(0).length, FILES);
+    const [first, rest] = [await namesUntilNextWait(), await namesUntilNextWait()];
+    assert.ok(first.length < FILES);
+    assert.equal(new Set([...first, ...rest]).size, FILES);
+  });
+});

@@ -1,0 +1,89 @@
+/** Where a mail for a mailbox goes while servers are not known yet, away, or none any more: to a webmail server, and nowhere else. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
+import { newRound } from '#node/mail/send/attempts/attempt.ts';
+import { isFollowed } from '#node/mail/send/attempts/follow-up.ts';
+import { asTaken } from '#node/mail/send/webmail/redundant-copies.ts';
+import { openWebmailWays, waitsForWebmail } from '#node/mail/send/webmail-routes.ts';
+import { answerOfReply } from '#node/mail/smtp-client/delivery-result.ts';
+import { processLog } from '#node/platform/runtime/log.ts';
+import type { FollowingMail, QueueHeader } from '#node/storage/queue/queue-header.ts';
+import type { WebmailFile } from '#node/storage/queue/webmail-file.ts';
+import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
+import { Sealer } from '#node/storage/spool/sealed-file.ts';
+
+const END_MS = 90_000;
+const headerFor = (server: string): QueueHeader =>
+  ({
+    ...{ v: 1, queueId: 'mail', kind: 'mail', createdAtMs: 0 },
+    webmail: { server, delivery: { item: { expiresAtMs: END_MS } }, headerBytes: 0, beside: ['mail.two'] },
+  }) as unknown as QueueHeader;
+
+describe('the way of a mail for a mailbox', () => {
+  const { privateKey, publicKey } = newBoxKey();
+  const others: RouteOf = () => assert.fail('it never goes by the mailer table');
+  let folder: string;
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'sealgate-ways-'));
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  async function wayTo(server: string, names: readonly string[] | null): Promise<DestinationSpec> {
+    const path = join(folder, 'webmail.sgf');
+    const about = { host: '127.0.0.1', port: 1, secret: '', identity: { certificate: '', key: '' } };
+    const servers = (names ?? []).map((name) => ({ name, fingerprint: name.repeat(9), ...about }));
+    const file: WebmailFile = { v: 1, servers, settings: {} };
+    if (names) writeFileSync(path, Buffer.concat(new Sealer(publicKey).whole(file, [])));
+    const key = boxPrivateKey(privateKey);
+    const ways = await openWebmailWays(path, async (box) => openWithPrivateKey(key, box), processLog('test'));
+    ways.stop();
+    return ways.before(others)('mia@client.example', false, false, headerFor(server));
+  }
+
+  it('waits as long as no server is known', async () => {
+    for (const names of [null, []]) {
+      const { notKnown, key } = await wayTo('one', names);
+      assert.match(notKnown ?? '', /not known/);
+      assert.ok(waitsForWebmail(key, 'one'));
+    }
+  });
+
+  it('leads to its server from the first moment, and to another one when that was removed', async () => {
+    assert.match((await wayTo('two', ['one', 'two'])).key, /^webmail\/two\//);
+    assert.match((await wayTo('gone', ['one', 'two'])).key, /^webmail\/one\//);
+  });
+});
+
+describe('what follows a mail for a mailbox', () => {
+  it('has its whole time to leave, however long the mail has waited', async () => {
+    const queued: QueueHeader[] = [];
+    const ports = {
+      follow: async (mails: readonly FollowingMail[]) =>
+        void queued.push(...mails.map(({ header }) => header)),
+      ...{ news: { tell() {} }, now: () => END_MS, log: processLog('test') },
+    };
+    const then = [{ header: { ...headerFor('one'), queueId: 'word' }, mail: '' }];
+    const round = newRound({ ...headerFor('one'), envelope: { recipients: [] } as never, then }, null, 1);
+    assert.ok(await isFollowed(ports, round, [answerOfReply('250 2.0.0 in the mailbox', false)]));
+    assert.deepEqual(
+      queued.map(({ queueId, createdAtMs }) => [queueId, createdAtMs]),
+      [['word', END_MS]],
+    );
+  });
+});
+
+describe('the delay of a mail for a mailbox', () => {
+  it('is told to its sender as long as no server has it', () => {
+    assert.equal(asTaken(headerFor('one'), null, () => false).kind, 'mail');
+  });
+
+  it('is for operators once another server has it, also after a restart, until the mail is of no use', () => {
+    const taken = asTaken(headerFor('one'), null, (id) => id === 'mail.two');
+    assert.deepEqual([taken.kind, taken.expiresAtMs], ['copy', END_MS]);
+    assert.equal(asTaken(headerFor('one'), { expiresAtMs: END_MS }, () => false).kind, 'copy');
+  });
+});

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { dotStuffing } from '#node/mail/smtp-client/dot-stuffing.ts';
+
+function onTheWire(pieces: readonly string[]): string {
+  const stuffing = dotStuffing();
+  const octets = pieces.map((piece) => stuffing.take(Buffer.from(piece, 'latin1')));
+  return Buffer.concat([...octets, stuffing.end()]).toString('latin1');
+}
+
+describe('a mail on the wire', () => {
+  const cases: [string, string][] = [
+    ['a\r\n', 'a\r\n.\r\n'],
+    ['a', 'a\r\n.\r\n'],
+    ['.\r\n..b\r\na.b\r\n', '..\r\n...b\r\na.b\r\n.\r\n'],
+    ['a\n.\nb\n', 'a\r\n..\r\nb\r\n.\r\n'],
+    ['a\r.\rb\r', 'a\r\n..\r\nb\r\n.\r\n'],
+    ['a\r\n.\r\r\n\n', 'a\r\n..\r\n\r\n\r\n.\r\n'],
+    ['\xe4\xff\0\r\n', '\xe4\xff\0\r\n.\r\n'],
+  ];
+  for (const [mail, wire] of cases) {
+    it(`has its dots doubled and its lines ended, however it is cut: ${JSON.stringify(mail)}`, () => {
+      assert.equal(onTheWire([mail]), wire);
+      assert.equal(onTheWire([...mail]), wire);
+      for (let at = 0; at <= mail.length; at++)
+        assert.equal(onTheWire([mail.slice(0, at), mail.slice(at)]), wire);
+    });
+  }
+});

@@ -1,0 +1,44 @@
+/** What one next hop can take: raw umlauts in the header are no reason to return a mail, an address may be. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Envelope } from '#domain/formats/smtp/envelope.ts';
+import { type ContentFacts, transmissionFor } from '#node/mail/smtp-client/transmission.ts';
+
+const OLD_SERVER = {
+  dsn: false,
+  eightBitMime: true,
+  binaryMime: false,
+  smtpUtf8: false,
+  requireTls: false,
+  sizeBytesMax: 0,
+};
+
+function sent(to: string, header: Partial<ContentFacts>, offer = OLD_SERVER) {
+  const envelope = { sender: 'alice@example.org', recipients: [{ address: to }], smtpUtf8: true, dsn: {} };
+  const content = {
+    sizeBytes: 100,
+    eightBit: () => true,
+    eightBitHeader: () => true,
+    needsUtf8Header: () => false,
+    sevenBitForm: () => null,
+    ...header,
+  };
+  return transmissionFor(envelope as unknown as Envelope, [{ address: to }], content, offer);
+}
+
+describe('a mail with raw UTF-8 in its header', () => {
+  it('leaves encoded to a server without SMTPUTF8, and as it is to one that has it', () => {
+    const old = sent('dora@bücher.example', {});
+    assert.ok('addresses' in old && old.asciiHeader, JSON.stringify(old));
+    assert.deepEqual(old.addresses, ['dora@xn--bcher-kva.example']);
+    const able = sent('dora@plain.example', {}, { ...OLD_SERVER, smtpUtf8: true });
+    assert.ok('addresses' in able && !able.asciiHeader && able.parameters.mail.includes(' SMTPUTF8'));
+  });
+  it('is returned only when an address has no other form', () => {
+    assert.deepEqual(
+      (sent('dora@plain.example', { needsUtf8Header: () => true }) as { status: string }).status,
+      '5.6.7',
+    );
+    assert.deepEqual((sent('jörg@plain.example', {}) as { status: string }).status, '5.6.7');
+  });
+});
