@@ -1,13 +1,14 @@
 /** Setting up an authenticator app or a passkey, and the recovery codes that come with the first of them. */
 import { Button, Code, Group, Stack, Text, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
-import { type FormEvent, type ReactNode, useState } from 'react';
+import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { CopyTextButton } from '../components/copy-text-button.tsx';
 import { Dialog } from '../components/dialog.tsx';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
 import { ShownPassword } from '../components/shown-password.tsx';
+import { useForm } from '../components/use-form.ts';
 import { makePasskey } from './passkeys.ts';
 import { useSession } from './use-session.ts';
 
@@ -31,21 +32,16 @@ interface AddDialogProps extends AddingProps {
 
 function AddDialog({ title, label, children, add, onAdded, onClose }: AddDialogProps) {
   const { t } = useTranslation();
-  const [typed, setTyped] = useState('');
-  const adding = useMutation({ mutationFn: () => add(typed), onSuccess: onAdded });
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    adding.mutate();
-  };
+  const form = useForm({ typed: '' });
+  const adding = useMutation({ mutationFn: () => add(form.values.typed), onSuccess: onAdded });
   return (
     <Dialog opened title={title} onClose={onClose}>
-      <form onSubmit={submit}>
+      <form onSubmit={form.onSubmit(() => adding.mutate())}>
         <Stack>
           {children}
           <TextInput
             label={label}
-            value={typed}
-            onChange={(event) => setTyped(event.currentTarget.value)}
+            {...form.field('typed')}
             autoComplete="off"
             maxLength={40}
             required

@@ -1,10 +1,11 @@
 /** Password, then code or passkey; or a passkey alone. For the sign-in, and for proving again who one is. */
 import { Button, PasswordInput, Stack, Text, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
-import { type FormEvent, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
+import { useForm } from '../components/use-form.ts';
 import { hasPasskeys, signWithPasskey } from './passkeys.ts';
 
 type Answer = Awaited<ReturnType<typeof api.session.signIn.mutate | typeof api.session.confirm.mutate>>;
@@ -18,7 +19,8 @@ interface ProofFormProps {
 }
 
 function useProof({ signsIn, onProven }: ProofFormProps) {
-  const [typed, setTyped] = useState({ name: '', password: '', code: '' });
+  const form = useForm({ name: '', password: '', code: '' });
+  const typed = form.values;
   const [step, setStep] = useState<SecondStep | null>(null);
   const send = useMutation({
     async mutationFn(by: 'typed' | 'passkey'): Promise<Answer> {
@@ -35,30 +37,20 @@ function useProof({ signsIn, onProven }: ProofFormProps) {
       if (answer.kind === 'second-step') setStep(answer);
       else if (answer.kind === 'wrong') setStep(null);
       const staysAtSecond = answer.kind === 'second-step' || (step !== null && answer.kind !== 'wrong');
-      setTyped({ ...typed, code: '', password: staysAtSecond ? typed.password : '' });
+      form.setValues({ code: '', password: staysAtSecond ? typed.password : '' });
       if (answer.kind === 'signed-in' || answer.kind === 'confirmed') await onProven();
     },
   });
-  const field = (name: keyof typeof typed) => ({
-    value: typed[name],
-    required: true,
-    onChange: ({ currentTarget: { value } }: FormEvent<HTMLInputElement>) =>
-      setTyped({ ...typed, [name]: value }),
-  });
-  return { step, send, field, back: () => setStep(null) };
+  return { step, send, form, back: () => setStep(null) };
 }
 
 export function ProofForm(props: ProofFormProps) {
   const { t } = useTranslation();
   const { signsIn, offersPasskey } = props;
-  const { step, send, field, back } = useProof(props);
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    send.mutate('typed');
-  };
+  const { step, send, form, back } = useProof(props);
   const isBy = (by: string): boolean => send.isPending && send.variables === by;
   return (
-    <form onSubmit={submit}>
+    <form onSubmit={form.onSubmit(() => send.mutate('typed'))}>
       <Stack>
         {step === null && signsIn && (
           <TextInput
@@ -66,7 +58,8 @@ export function ProofForm(props: ProofFormProps) {
             autoComplete="username"
             autoCapitalize="none"
             autoFocus
-            {...field('name')}
+            required
+            {...form.field('name')}
           />
         )}
         {step === null ? (
@@ -74,7 +67,8 @@ export function ProofForm(props: ProofFormProps) {
             label={t('signIn.password')}
             autoComplete="current-password"
             data-autofocus
-            {...field('password')}
+            required
+            {...form.field('password')}
           />
         ) : (
           <>
@@ -84,7 +78,8 @@ export function ProofForm(props: ProofFormProps) {
               autoComplete="one-time-code"
               autoCapitalize="none"
               autoFocus
-              {...field('code')}
+              required
+              {...form.field('code')}
             />
           </>
         )}

@@ -4,8 +4,10 @@ import type { QueryKey } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { ReasonDialog } from './form-dialog.tsx';
+import type { Form } from './use-form.ts';
+import { useForm } from './use-form.ts';
 
-interface PolicyFormProps<Policy> {
+interface PolicyFormProps<Policy extends object> {
   /** In force. Give the form a `key` that changes with it. */
   readonly policy: Policy;
   readonly readOnly: boolean;
@@ -15,25 +17,25 @@ interface PolicyFormProps<Policy> {
   /** What is asked for again when it is saved. */
   readonly queryKey: QueryKey;
   onSave(policy: Policy, reason: string): Promise<unknown>;
-  children(fields: { readonly policy: Policy; put(change: Partial<Policy>): void }): ReactNode;
+  children(form: Form<Policy>): ReactNode;
 }
 
 export function PolicyForm<Policy extends object>(props: PolicyFormProps<Policy>) {
   const { policy, readOnly, action } = props;
   const { t } = useTranslation();
-  const [draft, setDraft] = useState(policy);
+  const form = useForm(policy);
   const [saving, setSaving] = useState(false);
-  const changed = JSON.stringify(draft) !== JSON.stringify(policy);
+  const changed = JSON.stringify(form.values) !== JSON.stringify(policy);
   return (
     <fieldset disabled={readOnly} className="sg-fieldset">
       <Stack gap="md">
-        {props.children({ policy: draft, put: (change) => setDraft({ ...draft, ...change }) })}
+        {props.children(form)}
         {!readOnly && (
           <Group>
             <Button disabled={!changed} onClick={() => setSaving(true)}>
               {action}
             </Button>
-            <Button variant="default" disabled={!changed} onClick={() => setDraft(policy)}>
+            <Button variant="default" disabled={!changed} onClick={form.reset}>
               {t('cancel')}
             </Button>
           </Group>
@@ -44,7 +46,7 @@ export function PolicyForm<Policy extends object>(props: PolicyFormProps<Policy>
         title={action}
         explanation={props.explanation}
         onClose={() => setSaving(false)}
-        onConfirm={(reason) => props.onSave(draft, reason)}
+        onConfirm={(reason) => props.onSave(form.values, reason)}
         success={props.saved}
         invalidates={[props.queryKey]}
       />

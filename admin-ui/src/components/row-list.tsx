@@ -96,7 +96,7 @@ function ListFields<Row>({ rows, columns, view, onView }: ListFieldsProps<Row>) 
         flex="2 1 200px"
         placeholder=""
         value={view.search}
-        onType={(search) => onView({ search })}
+        onChange={(search) => onView({ search })}
       />
       {columns
         .filter((column) => column.filter)

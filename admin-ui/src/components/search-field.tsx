@@ -8,10 +8,10 @@ interface SearchFieldProps {
   readonly placeholder: string;
   /** Of the flex container it stands in. */
   readonly flex?: string;
-  onType(value: string): void;
+  onChange(value: string): void;
 }
 
-export function SearchField({ value, placeholder, flex, onType }: SearchFieldProps) {
+export function SearchField({ value, placeholder, flex, onChange }: SearchFieldProps) {
   const { t } = useTranslation();
   return (
     <TextInput
@@ -20,7 +20,7 @@ export function SearchField({ value, placeholder, flex, onType }: SearchFieldPro
       label={t('search')}
       placeholder={placeholder}
       value={value}
-      onChange={(event) => onType(event.currentTarget.value)}
+      onChange={(event) => onChange(event.currentTarget.value)}
     />
   );
 }

@@ -55,7 +55,7 @@ export function SearchedList<Row>(props: SearchedListProps<Row>) {
           flex="3 1 220px"
           placeholder={props.placeholder}
           value={typed}
-          onType={(value) => {
+          onChange={(value) => {
             setTyped(value);
             setPage(0);
           }}

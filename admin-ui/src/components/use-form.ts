@@ -38,7 +38,7 @@ export interface Form<Values extends object>
 
 /** `onEdit` runs after every change, for example to discard a result that no longer matches the input. */
 export function useForm<Values extends object>(initialValues: Values, onEdit?: () => void): Form<Values> {
-  const form = useMantineForm<Values>({ initialValues, onValuesChange: () => onEdit?.() });
+  const form = useMantineForm<Values>({ initialValues, onValuesChange: onEdit });
   const field = (path: string) => {
     const { value, onChange } = form.getInputProps(path);
     return { value, onChange };

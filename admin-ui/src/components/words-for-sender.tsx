@@ -4,14 +4,14 @@ import { useTranslation } from 'react-i18next';
 
 const TEXT_CHARS_MAX = 300; // The gateway takes no more.
 
-export function WordsForSender({ value, onType }: { value: string; onType(text: string): void }) {
+export function WordsForSender({ value, onChange }: { value: string; onChange(text: string): void }) {
   const { t } = useTranslation();
   return (
     <TextInput
       label={t('queue.words')}
       description={t('queue.wordsHelp')}
       value={value}
-      onChange={(event) => onType(event.currentTarget.value)}
+      onChange={(event) => onChange(event.currentTarget.value)}
       maxLength={TEXT_CHARS_MAX}
     />
   );

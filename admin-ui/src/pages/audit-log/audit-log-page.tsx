@@ -4,7 +4,7 @@ import { useDebouncedValue } from '@mantine/hooks';
 import { IconBook2 } from '@tabler/icons-react';
 import { useInfiniteQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
-import { useEffect, useState } from 'react';
+import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { followedRows } from '../../components/all-pages.ts';
@@ -16,6 +16,8 @@ import { PageHead } from '../../components/page-head.tsx';
 import { WaitingLines } from '../../components/query-result.tsx';
 import { SearchField } from '../../components/search-field.tsx';
 import { Surface } from '../../components/surface.tsx';
+import type { Form } from '../../components/use-form.ts';
+import { useForm } from '../../components/use-form.ts';
 import { LogTabs } from './audit-log-tabs.tsx';
 import { eventColumns } from './event-columns.ts';
 import { EventLine } from './event-row.tsx';
@@ -54,15 +56,8 @@ export function LogPage() {
   const { t, i18n } = useTranslation();
   const given = route.useSearch();
   const navigate = route.useNavigate();
-  const [typed, setTyped] = useState<Filters>({
-    search: '',
-    actor: '',
-    kind: '',
-    from: '',
-    to: '',
-    ...given,
-  });
-  const [filters] = useDebouncedValue(typed, TYPING_MS);
+  const form = useForm<Filters>({ search: '', actor: '', kind: '', from: '', to: '', ...given });
+  const [filters] = useDebouncedValue(form.values, TYPING_MS);
   useEffect(() => {
     const search = Object.fromEntries(Object.entries(filters).filter(([, value]) => value !== ''));
     void navigate({ search, replace: true, resetScroll: false });
@@ -80,7 +75,7 @@ export function LogPage() {
     <>
       <PageHead title={t('log.title')} lead={t('log.lead')} />
       <LogTabs />
-      <FilterFields typed={typed} names={names} onType={(one) => setTyped({ ...typed, ...one })} />
+      <FilterFields form={form} names={names} />
       <ErrorNotice error={query.error} />
       <Surface flush>
         {query.isLoading && <WaitingLines />}
@@ -109,36 +104,22 @@ export function LogPage() {
   );
 }
 
-interface FilterFieldsProps {
-  readonly typed: Filters;
-  readonly names: Names;
-  onType(change: Partial<Filters>): void;
-}
-
-function FilterFields({ typed, names, onType }: FilterFieldsProps) {
+function FilterFields({ form, names }: { form: Form<Filters>; names: Names }) {
   const { t } = useTranslation();
-  const field = (name: keyof Filters) => ({
-    value: typed[name],
-    onChange: (event: { currentTarget: { value: string } }) => onType({ [name]: event.currentTarget.value }),
-  });
   const kinds = names
     .map(([value, label]) => ({ value, label }))
     .sort((a, b) => a.label.localeCompare(b.label));
   return (
     <SimpleGrid cols={{ base: 1, xs: 2, md: 3, lg: 5 }}>
-      <SearchField
-        placeholder={t('log.placeholder')}
-        value={typed.search}
-        onType={(search) => onType({ search })}
-      />
+      <SearchField placeholder={t('log.placeholder')} {...form.field('search')} />
       <NativeSelect
         label={t('log.column.event')}
         data={[{ value: '', label: t('list.all') }, ...kinds]}
-        {...field('kind')}
+        {...form.field('kind')}
       />
-      <TextInput label={t('log.actor')} placeholder="operator/admin" {...field('actor')} />
-      <TextInput type="date" label={t('log.from')} {...field('from')} />
-      <TextInput type="date" label={t('log.to')} {...field('to')} />
+      <TextInput label={t('log.actor')} placeholder="operator/admin" {...form.field('actor')} />
+      <TextInput type="date" label={t('log.from')} {...form.field('from')} />
+      <TextInput type="date" label={t('log.to')} {...form.field('to')} />
     </SimpleGrid>
   );
 }

@@ -3,7 +3,7 @@ import { Anchor, Box, Button, Group, SimpleGrid, Stack, Text } from '@mantine/co
 import { IconHistory } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
-import { type FormEvent, useRef, useState } from 'react';
+import { useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { addressAt } from '../../api/past.ts';
@@ -21,6 +21,7 @@ import { fullTime } from '../../components/time.tsx';
 import { DraftDifference } from '../policy/draft-diff.tsx';
 import { LogTabs } from './audit-log-tabs.tsx';
 import '../policy/policy.css';
+import { useForm } from '../../components/use-form.ts';
 
 type Difference = Extract<Awaited<ReturnType<typeof api.audit.difference.query>>, { state: 'ready' }>;
 type Row = Difference['rows'][number];
@@ -52,19 +53,22 @@ export function DifferencePage() {
 function MomentsForm({ onAsk, ...given }: { from: string; to: string; onAsk(): void }) {
   const { t } = useTranslation();
   const navigate = route.useNavigate();
-  const [from, setFrom] = useState(given.from);
-  const [to, setTo] = useState(given.to);
-  const compare = (event: FormEvent): void => {
-    event.preventDefault();
+  const form = useForm(given);
+  const { from, to } = form.values;
+  const compare = form.onSubmit(() => {
     if (from === given.from && to === given.to)
       onAsk(); // `now` has gone on.
     else void navigate({ search: { from, to: to || undefined } });
-  };
+  });
   return (
     <form onSubmit={compare}>
       <SimpleGrid cols={{ base: 1, md: 2 }} spacing="xl" verticalSpacing="sm">
-        <MomentFields label={t('past.difference.from')} initial={from} onChange={setFrom} />
-        <MomentFields label={t('past.difference.to')} initial={to} onChange={setTo} />
+        <MomentFields
+          label={t('past.difference.from')}
+          initial={from}
+          onChange={form.field('from').onChange}
+        />
+        <MomentFields label={t('past.difference.to')} initial={to} onChange={form.field('to').onChange} />
       </SimpleGrid>
       <Button type="submit" mt="sm" disabled={from === ''}>
         {t('past.difference.compare')}

@@ -3,7 +3,6 @@ import { Anchor, Button, Group, NativeSelect, Text, TextInput } from '@mantine/c
 import { IconHistory } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi, Link } from '@tanstack/react-router';
-import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { Thing } from '../../auth/history-link.tsx';
@@ -19,6 +18,7 @@ import { LogTabs } from './audit-log-tabs.tsx';
 import { eventColumns } from './event-columns.ts';
 import { EventLine } from './event-row.tsx';
 import '../policy/policy.css';
+import { useForm } from '../../components/use-form.ts';
 
 const THINGS: readonly Thing['of'][] = ['rule', 'person', 'operator', 'certificate', 'key'];
 const route = getRouteApi('/log/history');
@@ -50,12 +50,11 @@ export function HistoryPage() {
 function ThingForm({ thing }: { thing: Thing }) {
   const { t } = useTranslation();
   const navigate = route.useNavigate();
-  const [{ of, id, organisation }, setTyped] = useState(thing);
-  const type = (change: Partial<Thing>): void => setTyped({ of, id, organisation, ...change });
-  const show = (event: FormEvent): void => {
-    event.preventDefault();
+  const form = useForm(thing);
+  const { of, id, organisation } = form.values;
+  const show = form.onSubmit(() => {
     void navigate({ search: { of, id: id.trim(), organisation: of === 'rule' ? organisation : undefined } });
-  };
+  });
   return (
     <form onSubmit={show}>
       <Group align="flex-end" gap="sm">
@@ -63,22 +62,15 @@ function ThingForm({ thing }: { thing: Thing }) {
           flex="1 1 140px"
           label={t('past.history.what')}
           data={THINGS.map((value) => ({ value, label: t(`past.thing.${value}`) }))}
-          value={of}
-          onChange={(event) => type({ of: event.currentTarget.value as Thing['of'] })}
+          {...form.field('of')}
         />
-        <TextInput
-          flex="3 1 220px"
-          label={t('past.history.id')}
-          maxLength={320}
-          value={id}
-          onChange={(event) => type({ id: event.currentTarget.value })}
-        />
+        <TextInput flex="3 1 220px" label={t('past.history.id')} maxLength={320} {...form.field('id')} />
         {of === 'rule' && (
           <OrganisationChoice
             label={t('organisation.whoseRules')}
             none={t('organisation.commonRules')}
             value={organisation ?? ''}
-            onChange={(name) => type({ organisation: name || undefined })}
+            onChange={(name) => form.setValues({ organisation: name || undefined })}
           />
         )}
         <Button type="submit" disabled={id.trim() === ''}>

@@ -1,12 +1,12 @@
 /** A decision about one certificate or key, with its reason: trust, distrust, renew, revoke, or save what revokes it. */
 import { Checkbox, Select, Text } from '@mantine/core';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { CertificateRow } from '../../api/types.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { saveFile } from '../../components/save-file.ts';
 import { toast } from '../../components/toast.tsx';
+import { useForm } from '../../components/use-form.ts';
 
 export type Decision = 'trusted' | 'distrusted' | 'revoke' | 'renew' | 'saveRevocation';
 type RevocationReason = Parameters<typeof api.certificates.revoke.mutate>[0]['why'];
@@ -28,8 +28,8 @@ interface DecisionDialogProps {
 
 export function DecisionDialog({ certificate, decision, onClose }: DecisionDialogProps) {
   const { t } = useTranslation();
-  const [why, setWhy] = useState<RevocationReason>('unspecified');
-  const [publicly, setPublicly] = useState(false);
+  const form = useForm({ why: 'unspecified' as RevocationReason, publicly: false });
+  const { why, publicly } = form.values;
   const { id } = certificate;
   const perform = async (reason: string): Promise<void> => {
     if (decision === null) return;
@@ -64,16 +64,14 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
         <Checkbox
           label={t('decision.trusted.publicly')}
           description={t('decision.trusted.publiclyHint')}
-          checked={publicly}
-          onChange={(event) => setPublicly(event.currentTarget.checked)}
+          {...form.checkbox('publicly')}
         />
       )}
       {shown === 'revoke' && (
         <Select
           label={t(`revocation.label${ofPartner}`)}
           allowDeselect={false}
-          value={why}
-          onChange={(value) => setWhy((value ?? 'unspecified') as RevocationReason)}
+          {...form.field('why')}
           data={REVOCATION_REASONS.map((value) => ({ value, label: t(`revocation.${value}`) }))}
         />
       )}

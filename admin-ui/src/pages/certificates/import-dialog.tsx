@@ -1,11 +1,11 @@
 /** Import by dropping files, or choosing them: what is in them to compare first, then what was imported, entry by entry. */
 import { Anchor, Button, Group, PasswordInput, Stack, TextInput } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
-import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { errorText } from '../../api/error-text.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { useForm } from '../../components/use-form.ts';
 import { DropArea } from './dropzone.tsx';
 import { ReportList } from './report-list.tsx';
 import { type ImportedFile, useImport } from './use-import.ts';
@@ -77,23 +77,13 @@ function OneFile({ one, busy, onLeave, onPassword }: OneFileProps) {
 /** Trust is given here: partners' certificates are used from now on. */
 function Confirm({ busy, onConfirm }: { busy: boolean; onConfirm(reason: string): void }) {
   const { t } = useTranslation();
-  const [reason, setReason] = useState('');
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    onConfirm(reason.trim());
-  };
+  const form = useForm({ reason: '' });
   return (
-    <form onSubmit={submit}>
+    <form onSubmit={form.onSubmit(() => onConfirm(form.values.reason.trim()))}>
       <Stack gap="xs">
         <Notice tone="calm">{t('import.compare')}</Notice>
         <Group align="flex-end">
-          <TextInput
-            flex={1}
-            label={t('import.reason')}
-            value={reason}
-            maxLength={500}
-            onChange={(event) => setReason(event.currentTarget.value)}
-          />
+          <TextInput flex={1} label={t('import.reason')} {...form.field('reason')} maxLength={500} />
           <Button type="submit" loading={busy}>
             {t('import.confirm')}
           </Button>
@@ -113,20 +103,16 @@ interface AskPasswordProps {
 
 function AskPassword({ name, tried, busy, onPassword }: AskPasswordProps) {
   const { t } = useTranslation();
-  const [password, setPassword] = useState('');
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    onPassword(password);
-  };
+  const form = useForm({ password: '' });
+  const { password } = form.values;
   return (
-    <form onSubmit={submit}>
+    <form onSubmit={form.onSubmit(() => onPassword(password))}>
       <Group align="flex-end">
         <PasswordInput
           flex={1}
           label={t('import.password', { name })}
           error={tried !== '' && tried === password && !busy ? t('import.wrongPassword') : null}
-          value={password}
-          onChange={(event) => setPassword(event.currentTarget.value)}
+          {...form.field('password')}
           autoComplete="off"
           autoFocus
         />

@@ -2,7 +2,6 @@
 import { Anchor, PasswordInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { Link, useNavigate } from '@tanstack/react-router';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
@@ -10,6 +9,7 @@ import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { saveFile } from '../../components/save-file.ts';
 import { toast } from '../../components/toast.tsx';
+import { useForm } from '../../components/use-form.ts';
 
 const PASSWORD_CHARS_MIN = 8; // The server's own limit for a file with a private key.
 
@@ -46,7 +46,8 @@ function useConsent(about: string, opened: boolean): 'not-needed' | 'to-ask' | '
 export function PrivateFileDialog(props: PrivateFileDialogProps) {
   const { t } = useTranslation();
   const navigate = useNavigate();
-  const [password, setPassword] = useState('');
+  const form = useForm({ password: '' });
+  const { password } = form.values;
   const consent = useConsent(props.about, props.opened);
   const gives = consent === 'not-needed' || consent === 'approved';
 
@@ -61,7 +62,7 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
     } finally {
       await invalidate(['approvals']);
     }
-    setPassword('');
+    form.setValues({ password: '' });
   };
   return (
     <ReasonDialog
@@ -86,8 +87,7 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
         <PasswordInput
           label={t('export.password')}
           description={t('export.passwordHelp', { count: PASSWORD_CHARS_MIN })}
-          value={password}
-          onChange={(event) => setPassword(event.currentTarget.value)}
+          {...form.field('password')}
           autoComplete="new-password"
           required
         />

@@ -5,13 +5,15 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { saveFile } from '../../components/save-file.ts';
+import { useForm } from '../../components/use-form.ts';
 import { ImportDialog } from './import-dialog.tsx';
 
 /** `address`: empty, when it is to be typed. */
 export function RequestFile({ address = '' }: { address?: string }) {
   const { t } = useTranslation();
   const [step, setStep] = useState<'ask' | 'install' | null>(null);
-  const [typed, setTyped] = useState(address);
+  const form = useForm({ typed: address });
+  const { typed } = form.values;
   const close = (): void => setStep(null);
   return (
     <>
@@ -39,8 +41,7 @@ export function RequestFile({ address = '' }: { address?: string }) {
         <TextInput
           type="email"
           label={t('issuers.try.address')}
-          value={typed}
-          onChange={(event) => setTyped(event.currentTarget.value)}
+          {...form.field('typed')}
           readOnly={address !== ''}
           required
         />

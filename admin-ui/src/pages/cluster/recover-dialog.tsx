@@ -7,6 +7,7 @@ import { api } from '../../api/client.ts';
 import type { ClusterStatus } from '../../api/types.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { useForm } from '../../components/use-form.ts';
 
 export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): void }) {
   const { t } = useTranslation();
@@ -15,7 +16,7 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
   /** A database of the operator's own can have lost what it held, with all gateways there. */
   const isExternal = status.external !== '';
   const self = status.members.find(({ isSelf }) => isSelf)?.name ?? '';
-  const [second, setSecond] = useState({ name: '', password: '', code: '' });
+  const form = useForm({ name: '', password: '', code: '' });
   const policy = useQuery({ queryKey: ['approvals', 'policy'], queryFn: () => api.approvals.policy.query() });
   const needsTwo = policy.data?.demandedFor.includes('recover-cluster') ?? false;
   return (
@@ -28,7 +29,11 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
       blocked={dead.length === 0 && !isExternal}
       onClose={onClose}
       onConfirm={(reason) =>
-        api.cluster.recover.mutate({ confirmDead: [...dead], ...(needsTwo && { second }), reason })
+        api.cluster.recover.mutate({
+          confirmDead: [...dead],
+          ...(needsTwo && { second: form.values }),
+          reason,
+        })
       }
       success={t('cluster.recover.done')}
       invalidates={[['cluster']]}
@@ -54,16 +59,14 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
             <TextInput
               label={t('cluster.recover.second')}
               description={t('cluster.recover.secondText')}
-              value={second.name}
-              onChange={({ currentTarget: { value } }) => setSecond({ ...second, name: value })}
+              {...form.field('name')}
               autoComplete="off"
               required
             />
             <TextInput
               type="password"
               label={t('cluster.recover.secondPassword')}
-              value={second.password}
-              onChange={({ currentTarget: { value } }) => setSecond({ ...second, password: value })}
+              {...form.field('password')}
               autoComplete="off"
               required
             />
@@ -71,8 +74,7 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
               label={t('secondStep.ofSecond')}
               autoComplete="off"
               inputMode="numeric"
-              value={second.code}
-              onChange={({ currentTarget: { value } }) => setSecond({ ...second, code: value })}
+              {...form.field('code')}
             />
           </>
         )}

@@ -1,11 +1,11 @@
 /** Takes a member out for good: what that does, and who is meant. The cluster does it, whether this page is open or not. */
 import { Checkbox, Stack } from '@mantine/core';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterMember } from '../../api/types.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { toast } from '../../components/toast.tsx';
+import { useForm } from '../../components/use-form.ts';
 import { StepList } from './step-list.tsx';
 
 interface RemoveDialogProps {
@@ -20,8 +20,8 @@ const VOTERS_OF_PAIR = 3; // Of which one is removed: a voter and a standby can 
 
 export function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProps) {
   const { t } = useTranslation();
-  const [withoutDrain, setWithoutDrain] = useState(false);
-  const [toPair, setToPair] = useState(false);
+  const form = useForm({ withoutDrain: false, toPair: false });
+  const { withoutDrain, toPair } = form.values;
   const { name, node, role, alive, isSelf } = member;
   const isThere = role !== 'witness' && (alive === true || isSelf);
   const drains = isThere && !withoutDrain;
@@ -45,20 +45,8 @@ export function RemoveDialog({ member, members, isExternal, onClose }: RemoveDia
     >
       <Stack gap="sm">
         <StepList steps={steps.map((step) => t(`cluster.remove.step.${step}`, { name }))} />
-        {isThere && (
-          <Checkbox
-            label={t('cluster.remove.withoutDrain')}
-            checked={withoutDrain}
-            onChange={(event) => setWithoutDrain(event.currentTarget.checked)}
-          />
-        )}
-        {mayBePair && (
-          <Checkbox
-            label={t('cluster.remove.toPair')}
-            checked={toPair}
-            onChange={(event) => setToPair(event.currentTarget.checked)}
-          />
-        )}
+        {isThere && <Checkbox label={t('cluster.remove.withoutDrain')} {...form.checkbox('withoutDrain')} />}
+        {mayBePair && <Checkbox label={t('cluster.remove.toPair')} {...form.checkbox('toPair')} />}
       </Stack>
     </ReasonDialog>
   );

@@ -9,6 +9,7 @@ import type { UpgradePlan, UpgradeRow } from '../../api/types.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { Waiting } from '../../components/query-result.tsx';
+import { useForm } from '../../components/use-form.ts';
 import { StepList } from './step-list.tsx';
 
 const TYPING_MS = 600; // Each plan asks every gateway.
@@ -85,22 +86,16 @@ export function GoOnDialog({
   onClose(): void;
 }) {
   const { t } = useTranslation();
-  const [withoutDrain, setWithoutDrain] = useState(false);
+  const form = useForm({ withoutDrain: false });
   return (
     <ReasonDialog
       title={t('upgrade.goOn.action')}
       explanation={t('upgrade.goOn.text', { name: gateways[done] })}
       onClose={onClose}
-      onConfirm={(reason) => api.upgrade.goOn.mutate({ withoutDrain, reason })}
+      onConfirm={(reason) => api.upgrade.goOn.mutate({ withoutDrain: form.values.withoutDrain, reason })}
       invalidates={[['cluster']]}
     >
-      {step === 'drain' && (
-        <Checkbox
-          label={t('upgrade.withoutDrain')}
-          checked={withoutDrain}
-          onChange={(event) => setWithoutDrain(event.currentTarget.checked)}
-        />
-      )}
+      {step === 'drain' && <Checkbox label={t('upgrade.withoutDrain')} {...form.checkbox('withoutDrain')} />}
     </ReasonDialog>
   );
 }

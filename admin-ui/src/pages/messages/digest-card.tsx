@@ -1,7 +1,6 @@
 /** The daily mail about held mails: when and to whom, or that there is none. */
 import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
@@ -9,6 +8,7 @@ import { useMay } from '../../auth/use-session.ts';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { toast } from '../../components/toast.tsx';
+import { useForm } from '../../components/use-form.ts';
 
 const KEY = ['held', 'digest'];
 type Digest = Awaited<ReturnType<typeof api.queue.digest.query>>;
@@ -27,8 +27,8 @@ export function DigestCard() {
 function DigestForm({ set }: { set: Digest }) {
   const { t } = useTranslation();
   const may = useMay();
-  const [time, setTime] = useState(set?.time ?? '08:00');
-  const [to, setTo] = useState(set?.to.join(', ') ?? '');
+  const form = useForm({ time: set?.time ?? '08:00', to: set?.to.join(', ') ?? '' });
+  const { time, to } = form.values;
   const zone = set?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
   const save = useMutation({
     mutationFn: (settings: Digest) =>
@@ -39,31 +39,25 @@ function DigestForm({ set }: { set: Digest }) {
     },
   });
   const addresses = to.split(/[\s,;]+/).filter((address) => address !== '');
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    save.mutate({ time, zone, to: addresses });
-  };
   const isFixed = !may('queue.setDigest');
   return (
-    <form onSubmit={submit}>
+    <form onSubmit={form.onSubmit(() => save.mutate({ time, zone, to: addresses }))}>
       <Stack gap="sm">
         <Text size="sm">{t(set === null ? 'digest.off' : 'digest.lead')}</Text>
         <Group gap="md" align="flex-end">
           <TextInput
             type="time"
             label={t('digest.time', { zone })}
-            value={time}
+            {...form.field('time')}
             readOnly={isFixed}
             required
-            onChange={(event) => setTime(event.currentTarget.value)}
           />
           <TextInput
             flex="1 1 260px"
             label={t('digest.to')}
             placeholder="postmaster@example.org"
-            value={to}
+            {...form.field('to')}
             readOnly={isFixed}
-            onChange={(event) => setTo(event.currentTarget.value)}
           />
         </Group>
         <ErrorNotice error={save.error} />

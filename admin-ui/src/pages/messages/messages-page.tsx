@@ -113,7 +113,7 @@ export function MailsPage() {
             flex="4 1 260px"
             placeholder={t('mails.placeholder')}
             value={typed.words}
-            onType={(next) => setTyped({ ...typed, words: next })}
+            onChange={(next) => setTyped({ ...typed, words: next })}
           />
           <OrderChoice
             columns={columns}

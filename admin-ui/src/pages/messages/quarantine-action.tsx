@@ -7,6 +7,7 @@ import type { HeldRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { toast } from '../../components/toast.tsx';
+import { useForm } from '../../components/use-form.ts';
 
 type Way = Parameters<typeof api.queue.actOnHeld.mutate>[0]['act'];
 
@@ -21,7 +22,7 @@ export function HeldActions({ mails, onDone }: HeldActionsProps) {
   const { t } = useTranslation();
   const may = useMay();
   const [way, setWay] = useState<Way | null>(null);
-  const [text, setText] = useState('');
+  const form = useForm({ text: '' });
   if (!may('queue.actOnHeld')) return null;
   const rules = [...new Set(mails.flatMap(({ rule }) => rule ?? []))];
   const byRule = mails.filter(({ rule }) => rule !== null);
@@ -41,7 +42,7 @@ export function HeldActions({ mails, onDone }: HeldActionsProps) {
             act,
             holdIds: some.map(({ holdId }) => holdId),
             reason,
-            text: text.trim(),
+            text: form.values.text.trim(),
           });
     const others = mails.filter(({ rule }) => rule === null);
     const ends =
@@ -87,7 +88,7 @@ export function HeldActions({ mails, onDone }: HeldActionsProps) {
         dangerous={shown === 'drop'}
         onClose={() => {
           setWay(null);
-          setText('');
+          form.setValues({ text: '' });
         }}
         onConfirm={perform}
         invalidates={[['mail'], ['held']]}
@@ -97,9 +98,8 @@ export function HeldActions({ mails, onDone }: HeldActionsProps) {
           <TextInput
             label={t('held.sendBack.label')}
             description={t('held.sendBack.help')}
-            value={text}
+            {...form.field('text')}
             maxLength={TEXT_CHARS_MAX}
-            onChange={(event) => setText(event.currentTarget.value)}
           />
         )}
       </ReasonDialog>

@@ -22,6 +22,8 @@ import { mailColumns } from './message-columns.ts';
 import { HeldActions } from './quarantine-action.tsx';
 import { GapNotices, useWaitingPages, WaitingRows } from './waiting-list.tsx';
 import './messages.css';
+import type { Form } from '../../components/use-form.ts';
+import { useForm } from '../../components/use-form.ts';
 
 const TYPING_MS = 250;
 const AGES_HOURS = ['1', '24', '72', '168'] as const;
@@ -34,8 +36,8 @@ type Order = Parameters<typeof api.queue.heldEverywhere.query>[0]['order'];
 export function HeldPage() {
   const { t } = useTranslation();
   const may = useMay();
-  const [typed, setTyped] = useState(NOTHING);
-  const [asked] = useDebouncedValue(typed, TYPING_MS);
+  const form = useForm(NOTHING);
+  const [asked] = useDebouncedValue(form.values, TYPING_MS);
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
   const { kind, age, order, ...texts } = asked;
   const { query, pages } = useWaitingPages(['held', asked], (page) =>
@@ -51,7 +53,6 @@ export function HeldPage() {
     ...mailColumns(t, 'heldAtMs'),
     { label: t('held.why'), value: (row) => row.rule ?? row.reason, order: 'reason' },
   ];
-  const change = (what: Partial<typeof NOTHING>): void => setTyped({ ...typed, ...what });
   const mark = (ids: readonly string[], isMarked: boolean): void => {
     const next = new Set(chosen);
     for (const id of ids) isMarked ? next.add(id) : next.delete(id);
@@ -64,7 +65,7 @@ export function HeldPage() {
         lead={<Anchor renderRoot={(props) => <Link to="/mails" {...props} />}>← {t('mail.back')}</Anchor>}
       />
       <Stack gap="md">
-        <Filters typed={typed} kinds={query.data?.kinds ?? []} columns={columns} change={change} />
+        <Filters form={form} kinds={query.data?.kinds ?? []} columns={columns} />
         <Waiting query={query}>
           {(list) => {
             // What is not shown is not acted on.
@@ -121,32 +122,23 @@ export function HeldPage() {
 }
 
 interface FiltersProps {
-  readonly typed: typeof NOTHING;
+  readonly form: Form<typeof NOTHING>;
   readonly kinds: HeldList['kinds'];
   readonly columns: readonly Column<HeldRow>[];
-  change(what: Partial<typeof NOTHING>): void;
 }
 
-function Filters({ typed, kinds, columns, change }: FiltersProps) {
+function Filters({ form, kinds, columns }: FiltersProps) {
   const { t } = useTranslation();
   const field = (name: 'sender' | 'recipient' | 'rule') => (
-    <TextInput
-      label={t(`mailFilter.${name}`)}
-      value={typed[name]}
-      onChange={(event) => change({ [name]: event.currentTarget.value })}
-    />
+    <TextInput label={t(`mailFilter.${name}`)} {...form.field(name)} />
   );
   return (
     <SimpleGrid cols={{ base: 2, sm: 4 }} spacing="md">
-      <SearchField
-        placeholder={t('held.placeholder')}
-        value={typed.search}
-        onType={(search) => change({ search })}
-      />
+      <SearchField placeholder={t('held.placeholder')} {...form.field('search')} />
       <Select
         label={t('held.why')}
-        value={typed.kind}
-        onChange={(kind) => change({ kind: kind ?? '' })}
+        value={form.values.kind}
+        onChange={(kind) => form.setValues({ kind: kind ?? '' })}
         data={[
           { value: '', label: t('mails.every') },
           ...kinds.map(({ kind, mails }) => ({ value: kind, label: `${t(`heldKind.${kind}`)} (${mails})` })),
@@ -154,14 +146,14 @@ function Filters({ typed, kinds, columns, change }: FiltersProps) {
       />
       <Select
         label={t('held.since')}
-        value={typed.age}
-        onChange={(age) => change({ age: age ?? '' })}
+        value={form.values.age}
+        onChange={(age) => form.setValues({ age: age ?? '' })}
         data={[
           { value: '', label: t('held.anyAge') },
           ...AGES_HOURS.map((hours) => ({ value: hours, label: t(`held.age.${hours}`) })),
         ]}
       />
-      <OrderChoice columns={columns} value={typed.order} onChange={(order) => change({ order })} />
+      <OrderChoice columns={columns} {...form.field('order')} />
       {field('sender')}
       {field('recipient')}
       {field('rule')}

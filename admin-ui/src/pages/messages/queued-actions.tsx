@@ -6,6 +6,7 @@ import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { toast } from '../../components/toast.tsx';
+import { useForm } from '../../components/use-form.ts';
 import { WordsForSender } from '../../components/words-for-sender.tsx';
 import { RetryButton } from './retry-button.tsx';
 
@@ -21,11 +22,11 @@ export function QueuedActions({ queueId, last }: QueuedActionsProps) {
   const { t } = useTranslation();
   const may = useMay();
   const [way, setWay] = useState<Way | null>(null);
-  const [text, setText] = useState('');
+  const form = useForm({ text: '' });
   if (!may('queue.remove') || !['deferred', 'resumed', 'stopped'].includes(last ?? 'resumed')) return null;
   const perform = async (reason: string): Promise<void> => {
     if (way === null) return;
-    if (way === 'giveBack') await api.queue.giveBack.mutate({ queueId, reason, text });
+    if (way === 'giveBack') await api.queue.giveBack.mutate({ queueId, reason, text: form.values.text });
     else await (way === 'stop' ? api.queue.stop : api.queue.remove).mutate({ queueId, reason });
     toast(t(`queued.${way}.done`));
   };
@@ -58,7 +59,7 @@ export function QueuedActions({ queueId, last }: QueuedActionsProps) {
         onConfirm={perform}
         invalidates={[['mail'], ['queue']]}
       >
-        {shown === 'giveBack' && <WordsForSender value={text} onType={setText} />}
+        {shown === 'giveBack' && <WordsForSender {...form.field('text')} />}
       </ReasonDialog>
     </Group>
   );

@@ -1,12 +1,10 @@
 /** A new operator: a name, roles, and a first password that is shown once. */
-import { Button, Group, Stack, TextInput } from '@mantine/core';
-import { type FormEvent, useState } from 'react';
+import { Button, Stack, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Dialog } from '../../components/dialog.tsx';
-import { ErrorNotice } from '../../components/notice.tsx';
+import { FormDialog } from '../../components/form-dialog.tsx';
 import { OrganisationChoice } from '../../components/organisation-choice.tsx';
-import { useAction } from '../../components/use-action.ts';
+import { useForm } from '../../components/use-form.ts';
 import { RoleChoice, splitRoles } from './role-choice.tsx';
 import { ShownOnce } from './shown-once.tsx';
 
@@ -17,72 +15,45 @@ interface CreateOperatorDialogProps {
 
 export function CreateOperatorDialog({ opened, onClose }: CreateOperatorDialogProps) {
   const { t } = useTranslation();
-  const [id, setId] = useState('');
-  const [name, setName] = useState('');
-  const [roles, setRoles] = useState<readonly string[]>([]);
-  const [organisation, setOrganisation] = useState('');
-  const create = useAction(
-    () =>
-      api.operators.create.mutate({
-        ...{ id, name, ...splitRoles(roles) },
-        ...(organisation !== '' && { organisation }),
-      }),
-    { invalidates: [['operators'], ['organisations']] },
-  );
-  const close = (): void => {
-    setId('');
-    setName('');
-    setRoles([]);
-    setOrganisation('');
-    create.reset();
-    onClose();
-  };
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    create.mutate();
-  };
+  const form = useForm({ id: '', name: '', roles: [] as readonly string[], organisation: '' });
+  const { id, name, roles, organisation } = form.values;
+  const create = () =>
+    api.operators.create.mutate({
+      id,
+      name,
+      ...splitRoles(roles),
+      ...(organisation !== '' && { organisation }),
+    });
   return (
-    <Dialog opened={opened} onClose={close} title={t('operators.create')}>
-      {create.data ? (
+    <FormDialog
+      opened={opened}
+      title={t('operators.create')}
+      form={form}
+      blocked={id === '' || roles.length === 0}
+      onClose={onClose}
+      onSubmit={create}
+      invalidates={[['operators'], ['organisations']]}
+      renderResult={({ password }, close) => (
         <Stack>
-          <ShownOnce id={id} password={create.data.password} />
+          <ShownOnce id={id} password={password} />
           <Button onClick={close}>{t('close')}</Button>
         </Stack>
-      ) : (
-        <form onSubmit={submit}>
-          <Stack>
-            <TextInput
-              label={t('operators.id')}
-              description={t('operators.idHelp')}
-              value={id}
-              onChange={(event) => setId(event.currentTarget.value.trim().toLowerCase())}
-              required
-              data-autofocus
-            />
-            <TextInput
-              label={t('operators.name')}
-              value={name}
-              onChange={(event) => setName(event.currentTarget.value)}
-            />
-            <RoleChoice value={roles} onChange={setRoles} />
-            <OrganisationChoice
-              label={t('organisation.sees')}
-              none={t('organisation.seesAll')}
-              value={organisation}
-              onChange={setOrganisation}
-            />
-            <ErrorNotice error={create.error} />
-            <Group justify="flex-end">
-              <Button variant="default" onClick={close}>
-                {t('cancel')}
-              </Button>
-              <Button type="submit" loading={create.isPending} disabled={id === '' || roles.length === 0}>
-                {t('operators.create')}
-              </Button>
-            </Group>
-          </Stack>
-        </form>
       )}
-    </Dialog>
+    >
+      <TextInput
+        label={t('operators.id')}
+        description={t('operators.idHelp')}
+        {...form.parsed('id', (text) => text.trim().toLowerCase())}
+        required
+        data-autofocus
+      />
+      <TextInput label={t('operators.name')} {...form.field('name')} />
+      <RoleChoice {...form.field('roles')} />
+      <OrganisationChoice
+        label={t('organisation.sees')}
+        none={t('organisation.seesAll')}
+        {...form.field('organisation')}
+      />
+    </FormDialog>
   );
 }

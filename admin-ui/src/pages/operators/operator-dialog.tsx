@@ -7,6 +7,7 @@ import { api } from '../../api/client.ts';
 import type { OperatorRow } from '../../api/types.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { useForm } from '../../components/use-form.ts';
 import { organisationsQuery, organisationText } from './organisations.ts';
 import { RoleChoice, splitRoles } from './role-choice.tsx';
 import { ShownOnce } from './shown-once.tsx';
@@ -23,13 +24,14 @@ interface OperatorDialogProps {
 
 export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
   const { t } = useTranslation();
-  const [roles, setRoles] = useState<readonly string[]>([]);
-  const [scope, setScope] = useState('');
+  const form = useForm({ roles: [] as readonly string[], scope: '' });
+  const { setValues } = form;
+  const { roles, scope } = form.values;
   const [shown, setShown] = useState<{ id: string; password: string } | null>(null);
   useEffect(() => {
-    if (change) setRoles([...change.operator.roles, ...(change.operator.ownRoles ?? [])]);
-    setScope(change?.operator.organisation ?? '');
-  }, [change]);
+    if (change) setValues({ roles: [...change.operator.roles, ...(change.operator.ownRoles ?? [])] });
+    setValues({ scope: change?.operator.organisation ?? '' });
+  }, [change, setValues]);
   const id = change?.operator.id ?? '';
   const perform = async (reason: string): Promise<void> => {
     if (change?.kind === 'roles') await api.operators.setRoles.mutate({ id, ...splitRoles(roles), reason });
@@ -62,8 +64,8 @@ export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
         onConfirm={perform}
         invalidates={[['operators'], ['organisations']]}
       >
-        {change?.kind === 'roles' && <RoleChoice value={roles} onChange={setRoles} />}
-        {change?.kind === 'scope' && <ScopeChoice value={scope} onChange={setScope} />}
+        {change?.kind === 'roles' && <RoleChoice {...form.field('roles')} />}
+        {change?.kind === 'scope' && <ScopeChoice {...form.field('scope')} />}
       </ReasonDialog>
       <Dialog opened={shown !== null} onClose={() => setShown(null)} title={t('operators.password')}>
         {shown && (

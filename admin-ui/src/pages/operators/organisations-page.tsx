@@ -12,6 +12,7 @@ import { PageHead } from '../../components/page-head.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { useForm } from '../../components/use-form.ts';
 import { OperatorTabs } from './operator-tabs.tsx';
 import { organisationsQuery, organisationText } from './organisations.ts';
 
@@ -113,7 +114,8 @@ function StepDialog({
 }) {
   const { t } = useTranslation();
   /** The new name, or the domain that is given. */
-  const [value, setValue] = useState('');
+  const form = useForm({ value: '' });
+  const { value } = form.values;
   const confirm = async (reason: string): Promise<void> => {
     if (does === 'add') await api.organisations.add.mutate({ name: value, reason });
     else if (does === 'remove') await api.organisations.remove.mutate({ name, reason });
@@ -134,8 +136,7 @@ function StepDialog({
         <TextInput
           label={t('list.name')}
           description={t('organisations.nameHelp')}
-          value={value}
-          onChange={(event) => setValue(event.currentTarget.value.toLowerCase().replace(/\s/g, '-'))}
+          {...form.parsed('value', (text) => text.toLowerCase().replace(/\s/g, '-'))}
           maxLength={40}
           required
           data-autofocus
@@ -145,8 +146,7 @@ function StepDialog({
         <NativeSelect
           label={t('list.domain')}
           data={['', ...domains]}
-          value={value}
-          onChange={(event) => setValue(event.currentTarget.value)}
+          {...form.field('value')}
           required
           data-autofocus
         />

@@ -5,12 +5,14 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { useForm } from '../../components/use-form.ts';
 import { type AllRoles, type OwnRole, rolesQuery } from './own-roles.ts';
 
 export function RoleDialog({ role, all, onClose }: { role: OwnRole; all: AllRoles; onClose(): void }) {
   const { t } = useTranslation();
   const isNew = role.name === '';
-  const [name, setName] = useState(role.name);
+  const form = useForm({ name: role.name });
+  const { name } = form.values;
   const [chosen, setChosen] = useState(role.permissions);
   const isTaken = isNew && all.roles.some((one) => one.name === name);
   const areas = [...new Set(all.permissions.map(({ area }) => area))];
@@ -26,8 +28,7 @@ export function RoleDialog({ role, all, onClose }: { role: OwnRole; all: AllRole
     >
       <TextInput
         label={t('roles.name')}
-        value={name}
-        onChange={(event) => setName(event.currentTarget.value.toLowerCase().replace(/\s/g, '-'))}
+        {...form.parsed('name', (text) => text.toLowerCase().replace(/\s/g, '-'))}
         error={isTaken && t('roles.taken')}
         readOnly={!isNew}
         maxLength={40}

@@ -28,18 +28,18 @@ export function PolicyTab() {
           queryKey={KEY}
           onSave={(policy, reason) => api.pdf.setPolicy.mutate({ policy, reason })}
         >
-          {(fields) => (
+          {(form) => (
             <>
               <Surface title={t('pdf.policy.passwords')}>
-                <PasswordFields {...fields} />
+                <PasswordFields form={form} />
               </Surface>
               <Surface title={t('pdf.policy.registration')}>
-                <RegistrationFields {...fields} />
+                <RegistrationFields form={form} />
               </Surface>
               <Surface title={t('pdf.policy.sending')}>
-                <SendingFields {...fields} />
+                <SendingFields form={form} />
               </Surface>
-              {fields.policy.delivery === 'messenger' && messengerKey !== '' && (
+              {form.values.delivery === 'messenger' && messengerKey !== '' && (
                 <Text size="sm">
                   {t('pdf.policy.messengerKey')} <Code>{messengerKey}</Code>
                 </Text>

@@ -10,15 +10,15 @@ import {
   Textarea,
   TextInput,
 } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { invalidate } from '../../api/query-client.ts';
 import type { PdfTemplate } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { ErrorNotice } from '../../components/notice.tsx';
-import { toast } from '../../components/toast.tsx';
+import { fileAsBase64 } from '../../components/save-file.ts';
+import { useAction } from '../../components/use-action.ts';
+import { useForm } from '../../components/use-form.ts';
 import { TemplatePreview } from './template-preview.tsx';
 
 type Language = keyof PdfTemplate['texts'];
@@ -47,55 +47,38 @@ const EMPTY: PdfTemplate = {
 export function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null }) {
   const { t } = useTranslation();
   const may = useMay();
-  const [draft, setDraft] = useState(own ?? EMPTY);
+  const form = useForm(own ?? EMPTY);
+  const draft = form.values;
   const [language, setLanguage] = useState<Language>('en');
-  const done = async (): Promise<void> => {
-    toast(t('pdf.template.saved'));
-    await invalidate(['pdf', 'templates']);
-  };
-  const save = useMutation({
-    mutationFn: () => api.pdf.setTemplate.mutate({ domain, template: draft }),
-    onSuccess: done,
-  });
-  const remove = useMutation({
-    mutationFn: () => api.pdf.removeTemplate.mutate({ domain }),
-    onSuccess: done,
-  });
-  const put = (change: Partial<PdfTemplate>): void => setDraft({ ...draft, ...change });
+  const effects = { success: t('pdf.template.saved'), invalidates: [['pdf', 'templates']] };
+  const save = useAction(() => api.pdf.setTemplate.mutate({ domain, template: draft }), effects);
+  const remove = useAction(() => api.pdf.removeTemplate.mutate({ domain }), effects);
   const putText = (name: TextName, text: string): void =>
-    put({ texts: { ...draft.texts, [language]: { ...draft.texts[language], [name]: text } } });
+    form.setValues({ texts: { ...draft.texts, [language]: { ...draft.texts[language], [name]: text } } });
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} spacing="xl">
       <fieldset disabled={!may('pdf.setTemplate')} className="sg-fieldset">
         <Stack>
           <SimpleGrid cols={{ base: 1, sm: 3 }}>
-            <TextInput
-              label={t('pdf.template.company')}
-              value={draft.company}
-              onChange={(event) => put({ company: event.currentTarget.value })}
-            />
+            <TextInput label={t('pdf.template.company')} {...form.field('company')} />
             <ColorInput
               label={t('pdf.template.accent')}
               withEyeDropper={false}
               value={draft.accent ?? ''}
               onChange={(accent) =>
-                put({ accent: /^#[0-9a-f]{6}$/i.test(accent) ? accent.toLowerCase() : null })
+                form.setValues({ accent: /^#[0-9a-f]{6}$/i.test(accent) ? accent.toLowerCase() : null })
               }
             />
             <NativeSelect
               label={t('pdf.template.page')}
-              value={draft.page ?? ''}
-              onChange={(event) => {
-                const page = event.currentTarget.value;
-                put({ page: page === 'phone' || page === 'a4' ? page : null });
-              }}
+              {...form.parsed('page', (page) => (page === 'phone' || page === 'a4' ? page : null))}
               data={['', 'phone', 'a4'].map((page) => ({
                 value: page,
                 label: t(`pdf.template.pageWord.${page === '' ? 'standard' : page}`),
               }))}
             />
           </SimpleGrid>
-          <LogoField logo={draft.logo} onChange={(logo) => put({ logo })} />
+          <LogoField logo={draft.logo} onChange={(logo) => form.setValues({ logo })} />
           <NativeSelect
             label={t('pdf.template.language')}
             value={language}
@@ -142,9 +125,8 @@ function LogoField({ logo, onChange }: LogoFieldProps) {
   const { t } = useTranslation();
   const take = async (file: File | null): Promise<void> => {
     if (!file) return;
-    const bytes = new Uint8Array(await file.arrayBuffer());
     const type = file.type === 'image/png' ? 'image/png' : 'image/jpeg';
-    onChange({ type, base64: btoa(Array.from(bytes, (octet) => String.fromCharCode(octet)).join('')) });
+    onChange({ type, base64: await fileAsBase64(file) });
   };
   return (
     <Group>

@@ -1,7 +1,6 @@
 /** What the draft would have changed for the mails of the last days, the worst first, before it is published. */
 import { Anchor, Button, Group, List, Select, Stack, Text } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { DraftComparison as Comparison } from '../../api/types.ts';
@@ -11,6 +10,7 @@ import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { fullTime } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
+import { useForm } from '../../components/use-form.ts';
 import { resultWords } from './result-words.ts';
 
 const COUNTS = ['100', '1000', '10000'] as const;
@@ -26,8 +26,8 @@ const TONES: Readonly<Partial<Record<ComparedGroup['effect'], Tone>>> = {
 export function DraftComparison() {
   const { t } = useTranslation();
   const may = useMay();
-  const [count, setCount] = useState<string>('1000');
-  const [days, setDays] = useState<string>('90');
+  const form = useForm({ count: '1000', days: '90' });
+  const { count, days } = form.values;
   const compare = useAction(() =>
     api.decisions.compare.mutate({ mailsMax: Number(count), days: Number(days) }),
   );
@@ -40,17 +40,10 @@ export function DraftComparison() {
           <Select
             label={t('compare.mails')}
             data={[...COUNTS]}
-            value={count}
+            {...form.field('count')}
             allowDeselect={false}
-            onChange={(value) => setCount(value ?? count)}
           />
-          <Select
-            label={t('compare.days')}
-            data={[...DAYS]}
-            value={days}
-            allowDeselect={false}
-            onChange={(value) => setDays(value ?? days)}
-          />
+          <Select label={t('compare.days')} data={[...DAYS]} {...form.field('days')} allowDeselect={false} />
           <Button loading={compare.isPending} onClick={() => compare.mutate()}>
             {t('compare.action')}
           </Button>

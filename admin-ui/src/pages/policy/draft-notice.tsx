@@ -8,6 +8,7 @@ import { useMay } from '../../auth/use-session.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { fullTime } from '../../components/time.tsx';
+import { useForm } from '../../components/use-form.ts';
 import { useWhoseRules } from './editor/policy-scope.ts';
 import { BookNotes } from './rule-set-notes.tsx';
 
@@ -17,7 +18,8 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
   const { t, i18n } = useTranslation();
   const may = useMay();
   const [way, setWay] = useState<Way | null>(null);
-  const [from, setFrom] = useState('');
+  const form = useForm({ from: '' });
+  const { from } = form.values;
   const whose = useWhoseRules();
   if (draft === null) return null;
   const { schedule } = draft;
@@ -70,8 +72,7 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
           <TextInput
             type="datetime-local"
             label={t('rules.scheduleFrom', { zone: Intl.DateTimeFormat().resolvedOptions().timeZone })}
-            value={from}
-            onChange={(event) => setFrom(event.currentTarget.value)}
+            {...form.field('from')}
             required
           />
         )}

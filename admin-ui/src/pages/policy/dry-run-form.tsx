@@ -14,49 +14,43 @@ import {
 import { IconMail } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { NumberField } from '../../components/number-field.tsx';
+import type { Form } from '../../components/use-form.ts';
 import type { Sketch } from './dry-run-mail.ts';
 import { conditionText, useConditionKinds } from './editor/condition-kinds.ts';
 
 interface DryRunFieldsProps {
-  readonly sketch: Sketch;
-  onChange(part: Partial<Sketch>): void;
+  readonly form: Form<Sketch>;
 }
 
-export function DryRunFields({ sketch, onChange }: DryRunFieldsProps) {
+export function DryRunFields({ form }: DryRunFieldsProps) {
   const { t } = useTranslation();
-  const isStated = sketch.file === null;
+  const isStated = form.values.file === null;
   return (
     <>
-      <MessageFile file={sketch.file} onChange={(file) => onChange({ file })} />
+      <MessageFile {...form.field('file')} />
       <Textarea
         label={t('dryRun.recipients')}
         description={t(isStated ? 'dryRun.recipientsHelp' : 'dryRun.envelopeHelp')}
-        value={sketch.recipients}
-        onChange={(event) => onChange({ recipients: event.currentTarget.value })}
+        {...form.field('recipients')}
         autosize
         minRows={1}
         required={isStated}
       />
       <SimpleGrid cols={{ base: 1, sm: 2 }}>
-        <TextInput
-          label={t('dryRun.sender')}
-          value={sketch.sender}
-          onChange={(event) => onChange({ sender: event.currentTarget.value })}
-        />
-        {isStated && <StatedFields sketch={sketch} onChange={onChange} />}
+        <TextInput label={t('dryRun.sender')} {...form.field('sender')} />
+        {isStated && <StatedFields form={form} />}
         <TextInput
           type="datetime-local"
           label={conditionText(t, 'time.name')}
-          value={sketch.receivedAt}
-          onChange={(event) => onChange({ receivedAt: event.currentTarget.value })}
+          {...form.field('receivedAt')}
         />
-        <YesNo kind="peerTls" name="tls" sketch={sketch} onChange={onChange} />
+        <YesNo kind="peerTls" name="tls" form={form} />
       </SimpleGrid>
     </>
   );
 }
 
-function MessageFile({ file, onChange }: { file: File | null; onChange(file: File | null): void }) {
+function MessageFile({ value: file, onChange }: { value: File | null; onChange(file: File | null): void }) {
   const { t } = useTranslation();
   if (file !== null) {
     return (
@@ -83,15 +77,11 @@ function MessageFile({ file, onChange }: { file: File | null; onChange(file: Fil
 }
 
 /** What a message file says by itself. */
-function StatedFields({ sketch, onChange }: DryRunFieldsProps) {
+function StatedFields({ form }: DryRunFieldsProps) {
   const { t } = useTranslation();
   const kinds = useConditionKinds();
   const line = (name: 'subject' | 'attachment') => (
-    <TextInput
-      label={t(`dryRun.${name}`)}
-      value={sketch[name]}
-      onChange={(event) => onChange({ [name]: event.currentTarget.value })}
-    />
+    <TextInput label={t(`dryRun.${name}`)} {...form.field(name)} />
   );
   const choice = (name: 'priority' | 'sensitivity', before: readonly string[]) => {
     const { field } = kinds[name];
@@ -99,8 +89,7 @@ function StatedFields({ sketch, onChange }: DryRunFieldsProps) {
     return (
       <NativeSelect
         label={conditionText(t, `${name}.name`)}
-        value={sketch[name]}
-        onChange={(event) => onChange({ [name]: event.currentTarget.value })}
+        {...form.field(name)}
         data={[
           ...before,
           ...options.map((value) => ({ value, label: conditionText(t, `${name}.labels.${value}`) })),
@@ -111,18 +100,13 @@ function StatedFields({ sketch, onChange }: DryRunFieldsProps) {
   return (
     <>
       {line('subject')}
-      <NumberField
-        label={t('dryRun.size')}
-        value={sketch.sizeKb}
-        min={0}
-        onChange={(sizeKb) => onChange({ sizeKb })}
-      />
+      <NumberField label={t('dryRun.size')} {...form.field('sizeKb')} min={0} />
       {line('attachment')}
       {choice('priority', [])}
       {choice('sensitivity', [''])}
-      <YesNo kind="isEncrypted" name="encrypted" sketch={sketch} onChange={onChange} />
-      <YesNo kind="isSigned" name="signed" sketch={sketch} onChange={onChange} />
-      <YesNo kind="isCalendar" name="calendar" sketch={sketch} onChange={onChange} />
+      <YesNo kind="isEncrypted" name="encrypted" form={form} />
+      <YesNo kind="isSigned" name="signed" form={form} />
+      <YesNo kind="isCalendar" name="calendar" form={form} />
     </>
   );
 }
@@ -133,13 +117,7 @@ interface YesNoProps extends DryRunFieldsProps {
   readonly name: 'tls' | 'encrypted' | 'signed' | 'calendar';
 }
 
-function YesNo({ kind, name, sketch, onChange }: YesNoProps) {
+function YesNo({ kind, name, form }: YesNoProps) {
   const { t } = useTranslation();
-  return (
-    <Switch
-      label={conditionText(t, `${kind}.name`)}
-      checked={sketch[name]}
-      onChange={(event) => onChange({ [name]: event.currentTarget.checked })}
-    />
-  );
+  return <Switch label={conditionText(t, `${kind}.name`)} {...form.checkbox(name)} />;
 }

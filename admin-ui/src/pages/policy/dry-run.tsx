@@ -1,10 +1,11 @@
 /** A message that is never sent: what would the rules do with it, and why. */
 import { Button, Group, SegmentedControl, Stack } from '@mantine/core';
-import { type FormEvent, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { useAction } from '../../components/use-action.ts';
+import { useForm } from '../../components/use-form.ts';
 import { DryRunFields } from './dry-run-form.tsx';
 import { EMPTY_SKETCH, explain } from './dry-run-mail.ts';
 import { DryRunResult } from './dry-run-result.tsx';
@@ -17,22 +18,17 @@ export function DryRun({ hasDraft }: { hasDraft: boolean }) {
   const { t } = useTranslation();
   const [book, setBook] = useState<(typeof BOOKS)[number]>(hasDraft ? 'draft' : 'published');
   const whose = useWhoseRules();
-  const [sketch, setSketch] = useState(EMPTY_SKETCH);
-  const answer = useAction(() => explain(sketch, { ...whose, book }));
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    answer.mutate();
-  };
+  const form = useForm(EMPTY_SKETCH);
+  const answer = useAction(() => explain(form.values, { ...whose, book }));
   return (
     <Stack gap="md">
       <Surface title={t('dryRun.title')}>
-        <form onSubmit={submit}>
+        <form onSubmit={form.onSubmit(() => answer.mutate())}>
           <Stack gap="sm">
             <Group gap="sm">
               <SegmentedControl
                 aria-label={t('dryRun.zone')}
-                value={sketch.zone}
-                onChange={(zone) => setSketch({ ...sketch, zone: zone as (typeof ZONES)[number] })}
+                {...form.field('zone')}
                 data={ZONES.map((value) => ({ value, label: t(`dryRun.from.${value}`) }))}
               />
               {hasDraft && (
@@ -44,7 +40,7 @@ export function DryRun({ hasDraft }: { hasDraft: boolean }) {
                 />
               )}
             </Group>
-            <DryRunFields sketch={sketch} onChange={(part) => setSketch({ ...sketch, ...part })} />
+            <DryRunFields form={form} />
             <ErrorNotice error={answer.error} />
             <Group>
               <Button type="submit" loading={answer.isPending}>

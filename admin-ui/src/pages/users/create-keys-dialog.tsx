@@ -1,13 +1,14 @@
 /** Makes a person's keys now instead of at first need, so that partners can be given them. */
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { RadioChoice } from '../../components/radio-choice.tsx';
+import { useForm } from '../../components/use-form.ts';
 
 export function CreateKeysDialog({ address, onClose }: { address: string; onClose(): void }) {
   const { t } = useTranslation();
-  const [technology, setTechnology] = useState<'smime' | 'openpgp'>('smime');
+  const form = useForm({ technology: 'smime' as 'smime' | 'openpgp' });
+  const { technology } = form.values;
   return (
     <ReasonDialog
       title={t('people.createKeys.title', { address })}
@@ -21,9 +22,8 @@ export function CreateKeysDialog({ address, onClose }: { address: string; onClos
     >
       <RadioChoice<typeof technology>
         label={t('list.what')}
-        value={technology}
+        {...form.field('technology')}
         choices={{ smime: t('technology.smime'), openpgp: t('technology.openpgp') }}
-        onChange={setTechnology}
       />
     </ReasonDialog>
   );

@@ -3,7 +3,7 @@
 import { ActionIcon, Button, Group, Select, Stack, Text, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { type FormEvent, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
@@ -16,6 +16,7 @@ import { Waiting } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { useAction } from '../../components/use-action.ts';
+import { useForm } from '../../components/use-form.ts';
 
 const DOMAINS_KEY = ['domains'];
 
@@ -78,9 +79,7 @@ function DomainLine({ row, onRemove }: { row: MailDomainRow; onRemove: (() => vo
           {t('domains.people', { count: row.people })}
         </Text>
       </div>
-      <RecipientCheckChoice row={row} />
-      {row.published !== null && <PublicationChoice domain={row.domain} published={row.published} />}
-      <LanguageChoice row={row} />
+      <DomainSettings row={row} />
       {onRemove && (
         <ActionIcon
           variant="subtle"
@@ -97,91 +96,92 @@ function DomainLine({ row, onRemove }: { row: MailDomainRow; onRemove: (() => vo
 
 const LANGUAGES = ['en', 'de', 'nl', 'fr'] as const;
 
-/** Of the status and the reports that the domain's people get. */
-function LanguageChoice({ row }: { row: MailDomainRow }) {
-  const { t } = useTranslation();
-  const may = useMay();
-  const choose = useAction(
-    (language: MailDomainRow['language']) =>
-      api.people.setDomainLanguage.mutate({ domain: row.domain, language }),
-    { invalidates: [DOMAINS_KEY] },
-  );
-  return (
-    <Select
-      w={130}
-      aria-label={t('domains.language', { domain: row.domain })}
-      allowDeselect={false}
-      disabled={!may('people.setDomainLanguage') || choose.isPending}
-      value={row.language}
-      onChange={(value) => choose.mutate((value ?? 'en') as MailDomainRow['language'])}
-      data={LANGUAGES.map((value) => ({ value, label: t(`mailLanguage.${value}`) }))}
-    />
-  );
-}
-
 const CHECKS = ['mail-server', 'people', 'none'] as const;
 
-/** Recipients whom nobody knows are refused at the door, so that no report goes to a forged sender. */
-function RecipientCheckChoice({ row }: { row: MailDomainRow }) {
+function DomainSettings({ row: { domain, recipientCheck, published, language } }: { row: MailDomainRow }) {
   const { t } = useTranslation();
   const may = useMay();
-  const choose = useAction(
-    (check: MailDomainRow['recipientCheck']) =>
-      api.people.setRecipientCheck.mutate({ domain: row.domain, check }),
-    { invalidates: [DOMAINS_KEY] },
-  );
   return (
-    <Select
-      w={210}
-      aria-label={t('domains.recipients', { domain: row.domain })}
-      allowDeselect={false}
-      disabled={!may('people.setRecipientCheck') || choose.isPending}
-      value={row.recipientCheck}
-      onChange={(value) => choose.mutate((value ?? 'mail-server') as MailDomainRow['recipientCheck'])}
-      data={CHECKS.map((value) => ({ value, label: t(`domains.check.${value}`) }))}
-    />
+    <>
+      {/* Unknown recipients are rejected during the SMTP session, so that no bounce goes to a forged sender. */}
+      <SettingSelect
+        w={210}
+        label={t('domains.recipients', { domain })}
+        readOnly={!may('people.setRecipientCheck')}
+        value={recipientCheck}
+        data={CHECKS.map((value) => ({ value, label: t(`domains.check.${value}`) }))}
+        onSave={(check) => api.people.setRecipientCheck.mutate({ domain, check })}
+      />
+      {/* Null if there is no key server. */}
+      {published !== null && (
+        <SettingSelect
+          w={210}
+          label={t('domains.keys', { domain })}
+          readOnly={!may('people.setPublished')}
+          value={published ? 'yes' : 'no'}
+          data={[
+            { value: 'yes', label: t('domains.published') },
+            { value: 'no', label: t('domains.notPublished') },
+          ]}
+          onSave={(value) => api.people.setPublished.mutate({ domain, published: value === 'yes' })}
+        />
+      )}
+      {/* The language of the status texts and reports that the domain's users receive. */}
+      <SettingSelect
+        w={130}
+        label={t('domains.language', { domain })}
+        readOnly={!may('people.setDomainLanguage')}
+        value={language}
+        data={LANGUAGES.map((value) => ({ value, label: t(`mailLanguage.${value}`) }))}
+        onSave={(value) => api.people.setDomainLanguage.mutate({ domain, language: value })}
+      />
+    </>
   );
 }
 
-/** Only where there is a key server. */
-function PublicationChoice({ domain, published }: { domain: string; published: boolean }) {
-  const { t } = useTranslation();
-  const may = useMay();
-  const choose = useAction((value: boolean) => api.people.setPublished.mutate({ domain, published: value }), {
-    invalidates: [DOMAINS_KEY],
-  });
+interface SettingSelectProps<Value> {
+  readonly w: number;
+  readonly label: string;
+  readonly readOnly: boolean;
+  readonly value: Value;
+  readonly data: readonly { value: Value; label: string }[];
+  onSave(value: Value): Promise<unknown>;
+}
+
+/** Saves a choice as soon as it is made. */
+function SettingSelect<Value extends string>({
+  label,
+  readOnly,
+  onSave,
+  ...select
+}: SettingSelectProps<Value>) {
+  const save = useAction(onSave, { invalidates: [DOMAINS_KEY] });
   return (
-    <Select
-      w={210}
-      aria-label={t('domains.keys', { domain })}
+    <Select<string>
+      {...select}
+      aria-label={label}
       allowDeselect={false}
-      disabled={!may('people.setPublished') || choose.isPending}
-      value={published ? 'yes' : 'no'}
-      onChange={(value) => choose.mutate(value === 'yes')}
-      data={[
-        { value: 'yes', label: t('domains.published') },
-        { value: 'no', label: t('domains.notPublished') },
-      ]}
+      disabled={readOnly || save.isPending}
+      onChange={(value) => save.mutate(value as Value)}
     />
   );
 }
 
 function AddDomain() {
   const { t } = useTranslation();
-  const [domain, setDomain] = useState('');
-  const [organisation, setOrganisation] = useState('');
+  const form = useForm({ domain: '', organisation: '' });
+  const { domain, organisation } = form.values;
   const add = useMutation({
     mutationFn: () =>
       api.people.addDomain.mutate({ domain: domain.trim(), ...(organisation !== '' && { organisation }) }),
     onSuccess: async () => {
-      setDomain('');
+      form.setValues({ domain: '' });
       await invalidate(DOMAINS_KEY, ['organisations']);
     },
   });
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
+  const submit = form.onSubmit(() => {
     if (domain.trim()) add.mutate();
-  };
+  });
   return (
     <form onSubmit={submit}>
       <Stack gap="sm">
@@ -190,15 +190,9 @@ function AddDomain() {
             flex="1 1 200px"
             label={t('domains.add')}
             placeholder="example.org"
-            value={domain}
-            onChange={(event) => setDomain(event.currentTarget.value)}
+            {...form.field('domain')}
           />
-          <OrganisationChoice
-            label={t('organisations.owner')}
-            none=""
-            value={organisation}
-            onChange={setOrganisation}
-          />
+          <OrganisationChoice label={t('organisations.owner')} none="" {...form.field('organisation')} />
           <Button type="submit" variant="default" loading={add.isPending}>
             {t('add')}
           </Button>

@@ -1,6 +1,5 @@
 /** Everybody in a CSV or LDIF file gets a seat; who was refused stands there with the reason. */
 import { Box, Button, FileInput, Group, Stack, Text } from '@mantine/core';
-import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Dialog } from '../../components/dialog.tsx';
@@ -9,23 +8,24 @@ import { RowList } from '../../components/row-list.tsx';
 import { fileAsBase64 } from '../../components/save-file.ts';
 import { Surface } from '../../components/surface.tsx';
 import { useAction } from '../../components/use-action.ts';
+import { useForm } from '../../components/use-form.ts';
 
 export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
-  const [file, setFile] = useState<File | null>(null);
+  const form = useForm({ file: null as File | null });
+  const { file } = form.values;
   const enroll = useAction(
     async (list: File) => api.people.enrollList.mutate({ base64: await fileAsBase64(list) }),
     { invalidates: [['people']] },
   );
   const close = (): void => {
-    setFile(null);
+    form.setValues({ file: null });
     enroll.reset();
     onClose();
   };
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
+  const submit = form.onSubmit(() => {
     if (file) enroll.mutate(file);
-  };
+  });
   const refused = enroll.data?.filter(({ outcome }) => outcome === 'refused') ?? [];
   const count = (wanted: string): number =>
     enroll.data?.filter(({ outcome }) => outcome === wanted).length ?? 0;
@@ -34,7 +34,7 @@ export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose
       <form onSubmit={submit}>
         <Stack>
           <Text size="sm">{t('people.listText')}</Text>
-          <FileInput label={t('people.listFile')} value={file} onChange={setFile} required />
+          <FileInput label={t('people.listFile')} {...form.field('file')} required />
           <ErrorNotice error={enroll.error} />
           {enroll.data && (
             <Notice tone={refused.length > 0 ? 'warn' : 'good'}>

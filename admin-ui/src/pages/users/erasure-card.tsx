@@ -1,7 +1,6 @@
 /** Erasure of what is held about an address: the way to its preview, and the erasures so far with their statements. */
 import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
@@ -12,6 +11,8 @@ import { saveFile } from '../../components/save-file.ts';
 import { Surface } from '../../components/surface.tsx';
 import { dayOf } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
+import type { Form } from '../../components/use-form.ts';
+import { useForm } from '../../components/use-form.ts';
 import { ErasurePreview } from './erasure-preview.tsx';
 
 type ErasureRow = Awaited<ReturnType<typeof api.erasure.list.query>>[number];
@@ -30,40 +31,32 @@ export function ErasureCard() {
 
 function ErasureQuestion() {
   const { t } = useTranslation();
-  const [typed, setTyped] = useState('');
-  const look = useAction(() => api.erasure.preview.query({ address: typed }));
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    look.mutate();
-  };
-  const type = (text: string): void => {
-    setTyped(text);
-    look.reset(); // A preview never stands below another address.
-  };
+  // A preview must never be shown below a different address.
+  const form: Form<{ address: string }> = useForm({ address: '' }, () => preview.reset());
+  const preview = useAction(() => api.erasure.preview.query(form.values));
   return (
     <Surface title={t('erasure.title')}>
       <Stack gap="sm">
         <Text size="sm" c="dimmed">
           {t('erasure.text')}
         </Text>
-        <form onSubmit={submit}>
+        <form onSubmit={form.onSubmit(() => preview.mutate())}>
           <Group align="flex-end" gap="sm">
             <TextInput
               label={t('erasure.address')}
-              value={typed}
-              onChange={(event) => type(event.currentTarget.value)}
+              {...form.field('address')}
               autoComplete="off"
               flex="1 1 220px"
               required
             />
-            <Button type="submit" variant="default" loading={look.isPending}>
+            <Button type="submit" variant="default" loading={preview.isPending}>
               {t('erasure.look')}
             </Button>
           </Group>
         </form>
-        <ErrorNotice error={look.error} />
+        <ErrorNotice error={preview.error} />
         <div aria-live="polite">
-          {look.data && <ErasurePreview preview={look.data} onDone={() => type('')} />}
+          {preview.data && <ErasurePreview preview={preview.data} onDone={form.reset} />}
         </div>
       </Stack>
     </Surface>

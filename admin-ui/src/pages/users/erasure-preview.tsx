@@ -8,6 +8,7 @@ import { useMay } from '../../auth/use-session.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { toast } from '../../components/toast.tsx';
+import { useForm } from '../../components/use-form.ts';
 
 interface PreviewProps {
   readonly preview: Awaited<ReturnType<typeof api.erasure.preview.query>>;
@@ -18,7 +19,8 @@ export function ErasurePreview({ preview, onDone }: PreviewProps) {
   const { t } = useTranslation();
   const may = useMay();
   const [asking, setAsking] = useState(false);
-  const [despiteWaiting, setDespite] = useState(false);
+  const form = useForm({ despiteWaiting: false });
+  const { despiteWaiting } = form.values;
   const { address, isPossible, goes, follows, remains, otherAddresses, waiting } = preview;
   const mayWait = waiting.mails + waiting.silent.length > 0;
   const erase = async (reason: string): Promise<void> => {
@@ -60,13 +62,7 @@ export function ErasurePreview({ preview, onDone }: PreviewProps) {
         onConfirm={erase}
         onDone={onDone}
       >
-        {mayWait && (
-          <Checkbox
-            label={t('erasure.despite')}
-            checked={despiteWaiting}
-            onChange={(event) => setDespite(event.currentTarget.checked)}
-          />
-        )}
+        {mayWait && <Checkbox label={t('erasure.despite')} {...form.checkbox('despiteWaiting')} />}
       </ReasonDialog>
     </Stack>
   );

@@ -6,12 +6,14 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { useForm } from '../../components/use-form.ts';
 
 export function SeatsLine() {
   const { t } = useTranslation();
   const may = useMay();
   const [opened, setOpened] = useState(false);
-  const [limit, setLimit] = useState<number | string>('');
+  const form = useForm({ limit: '' as number | string });
+  const { limit } = form.values;
   const { data } = useQuery({ queryKey: ['people', 'seats'], queryFn: () => api.directory.seats.query() });
   if (!data) return null;
   return (
@@ -26,7 +28,7 @@ export function SeatsLine() {
           variant="subtle"
           size="compact-sm"
           onClick={() => {
-            setLimit(data.limit ?? '');
+            form.setValues({ limit: data.limit ?? '' });
             setOpened(true);
           }}
         >
@@ -47,8 +49,7 @@ export function SeatsLine() {
         <NumberInput
           label={t('seats.limit')}
           description={t('seats.limitHelp')}
-          value={limit}
-          onChange={setLimit}
+          {...form.field('limit')}
           min={1}
         />
       </ReasonDialog>

@@ -1,7 +1,7 @@
 /** What rules see of somebody whose address is typed: attributes, groups, where they are from, and which rules ask for them. */
 import { Button, Group, List, Stack, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { type FormEvent, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PersonSource, PersonView } from '../../api/types.ts';
@@ -10,12 +10,14 @@ import { Notice } from '../../components/notice.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Ago } from '../../components/time.tsx';
+import { useForm } from '../../components/use-form.ts';
 import { conditionKindsQuery } from '../policy/editor/condition-kinds.ts';
 import { conditionWords } from '../policy/editor/rule-words.ts';
 
 export function PersonCard() {
   const { t } = useTranslation();
-  const [typed, setTyped] = useState('');
+  const form = useForm({ typed: '' });
+  const { typed } = form.values;
   const [address, setAddress] = useState('');
   const query = useQuery({
     queryKey: ['directory', 'person', address],
@@ -23,11 +25,10 @@ export function PersonCard() {
     enabled: address !== '',
     retry: false,
   });
-  const ask = (event: FormEvent): void => {
-    event.preventDefault();
+  const ask = form.onSubmit(() => {
     setAddress(typed.trim());
     if (typed.trim() === address && address !== '') void query.refetch();
-  };
+  });
   return (
     <Surface title={t('person.title')}>
       <form onSubmit={ask}>
@@ -36,10 +37,9 @@ export function PersonCard() {
             <TextInput
               label={t('person.address')}
               placeholder="anna@example.org"
-              value={typed}
+              {...form.field('typed')}
               maxLength={320}
               style={{ flex: '1 1 14rem' }}
-              onChange={(event) => setTyped(event.currentTarget.value)}
             />
             <Button type="submit" variant="default" disabled={typed.trim() === ''} loading={query.isFetching}>
               {t('person.look')}

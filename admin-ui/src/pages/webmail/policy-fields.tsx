@@ -3,13 +3,13 @@ import { NativeSelect, SimpleGrid, Switch, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { WebmailPolicy } from '../../api/types.ts';
 import { NumberField } from '../../components/number-field.tsx';
+import type { Form } from '../../components/use-form.ts';
 
 interface FieldsProps {
-  readonly policy: WebmailPolicy;
-  put(change: Partial<WebmailPolicy>): void;
+  readonly form: Form<WebmailPolicy>;
 }
 
-export function PlaceFields({ policy, put }: FieldsProps) {
+export function PlaceFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   return (
     <SimpleGrid cols={{ base: 1, sm: 2 }}>
@@ -18,15 +18,13 @@ export function PlaceFields({ policy, put }: FieldsProps) {
         label={t('webmail.policy.url')}
         description={t('webmail.policy.urlHelp')}
         placeholder="https://mail.example.com/"
-        value={policy.url ?? ''}
-        onChange={(event) => put({ url: event.currentTarget.value.trim() || null })}
+        {...form.parsed('url', (text) => text.trim() || null)}
       />
       <TextInput
         label={t('webmail.policy.look')}
         description={t('webmail.policy.lookHelp')}
         placeholder="example.com"
-        value={policy.look ?? ''}
-        onChange={(event) => put({ look: event.currentTarget.value.trim().toLowerCase() || null })}
+        {...form.parsed('look', (text) => text.trim().toLowerCase() || null)}
       />
     </SimpleGrid>
   );
@@ -40,7 +38,7 @@ interface PolicyNumberProps extends FieldsProps {
   readonly help?: string;
 }
 
-function PolicyNumber({ policy, put, name, range: [min, max], help }: PolicyNumberProps) {
+function PolicyNumber({ form, name, range: [min, max], help }: PolicyNumberProps) {
   const { t } = useTranslation();
   return (
     <NumberField
@@ -48,26 +46,18 @@ function PolicyNumber({ policy, put, name, range: [min, max], help }: PolicyNumb
       description={help}
       min={min}
       max={max}
-      value={policy[name]}
-      onChange={(value) => put({ [name]: value })}
+      {...form.field(name)}
     />
   );
 }
 
-export function MailboxFields({ policy, put }: FieldsProps) {
+export function MailboxFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   return (
     <SimpleGrid cols={{ base: 1, sm: 2 }}>
+      <PolicyNumber form={form} name="keepDays" range={[1, 3650]} help={t('webmail.policy.keepHelp')} />
       <PolicyNumber
-        policy={policy}
-        put={put}
-        name="keepDays"
-        range={[1, 3650]}
-        help={t('webmail.policy.keepHelp')}
-      />
-      <PolicyNumber
-        policy={policy}
-        put={put}
+        form={form}
         name="announceEveryMinutes"
         range={[0, 1440]}
         help={t('webmail.policy.announceHelp')}
@@ -75,32 +65,24 @@ export function MailboxFields({ policy, put }: FieldsProps) {
       <NativeSelect
         label={t('webmail.policy.secondFactor')}
         description={t('webmail.policy.secondFactorHelp')}
-        value={policy.secondFactor}
-        onChange={(event) =>
-          put({ secondFactor: event.currentTarget.value as WebmailPolicy['secondFactor'] })
-        }
+        {...form.field('secondFactor')}
         data={(['none', 'mail'] as const).map((value) => ({ value, label: t(`pdf.policyWord.${value}`) }))}
       />
       <TextInput
         label={t('webmail.policy.resetCommand')}
-        description={t('webmail.policy.resetHelp', { command: policy.resetCommand })}
-        value={policy.resetCommand}
-        onChange={(event) => put({ resetCommand: event.currentTarget.value.trim().toLowerCase() })}
+        description={t('webmail.policy.resetHelp', { command: form.values.resetCommand })}
+        {...form.parsed('resetCommand', (text) => text.trim().toLowerCase())}
       />
-      <Switch
-        label={t('webmail.policy.readReceipts')}
-        checked={policy.readReceipts}
-        onChange={(event) => put({ readReceipts: event.currentTarget.checked })}
-      />
+      <Switch label={t('webmail.policy.readReceipts')} {...form.checkbox('readReceipts')} />
     </SimpleGrid>
   );
 }
 
-export function AnswerFields({ policy, put }: FieldsProps) {
+export function AnswerFields({ form }: FieldsProps) {
   return (
     <SimpleGrid cols={{ base: 1, sm: 2 }}>
-      <PolicyNumber policy={policy} put={put} name="filesMax" range={[1, 100]} />
-      <PolicyNumber policy={policy} put={put} name="attachmentsMbMax" range={[1, 1000]} />
+      <PolicyNumber form={form} name="filesMax" range={[1, 100]} />
+      <PolicyNumber form={form} name="attachmentsMbMax" range={[1, 1000]} />
     </SimpleGrid>
   );
 }

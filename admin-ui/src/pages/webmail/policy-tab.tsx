@@ -25,16 +25,16 @@ export function PolicyTab() {
           queryKey={WEBMAIL_KEY}
           onSave={(policy, reason) => api.webmail.setPolicy.mutate({ policy, reason })}
         >
-          {(fields) => (
+          {(form) => (
             <>
               <Surface title={t('webmail.policy.place')}>
-                <PlaceFields {...fields} />
+                <PlaceFields form={form} />
               </Surface>
               <Surface title={t('webmail.policy.mailbox')}>
-                <MailboxFields {...fields} />
+                <MailboxFields form={form} />
               </Surface>
               <Surface title={t('webmail.policy.answers')}>
-                <AnswerFields {...fields} />
+                <AnswerFields form={form} />
               </Surface>
             </>
           )}

@@ -8,11 +8,13 @@ import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
 import { toast } from '../../../components/toast.tsx';
+import { useForm } from '../../../components/use-form.ts';
 
 export function CompanyRootCard() {
   const { t } = useTranslation();
   const [step, setStep] = useState<'ask' | 'install' | 'drop' | null>(null);
-  const [file, setFile] = useState<File | null>(null);
+  const form = useForm({ file: null as File | null });
+  const { file } = form.values;
   const requests = useQuery({
     queryKey: ['authorities', 'requests'],
     queryFn: () => api.authorities.requests.query(),
@@ -62,7 +64,7 @@ export function CompanyRootCard() {
         onConfirm={async (reason) => {
           if (!file) return;
           await api.authorities.installAuthority.mutate({ base64: await fileAsBase64(file), reason });
-          setFile(null);
+          form.setValues({ file: null });
           toast(t('authorities.make.done'));
         }}
         invalidates={[['authorities']]}
@@ -71,8 +73,7 @@ export function CompanyRootCard() {
           label={t('authorities.company.file')}
           placeholder="issuing-ca.p7b"
           accept=".pem,.crt,.cer,.der,.p7b,.p7c"
-          value={file}
-          onChange={setFile}
+          {...form.field('file')}
           required
         />
       </ReasonDialog>

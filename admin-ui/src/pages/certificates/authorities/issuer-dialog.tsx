@@ -1,11 +1,11 @@
 /** Connects another authority to a mail domain, or changes how it is asked. */
 import { FileInput, PasswordInput, Select, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { IssuerRow } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { useForm } from '../../../components/use-form.ts';
 
 interface DialogProps {
   /** Null: a new one. */
@@ -15,14 +15,17 @@ interface DialogProps {
 
 export function IssuerDialog({ row, onClose }: DialogProps) {
   const { t } = useTranslation();
-  const [domain, setDomain] = useState(row?.domain ?? '*');
-  const [protocol, setProtocol] = useState<IssuerRow['protocol']>(row?.protocol ?? 'est');
-  const [contact, setContact] = useState(row?.contact ?? '');
-  const [url, setUrl] = useState(row?.url ?? '');
-  const [user, setUser] = useState(row?.user ?? '');
-  const [password, setPassword] = useState('');
-  const [file, setFile] = useState<File | null>(null);
-  const [identity, setIdentity] = useState<File | null>(null);
+  const form = useForm({
+    domain: row?.domain ?? '*',
+    protocol: (row?.protocol ?? 'est') as IssuerRow['protocol'],
+    contact: row?.contact ?? '',
+    url: row?.url ?? '',
+    user: row?.user ?? '',
+    password: '',
+    file: null as File | null,
+    identity: null as File | null,
+  });
+  const { domain, protocol, contact, url, user, password, file, identity } = form.values;
   const domains = useQuery({ queryKey: ['domains'], queryFn: () => api.people.domains.query() });
   const isAcme = protocol === 'acme';
   return (
@@ -50,9 +53,8 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
       <Select
         label={t('profiles.for')}
         allowDeselect={false}
-        value={domain}
+        {...form.field('domain')}
         disabled={row !== null}
-        onChange={(value) => setDomain(value ?? '*')}
         data={[
           { value: '*', label: t('profiles.all') },
           ...(domains.data ?? []).map((one) => ({ value: one.domain, label: one.domain })),
@@ -61,8 +63,7 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
       <Select
         label={t('issuers.field.protocol')}
         allowDeselect={false}
-        value={protocol}
-        onChange={(value) => setProtocol(value === 'acme' ? 'acme' : 'est')}
+        {...form.field('protocol')}
         data={[
           { value: 'est', label: 'EST' },
           { value: 'acme', label: 'ACME' },
@@ -73,41 +74,30 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
         data-autofocus
         label={t(isAcme ? 'issuers.field.directory' : 'issuers.field.url')}
         placeholder={`https://ca.example.com/${isAcme ? 'directory' : '.well-known/est'}`}
-        value={url}
-        onChange={(event) => setUrl(event.currentTarget.value)}
+        {...form.field('url')}
         required
       />
       <TextInput
         label={t(isAcme ? 'issuers.field.binding' : 'timeStamps.field.user')}
-        value={user}
-        onChange={(event) => setUser(event.currentTarget.value)}
+        {...form.field('user')}
         autoComplete="off"
       />
       {user.trim() !== '' && (
         <PasswordInput
           label={t(isAcme ? 'issuers.field.macKey' : 'timeStamps.field.password')}
           description={row?.user ? t('timeStamps.keepsPassword') : undefined}
-          value={password}
-          onChange={(event) => setPassword(event.currentTarget.value)}
+          {...form.field('password')}
           autoComplete="new-password"
         />
       )}
-      {isAcme && (
-        <TextInput
-          type="email"
-          label={t('issuers.field.contact')}
-          value={contact}
-          onChange={(event) => setContact(event.currentTarget.value)}
-        />
-      )}
+      {isAcme && <TextInput type="email" label={t('issuers.field.contact')} {...form.field('contact')} />}
       {!isAcme && (
         <FileInput
           label={t('issuers.field.identity')}
           description={row?.identityUntilMs ? t('issuers.keepsIdentity') : undefined}
           placeholder={t('timeStamps.choose')}
           accept=".pem"
-          value={identity}
-          onChange={setIdentity}
+          {...form.field('identity')}
           clearable
         />
       )}
@@ -116,8 +106,7 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
         description={t(row?.trust ? 'timeStamps.keepsTrusted' : 'issuers.trustHelp')}
         placeholder={t('timeStamps.choose')}
         accept=".pem,.crt,.cer"
-        value={file}
-        onChange={setFile}
+        {...form.field('file')}
         clearable
       />
     </ReasonDialog>

@@ -1,9 +1,9 @@
 /** A change that needs the file of the root's key from the safe, with its password. */
 import { FileInput, PasswordInput } from '@mantine/core';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64 } from '../../../components/save-file.ts';
+import { useForm } from '../../../components/use-form.ts';
 
 interface KeyFileDialogProps {
   readonly opened: boolean;
@@ -15,34 +15,27 @@ interface KeyFileDialogProps {
   onConfirm(request: { base64: string; password: string; reason: string }): Promise<unknown>;
 }
 
-export function KeyFileDialog({ onClose, onConfirm, ...texts }: KeyFileDialogProps) {
+export function KeyFileDialog({ onConfirm, ...dialog }: KeyFileDialogProps) {
   const { t } = useTranslation();
-  const [file, setFile] = useState<File | null>(null);
-  const [password, setPassword] = useState('');
-  const close = (): void => {
-    setFile(null);
-    setPassword('');
-    onClose();
-  };
+  const form = useForm({ file: null as File | null, password: '' });
+  const { file, password } = form.values;
   return (
     <ReasonDialog
-      {...texts}
+      {...dialog}
+      form={form}
       blocked={file === null || password === ''}
-      onClose={close}
       onConfirm={async (reason) => file && onConfirm({ base64: await fileAsBase64(file), password, reason })}
     >
       <FileInput
         label={t('authorities.key.file')}
         placeholder="root-key.p12"
         accept=".p12,.pfx"
-        value={file}
-        onChange={setFile}
+        {...form.field('file')}
         required
       />
       <PasswordInput
         label={t('authorities.key.filePassword')}
-        value={password}
-        onChange={(event) => setPassword(event.currentTarget.value)}
+        {...form.field('password')}
         autoComplete="off"
         required
       />

@@ -11,6 +11,7 @@ import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { useForm } from '../../../components/use-form.ts';
 
 const KEYS = ['rsa-2048', 'rsa-3072', 'rsa-4096', 'p-256', 'p-384', 'p-521'] as const;
 const NONE = 'none';
@@ -117,11 +118,14 @@ interface ProfileDialogProps {
 
 function ProfileDialog({ row, onClose }: ProfileDialogProps) {
   const { t } = useTranslation();
-  const [domain, setDomain] = useState(row.domain);
-  const [profile, setProfile] = useState(row.profile);
-  const [named, setNamed] = useState(row.profile.organization ?? NO_ORGANIZATION);
+  const form = useForm({
+    domain: row.domain,
+    profile: row.profile,
+    organization: row.profile.organization ?? NO_ORGANIZATION,
+  });
+  const { domain, profile, organization } = form.values;
   const domains = useQuery({ queryKey: ['domains'], queryFn: () => api.people.domains.query() });
-  const isNamed = named.name.trim() !== '';
+  const isNamed = organization.name.trim() !== '';
   return (
     <ReasonDialog
       title={t('profiles.title')}
@@ -129,7 +133,7 @@ function ProfileDialog({ row, onClose }: ProfileDialogProps) {
       action={t('profiles.save')}
       onClose={onClose}
       onConfirm={async (reason) => {
-        const changed = { ...profile, organization: isNamed ? named : null };
+        const changed = { ...profile, organization: isNamed ? organization : null };
         await api.issuance.setProfile.mutate({ domain, profile: changed, reason });
       }}
       invalidates={[['profiles']]}
@@ -137,8 +141,7 @@ function ProfileDialog({ row, onClose }: ProfileDialogProps) {
       <Select
         label={t('profiles.for')}
         allowDeselect={false}
-        value={domain}
-        onChange={(value) => setDomain(value ?? '*')}
+        {...form.field('domain')}
         data={[
           { value: '*', label: t('profiles.all') },
           ...(domains.data ?? []).map((one) => ({ value: one.domain, label: one.domain })),
@@ -148,22 +151,19 @@ function ProfileDialog({ row, onClose }: ProfileDialogProps) {
         label={t('profiles.validity')}
         min={90}
         max={824}
-        value={profile.validityDays}
-        onChange={(validityDays) => setProfile({ ...profile, validityDays })}
+        {...form.field('profile.validityDays')}
       />
       <Select
         label={t('profiles.key')}
         description={t('profiles.keyHelp')}
         allowDeselect={false}
-        value={profile.key}
-        onChange={(key) => setProfile({ ...profile, key: (key ?? 'rsa-3072') as typeof profile.key })}
+        {...form.field('profile.key')}
         data={KEYS.map((value) => ({ value, label: value.toUpperCase().replace('RSA-', 'RSA ') }))}
       />
       <Select
         label={t('profiles.number')}
         allowDeselect={false}
-        value={profile.certificates}
-        onChange={(value) => setProfile({ ...profile, certificates: value === 'one' ? 'one' : 'two' })}
+        {...form.field('profile.certificates')}
         data={(['two', 'one'] as const).map((value) => ({
           value,
           label: t(`profiles.certificates.${value}`),
@@ -176,7 +176,7 @@ function ProfileDialog({ row, onClose }: ProfileDialogProps) {
         value={profile.postQuantum ?? NONE}
         onChange={(value) => {
           const postQuantum = POST_QUANTUM.find((one) => one === value && one !== NONE);
-          setProfile({ ...profile, postQuantum: postQuantum as typeof profile.postQuantum });
+          form.setValues({ profile: { ...profile, postQuantum: postQuantum as typeof profile.postQuantum } });
         }}
         data={POST_QUANTUM.map((value) => ({
           value,
@@ -186,25 +186,22 @@ function ProfileDialog({ row, onClose }: ProfileDialogProps) {
       <TextInput
         label={t('profiles.organization')}
         description={t('profiles.organizationHelp')}
-        value={named.name}
         maxLength={64}
-        onChange={(event) => setNamed({ ...named, name: event.currentTarget.value })}
+        {...form.field('organization.name')}
       />
       {isNamed && (
         <Group grow align="flex-start">
           <TextInput
             label={t('profiles.registration')}
             placeholder="NTRNL-12345678"
-            value={named.identifier}
-            onChange={(event) => setNamed({ ...named, identifier: event.currentTarget.value.trim() })}
+            {...form.parsed('organization.identifier', (text) => text.trim())}
             required
           />
           <TextInput
             label={t('profiles.country')}
             placeholder="NL"
-            value={named.country}
             maxLength={2}
-            onChange={(event) => setNamed({ ...named, country: event.currentTarget.value.toUpperCase() })}
+            {...form.parsed('organization.country', (text) => text.toUpperCase())}
             required
           />
         </Group>

@@ -2,12 +2,12 @@
 import { NumberInput, Select, Switch, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../../api/client.ts';
 import type { AuthorityRow } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { toast } from '../../../components/toast.tsx';
+import { useForm } from '../../../components/use-form.ts';
 
 type Plan = Parameters<typeof api.issuance.beginReissue.mutate>[0];
 const REVOKE = ['at-end', 'at-once', 'never'] as const;
@@ -27,12 +27,15 @@ function scopeOf(value: string): Plan['scope'] {
 export function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
   const { t } = useTranslation();
   const navigate = useNavigate();
-  const [whom, setWhom] = useState('all');
-  const [keepKeys, setKeepKeys] = useState(false);
-  const [revoke, setRevoke] = useState<(typeof REVOKE)[number]>('at-end');
-  const [why, setWhy] = useState<(typeof WHY)[number]>('superseded');
-  const [first, setFirst] = useState<number | null>(null);
-  const [perMinute, setPerMinute] = useState<number | null>(null);
+  const form = useForm({
+    whom: 'all',
+    keepKeys: false,
+    revoke: 'at-end' as (typeof REVOKE)[number],
+    why: 'superseded' as (typeof WHY)[number],
+    first: '' as number | string,
+    perMinute: '' as number | string,
+  });
+  const { whom, revoke, first, perMinute, ...options } = form.values;
   const domains = useQuery({ queryKey: ['domains'], queryFn: () => api.people.domains.query() });
   const count = useQuery({
     queryKey: ['reissue', 'count', whom],
@@ -40,7 +43,14 @@ export function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
   });
   const numberOf = (value: string | number): number | null => (value === '' ? null : Number(value));
   const begin = async (reason: string): Promise<void> => {
-    const plan = { scope: scopeOf(whom), keepKeys, revoke, why, first, perMinute, reason };
+    const plan = {
+      scope: scopeOf(whom),
+      revoke,
+      first: numberOf(first),
+      perMinute: numberOf(perMinute),
+      ...options,
+      reason,
+    };
     try {
       await api.issuance.beginReissue.mutate(plan);
     } catch (error) {
@@ -64,8 +74,7 @@ export function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
       <Select
         label={t('reissue.whom')}
         allowDeselect={false}
-        value={whom}
-        onChange={(value) => setWhom(value ?? 'all')}
+        {...form.field('whom')}
         data={[
           { value: 'all', label: t('reissue.everybody') },
           ...(domains.data ?? []).map(({ domain }) => ({ value: `domain/${domain}`, label: domain })),
@@ -79,22 +88,19 @@ export function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
       <Switch
         label={t('reissue.keepKeys')}
         description={t('reissue.keepKeysHelp')}
-        checked={keepKeys}
-        onChange={(event) => setKeepKeys(event.currentTarget.checked)}
+        {...form.checkbox('keepKeys')}
       />
       <Select
         label={t('reissue.revoke')}
         allowDeselect={false}
-        value={revoke}
-        onChange={(value) => setRevoke((value ?? 'at-end') as typeof revoke)}
+        {...form.field('revoke')}
         data={REVOKE.map((value) => ({ value, label: t(`reissue.revokeWhen.${value}`) }))}
       />
       {revoke !== 'never' && (
         <Select
           label={t('revocation.label')}
           allowDeselect={false}
-          value={why}
-          onChange={(value) => setWhy((value ?? 'superseded') as typeof why)}
+          {...form.field('why')}
           data={WHY.map((value) => ({ value, label: t(`revocation.${value}`) }))}
         />
       )}
@@ -102,15 +108,9 @@ export function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
         label={t('reissue.first')}
         description={t('reissue.firstHelp')}
         min={1}
-        value={first ?? ''}
-        onChange={(value) => setFirst(numberOf(value))}
+        {...form.field('first')}
       />
-      <NumberInput
-        label={t('reissue.perMinute')}
-        min={1}
-        value={perMinute ?? ''}
-        onChange={(value) => setPerMinute(numberOf(value))}
-      />
+      <NumberInput label={t('reissue.perMinute')} min={1} {...form.field('perMinute')} />
     </ReasonDialog>
   );
 }

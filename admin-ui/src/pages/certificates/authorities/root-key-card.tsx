@@ -10,6 +10,7 @@ import { saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
 import { fullTime } from '../../../components/time.tsx';
 import { toast } from '../../../components/toast.tsx';
+import { useForm } from '../../../components/use-form.ts';
 import { KeyFileDialog } from './key-file-dialog.tsx';
 
 const PASSWORD_CHARS_MIN = 12; // The server's own limit for this file.
@@ -19,7 +20,8 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
   const { t, i18n } = useTranslation();
   const navigate = useNavigate();
   const [step, setStep] = useState<Step | null>(null);
-  const [password, setPassword] = useState('');
+  const form = useForm({ password: '' });
+  const { password } = form.values;
   const close = (): void => setStep(null);
   const save = async (reason: string): Promise<void> => {
     try {
@@ -30,7 +32,7 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
       toast(t('approvals.asked'));
       void navigate({ to: '/approvals' });
     }
-    setPassword('');
+    form.setValues({ password: '' });
   };
   return (
     <Surface title={t('authorities.key.title')}>
@@ -65,8 +67,7 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
         <PasswordInput
           label={t('export.password')}
           description={t('export.passwordHelp', { count: PASSWORD_CHARS_MIN })}
-          value={password}
-          onChange={(event) => setPassword(event.currentTarget.value)}
+          {...form.field('password')}
           autoComplete="new-password"
           required
         />

@@ -13,7 +13,7 @@ import {
 import { IconDownload } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
-import { type FormEvent, type ReactNode, useState } from 'react';
+import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ImportJob } from '../../../api/types.ts';
@@ -21,25 +21,27 @@ import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { fullTime } from '../../../components/time.tsx';
+import { useForm } from '../../../components/use-form.ts';
 import { ImportReportRows, SHOWN } from './import-report-rows.tsx';
 import { useImportJob } from './use-import-job.ts';
 
 export function ImportManyPage() {
   const { t } = useTranslation();
   const job = useImportJob();
-  const [file, setFile] = useState<File | null>(null);
-  const [passwords, setPasswords] = useState<File | null>(null);
-  const [password, setPassword] = useState('');
-  const [reason, setReason] = useState('');
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
+  const form = useForm({
+    file: null as File | null,
+    passwords: null as File | null,
+    password: '',
+    reason: '',
+  });
+  const { file, passwords, password, reason } = form.values;
+  const submit = form.onSubmit(() => {
     if (file) job.begin({ file, passwords, password, reason: '', look: true });
-  };
+  });
   // What is imported is what was shown, whatever the form says by now.
-  const confirm = (event: FormEvent): void => {
-    event.preventDefault();
+  const confirm = form.onSubmit(() => {
     if (job.order) job.begin({ ...job.order, reason: reason.trim(), look: false });
-  };
+  });
   const isLook = job.order?.look === true;
   return (
     <>
@@ -56,19 +58,17 @@ export function ImportManyPage() {
         <form onSubmit={submit}>
           <Stack maw={560}>
             <Text size="sm">{t('importMany.lead')}</Text>
-            <FileInput label={t('importMany.file')} value={file} onChange={setFile} required />
+            <FileInput label={t('importMany.file')} {...form.field('file')} required />
             <PasswordInput
               label={t('importMany.password')}
               description={t('importMany.passwordHelp')}
-              value={password}
-              onChange={(event) => setPassword(event.currentTarget.value)}
+              {...form.field('password')}
               autoComplete="off"
             />
             <FileInput
               label={t('importMany.passwords')}
               description={t('importMany.passwordsHelp')}
-              value={passwords}
-              onChange={setPasswords}
+              {...form.field('passwords')}
               clearable
               clearButtonProps={{ 'aria-label': t('importMany.clear') }}
             />
@@ -90,12 +90,7 @@ export function ImportManyPage() {
               <form onSubmit={confirm}>
                 <Stack maw={560} p="md">
                   <Notice tone="warn">{t('import.compare')}</Notice>
-                  <TextInput
-                    label={t('import.reason')}
-                    value={reason}
-                    maxLength={500}
-                    onChange={(event) => setReason(event.currentTarget.value)}
-                  />
+                  <TextInput label={t('import.reason')} {...form.field('reason')} maxLength={500} />
                   <Group>
                     <Button type="submit">{t('import.confirm')}</Button>
                   </Group>

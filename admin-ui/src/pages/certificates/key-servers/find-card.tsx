@@ -1,6 +1,6 @@
 /** A search by hand: what each server has for an address, and what of it is imported. */
 import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
-import { type FormEvent, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { FoundKey, SourceFindings } from '../../../api/types.ts';
@@ -10,17 +10,18 @@ import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import { useForm } from '../../../components/use-form.ts';
 import { About } from '../report-list.tsx';
 
 export function FindCard() {
   const { t } = useTranslation();
-  const [address, setAddress] = useState('');
+  const form = useForm({ address: '' });
+  const { address } = form.values;
   const [taking, setTaking] = useState<{ source: string; key: FoundKey } | null>(null);
   const find = useAction(() => api.keySearch.find.mutate({ address: address.trim() }));
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
+  const submit = form.onSubmit(() => {
     if (address.trim() !== '') find.mutate();
-  };
+  });
   const take = async (reason: string): Promise<void> => {
     if (!taking) return;
     const { source, key } = taking;
@@ -45,8 +46,7 @@ export function FindCard() {
               type="email"
               label={t('keyServers.findAddress')}
               placeholder="partner@example.com"
-              value={address}
-              onChange={(event) => setAddress(event.currentTarget.value)}
+              {...form.field('address')}
             />
             <Button type="submit" variant="default" loading={find.isPending}>
               {t('keyServers.findNow')}

@@ -1,11 +1,12 @@
 /** What a key server needs to be asked. */
-import { Button, Group, PasswordInput, Stack, TextInput } from '@mantine/core';
-import { type FormEvent, useState } from 'react';
+import { PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { KeySource } from '../../../api/types.ts';
-import { Dialog } from '../../../components/dialog.tsx';
+import { FormDialog } from '../../../components/form-dialog.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
 import { AuthorityField, changedUser, StartTlsField } from '../../../components/server-fields.tsx';
+import type { Form } from '../../../components/use-form.ts';
+import { useForm } from '../../../components/use-form.ts';
 import { splitPatterns } from './new-source.ts';
 
 interface SourceDialogProps {
@@ -16,107 +17,92 @@ interface SourceDialogProps {
   onDone(source: KeySource): void;
 }
 
+type SourceValues = KeySource & { addressList: string };
+
 export function SourceDialog({ source, taken, onClose, onDone }: SourceDialogProps) {
   const { t } = useTranslation();
-  const [draft, setDraft] = useState(source);
-  const [addresses, setAddresses] = useState(source.addresses.join(', '));
-  const put = (change: Partial<KeySource>): void => setDraft({ ...draft, ...change } as KeySource);
+  const form = useForm<SourceValues>({ ...source, addressList: source.addresses.join(', ') });
+  const { addressList, ...draft } = form.values;
   const isTaken = taken.some((name) => name.toLowerCase() === draft.name.trim().toLowerCase());
   const isServerMissing = 'server' in draft && !/^\w+:\/\/[^\s/]+\/?$/.test(draft.server);
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    if (isTaken || isServerMissing || draft.name.trim() === '') return;
-    onDone({ ...draft, name: draft.name.trim(), addresses: splitPatterns(addresses) });
+  const name = draft.name.trim();
+  const apply = (): void => {
+    if (name !== '') onDone({ ...draft, name, addresses: splitPatterns(addressList) });
   };
   return (
-    <Dialog opened onClose={onClose} title={t(`keyServers.kind.${source.kind}.name`)}>
-      <form onSubmit={submit}>
-        <Stack>
-          <TextInput
-            data-autofocus
-            label={t('keyServers.name')}
-            value={draft.name}
-            maxLength={60}
-            required
-            error={isTaken ? t('keyServers.nameTaken') : undefined}
-            onChange={(event) => put({ name: event.currentTarget.value })}
-          />
-          {'server' in draft && (
-            <TextInput
-              label={t('keyServers.server')}
-              description={t(`keyServers.kind.${draft.kind}.server`)}
-              value={draft.server}
-              required
-              onChange={(event) => put({ server: event.currentTarget.value.trim() })}
-            />
-          )}
-          {draft.kind === 'ldap' && <DirectoryFields directory={draft} put={put} />}
-          <TextInput
-            label={t('keyServers.addresses')}
-            description={t('keyServers.addressesHelp')}
-            placeholder="partner.example, .example.org"
-            value={addresses}
-            onChange={(event) => setAddresses(event.currentTarget.value)}
-          />
-          <RadioChoice
-            label={t('keyServers.trust')}
-            value={String(draft.vouches)}
-            onChange={(value) => put({ vouches: value === 'true' })}
-            choices={{ false: t('keyServers.checkedLong'), true: t('keyServers.believedLong') }}
-          />
-          {'authority' in draft && (
-            <AuthorityField value={draft.authority} onChange={(pem) => put({ authority: pem })} />
-          )}
-          <Group justify="flex-end">
-            <Button variant="default" onClick={onClose}>
-              {t('cancel')}
-            </Button>
-            <Button type="submit" disabled={isTaken || isServerMissing}>
-              {t('keyServers.take')}
-            </Button>
-          </Group>
-        </Stack>
-      </form>
-    </Dialog>
+    <FormDialog
+      title={t(`keyServers.kind.${source.kind}.name`)}
+      action={t('keyServers.take')}
+      blocked={isTaken || isServerMissing}
+      staysOpen
+      onClose={onClose}
+      onSubmit={apply}
+    >
+      <TextInput
+        data-autofocus
+        label={t('keyServers.name')}
+        {...form.field('name')}
+        maxLength={60}
+        required
+        error={isTaken ? t('keyServers.nameTaken') : undefined}
+      />
+      {'server' in draft && (
+        <TextInput
+          label={t('keyServers.server')}
+          description={t(`keyServers.kind.${draft.kind}.server`)}
+          {...form.parsed('server', (text) => text.trim())}
+          required
+        />
+      )}
+      {draft.kind === 'ldap' && <DirectoryFields directory={draft} form={form} />}
+      <TextInput
+        label={t('keyServers.addresses')}
+        description={t('keyServers.addressesHelp')}
+        placeholder="partner.example, .example.org"
+        {...form.field('addressList')}
+      />
+      <RadioChoice
+        label={t('keyServers.trust')}
+        value={String(draft.vouches)}
+        onChange={(value) => form.setValues({ vouches: value === 'true' })}
+        choices={{ false: t('keyServers.checkedLong'), true: t('keyServers.believedLong') }}
+      />
+      {'authority' in draft && <AuthorityField {...form.field('authority')} />}
+    </FormDialog>
   );
 }
 
 type Directory = Extract<KeySource, { kind: 'ldap' }>;
 
 function DirectoryFields({
-  directory,
-  put,
+  directory: { server, user },
+  form,
 }: {
   directory: Directory;
-  put(change: Partial<Directory>): void;
+  form: Form<SourceValues>;
 }) {
   const { t } = useTranslation();
-  const { startTls, server, base, filter, user } = directory;
   return (
     <>
-      {server.startsWith('ldap:') && (
-        <StartTlsField value={startTls} onChange={(on) => put({ startTls: on })} />
-      )}
+      {server.startsWith('ldap:') && <StartTlsField {...form.field('startTls')} />}
       <TextInput
         label={t('keyServers.base')}
         description={t('keyServers.baseHelp')}
         placeholder="ou=people,dc=partner,dc=example"
-        value={base}
-        onChange={(event) => put({ base: event.currentTarget.value })}
+        {...form.field('base')}
       />
       <TextInput
         label={t('keyServers.filter')}
         description={t('keyServers.filterHelp')}
         placeholder="(mail=%a)"
-        value={filter}
-        onChange={(event) => put({ filter: event.currentTarget.value })}
+        {...form.field('filter')}
       />
       <TextInput
         label={t('keyServers.user')}
         description={t('keyServers.userHelp')}
         autoComplete="off"
         value={user?.dn ?? ''}
-        onChange={(event) => put({ user: changedUser(user, { dn: event.currentTarget.value }) })}
+        onChange={(event) => form.setValues({ user: changedUser(user, { dn: event.currentTarget.value }) })}
       />
       {user && (
         <PasswordInput
@@ -124,7 +110,9 @@ function DirectoryFields({
           description={t('keyServers.passwordHelp')}
           autoComplete="new-password"
           value={user.password}
-          onChange={(event) => put({ user: changedUser(user, { password: event.currentTarget.value }) })}
+          onChange={(event) =>
+            form.setValues({ user: changedUser(user, { password: event.currentTarget.value }) })
+          }
         />
       )}
     </>

@@ -12,6 +12,7 @@ import { Notice } from '../../../components/notice.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { useForm } from '../../../components/use-form.ts';
 import { newSource, SOURCE_KINDS, splitPatterns } from './new-source.ts';
 import { SourceDialog } from './source-dialog.tsx';
 import { SourceLine } from './source-row.tsx';
@@ -24,16 +25,16 @@ const SECOND_MS = 1000;
 export function SourcesForm({ state }: { state: KeySearchState }) {
   const { t } = useTranslation();
   const may = useMay();
-  const [draft, setDraft] = useState(state.search);
-  const [never, setNever] = useState(state.search.never.join(', '));
+  const form = useForm({ ...state.search, never: state.search.never.join(', ') });
+  const draft = form.values;
   /** The place in the list; behind the last one: a new source. */
   const [editing, setEditing] = useState<{ at: number; source: KeySource } | null>(null);
   const [saving, setSaving] = useState(false);
   const mayChange = may('keySearch.set');
-  const wanted = { ...draft, never: splitPatterns(never) };
+  const wanted = { ...draft, never: splitPatterns(draft.never) };
   const isChanged = JSON.stringify(wanted) !== JSON.stringify(state.search);
   const { sources } = draft;
-  const put = (changed: readonly KeySource[]): void => setDraft({ ...draft, sources: [...changed] });
+  const put = (changed: readonly KeySource[]): void => form.setValues({ sources: [...changed] });
   const move = (from: number, to: number): void => {
     const moved = sources.filter((_, i) => i !== from);
     moved.splice(to, 0, sources[from] as KeySource);
@@ -108,9 +109,8 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
             <TextInput
               label={t('keyServers.never')}
               description={t('keyServers.neverHelp')}
-              value={never}
+              {...form.field('never')}
               disabled={!mayChange}
-              onChange={(event) => setNever(event.currentTarget.value)}
             />
             <NumberField
               label={t('keyServers.wait')}
@@ -120,7 +120,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
               maw={280}
               disabled={!mayChange}
               value={draft.waitMs / SECOND_MS}
-              onChange={(seconds) => setDraft({ ...draft, waitMs: seconds * SECOND_MS })}
+              onChange={(seconds) => form.setValues({ waitMs: seconds * SECOND_MS })}
             />
           </Stack>
         </Surface>
@@ -130,10 +130,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
           <Button onClick={() => setSaving(true)}>{t('keyServers.save')}</Button>
           <Button
             variant="default"
-            onClick={() => {
-              setDraft(state.search);
-              setNever(state.search.never.join(', '));
-            }}
+            onClick={() => form.setValues({ ...state.search, never: state.search.never.join(', ') })}
           >
             {t('cancel')}
           </Button>

@@ -8,6 +8,7 @@ import { useMay } from '../../../auth/use-session.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { fullTime } from '../../../components/time.tsx';
+import { useForm } from '../../../components/use-form.ts';
 
 type Abilities = CertificateDetail['abilities'][number];
 type Profile = Abilities['profile'];
@@ -66,11 +67,14 @@ function ProfileDialog(props: { abilities: Abilities; opened: boolean; onClose()
   const { t } = useTranslation();
   const { address } = props.abilities;
   const domain = address.slice(address.lastIndexOf('@') + 1);
-  const [target, setTarget] = useState(address);
-  const [profile, setProfile] = useState<Profile>(props.abilities.profile);
-  const { form } = props.abilities;
-  const [signForm, setSignForm] = useState<(typeof SIGN_FORMS)[number]>(form.signForm ?? BY_RULES);
-  const [headers, setHeaders] = useState<(typeof HEADERS)[number]>(form.headers ?? BY_RULES);
+  const { form: current } = props.abilities;
+  const form = useForm({
+    target: address,
+    profile: props.abilities.profile as Profile,
+    signForm: (current.signForm ?? BY_RULES) as (typeof SIGN_FORMS)[number],
+    headers: (current.headers ?? BY_RULES) as (typeof HEADERS)[number],
+  });
+  const { target, profile, signForm, headers } = form.values;
   return (
     <ReasonDialog
       opened={props.opened}
@@ -87,8 +91,7 @@ function ProfileDialog(props: { abilities: Abilities; opened: boolean; onClose()
       <Select
         label={t('abilities.target')}
         allowDeselect={false}
-        value={target}
-        onChange={(value) => setTarget(value ?? address)}
+        {...form.field('target')}
         data={[
           { value: address, label: t('abilities.one', { address }) },
           { value: domain, label: t('abilities.domain', { domain }) },
@@ -97,8 +100,7 @@ function ProfileDialog(props: { abilities: Abilities; opened: boolean; onClose()
       <Select
         label={t('abilities.profile')}
         allowDeselect={false}
-        value={profile}
-        onChange={(value) => setProfile((value ?? 'automatic') as Profile)}
+        {...form.field('profile')}
         data={[...new Set([...PROFILES, props.abilities.profile])].map((value) => ({
           value,
           label: t(`profile.${value}.name`, value),
@@ -107,15 +109,13 @@ function ProfileDialog(props: { abilities: Abilities; opened: boolean; onClose()
       <Select
         label={t('abilities.signForm')}
         allowDeselect={false}
-        value={signForm}
-        onChange={(value) => setSignForm(SIGN_FORMS.find((one) => one === value) ?? BY_RULES)}
+        {...form.field('signForm')}
         data={SIGN_FORMS.map((value) => ({ value, label: t(`mailForm.${value}`) }))}
       />
       <Select
         label={t('abilities.headers')}
         allowDeselect={false}
-        value={headers}
-        onChange={(value) => setHeaders(HEADERS.find((one) => one === value) ?? BY_RULES)}
+        {...form.field('headers')}
         data={HEADERS.map((value) => ({ value, label: t(`mailForm.${value}`) }))}
       />
     </ReasonDialog>

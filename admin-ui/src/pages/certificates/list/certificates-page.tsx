@@ -91,7 +91,7 @@ export function CertificatesPage() {
           flex="3 1 220px"
           placeholder={t('certificates.placeholder')}
           value={typed}
-          onType={setTyped}
+          onChange={setTyped}
         />
         <OrderChoice
           columns={certificateColumns(t)}

@@ -7,6 +7,7 @@ import type { CertificateDetail } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { useForm } from '../../../components/use-form.ts';
 
 type Tags = CertificateDetail['reach']['tags'][number];
 
@@ -80,8 +81,8 @@ interface ReachDialogProps {
 
 function ReachDialog({ certificate: { id, kind }, asked, onClose }: ReachDialogProps) {
   const { t } = useTranslation();
-  const [to, setTo] = useState('');
-  const [mark, setMark] = useState(asked.kind === 'tags' ? asked.mark : '+');
+  const form = useForm({ to: '', mark: asked.kind === 'tags' ? asked.mark : '+' });
+  const { to, mark } = form.values;
   const change = async (reason: string): Promise<void> => {
     if (asked.kind === 'assign') await api.certificates.assign.mutate({ id, to: to.trim(), reason });
     if (asked.kind === 'unassign') await api.certificates.unassign.mutate({ id, to: asked.to, reason });
@@ -100,20 +101,12 @@ function ReachDialog({ certificate: { id, kind }, asked, onClose }: ReachDialogP
       success={t('reach.done')}
       invalidates={[['certificates']]}
     >
-      {asked.kind === 'assign' && (
-        <TextInput
-          label={t('reach.to')}
-          value={to}
-          onChange={(event) => setTo(event.currentTarget.value)}
-          required
-        />
-      )}
+      {asked.kind === 'assign' && <TextInput label={t('reach.to')} {...form.field('to')} required />}
       {asked.kind === 'tags' && (
         <Select
           label={asked.domain}
           allowDeselect={false}
-          value={mark}
-          onChange={(value) => setMark((value ?? '+') as Tags['mark'])}
+          {...form.field('mark')}
           data={MARKS.map((value) => ({ value, label: t(`reach.mark.${value}`) }))}
         />
       )}

@@ -3,7 +3,7 @@ import { Anchor, Button, Checkbox, Group, Stack, Text, TextInput } from '@mantin
 import { IconKey, IconKeyOff } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi, Link } from '@tanstack/react-router';
-import { type FormEvent, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { RecoverableKey } from '../../../api/types.ts';
@@ -14,6 +14,7 @@ import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { dayOf } from '../../../components/time.tsx';
+import { useForm } from '../../../components/use-form.ts';
 import { PrivateFileDialog } from '../private-file-dialog.tsx';
 import { shortName } from '../short-name.ts';
 
@@ -25,11 +26,10 @@ export function RecoveryPage() {
   const { t } = useTranslation();
   const { address } = route.useSearch();
   const navigate = route.useNavigate();
-  const [typed, setTyped] = useState(address ?? '');
-  const find = (event: FormEvent): void => {
-    event.preventDefault();
-    void navigate({ search: { address: typed.trim() || undefined } });
-  };
+  const form = useForm({ typed: address ?? '' });
+  const find = form.onSubmit(() => {
+    void navigate({ search: { address: form.values.typed.trim() || undefined } });
+  });
   return (
     <>
       <PageHead
@@ -50,8 +50,7 @@ export function RecoveryPage() {
             type="email"
             label={t('recovery.whose')}
             placeholder="anna@example.org"
-            value={typed}
-            onChange={(event) => setTyped(event.currentTarget.value)}
+            {...form.field('typed')}
             required
           />
           <Button type="submit">{t('recovery.find')}</Button>

@@ -1,11 +1,11 @@
 /** Adds a time stamp server, or changes one. */
 import { FileInput, PasswordInput, TextInput } from '@mantine/core';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TimeStampServerRow } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64 } from '../../../components/save-file.ts';
+import { useForm } from '../../../components/use-form.ts';
 
 interface DialogProps {
   /** Null: a new one. */
@@ -15,11 +15,14 @@ interface DialogProps {
 
 export function TimeStampServerDialog({ server, onClose }: DialogProps) {
   const { t } = useTranslation();
-  const [url, setUrl] = useState(server?.url ?? '');
-  const [user, setUser] = useState(server?.user ?? '');
-  const [password, setPassword] = useState('');
-  const [policy, setPolicy] = useState(server?.policy ?? '');
-  const [file, setFile] = useState<File | null>(null);
+  const form = useForm({
+    url: server?.url ?? '',
+    user: server?.user ?? '',
+    password: '',
+    policy: server?.policy ?? '',
+    file: null as File | null,
+  });
+  const { url, user, password, policy, file } = form.values;
   const save = async (reason: string): Promise<void> => {
     await api.timeStamps.set.mutate({
       url: url.trim(),
@@ -45,8 +48,7 @@ export function TimeStampServerDialog({ server, onClose }: DialogProps) {
         data-autofocus
         label={t('timeStamps.field.url')}
         placeholder="https://"
-        value={url}
-        onChange={(event) => setUrl(event.currentTarget.value)}
+        {...form.field('url')}
         readOnly={server !== null}
         required
       />
@@ -55,22 +57,15 @@ export function TimeStampServerDialog({ server, onClose }: DialogProps) {
         description={t(server?.trusted.length ? 'timeStamps.keepsTrusted' : 'timeStamps.whichTrusted')}
         placeholder={t('timeStamps.choose')}
         accept=".pem,.crt,.cer,.der,.p7b,.p7c"
-        value={file}
-        onChange={setFile}
+        {...form.field('file')}
         clearable
       />
-      <TextInput
-        label={t('timeStamps.field.user')}
-        value={user}
-        onChange={(event) => setUser(event.currentTarget.value)}
-        autoComplete="off"
-      />
+      <TextInput label={t('timeStamps.field.user')} {...form.field('user')} autoComplete="off" />
       {user.trim() !== '' && (
         <PasswordInput
           label={t('timeStamps.field.password')}
           description={server?.user ? t('timeStamps.keepsPassword') : undefined}
-          value={password}
-          onChange={(event) => setPassword(event.currentTarget.value)}
+          {...form.field('password')}
           autoComplete="new-password"
         />
       )}
@@ -78,8 +73,7 @@ export function TimeStampServerDialog({ server, onClose }: DialogProps) {
         label={t('timeStamps.field.policy')}
         description={t('timeStamps.policyHelp')}
         placeholder="1.3.6.1.4.1…"
-        value={policy}
-        onChange={(event) => setPolicy(event.currentTarget.value)}
+        {...form.field('policy')}
       />
     </ReasonDialog>
   );

@@ -1,11 +1,11 @@
 /** Reports of mail systems have no sender, so that they pass the way back only by who the gateway is: tried before all other mail. */
 import { Button, Group, TextInput } from '@mantine/core';
-import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import { useForm } from '../../../components/use-form.ts';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 import { CLOUD_KEY } from './use-cloud.ts';
 
@@ -33,18 +33,17 @@ export function BounceStep({ number, server: { name, settings, passed, certifica
 function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isReady: boolean }) {
   const { t } = useTranslation();
   const may = useMay();
-  const [address, setAddress] = useState('');
-  const send = useAction(() => api.cloud.sendBounce.mutate({ name, test, address: address.trim() }), {
-    invalidates: [CLOUD_KEY],
-  });
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    send.mutate();
-  };
+  const form = useForm({ address: '' });
+  const send = useAction(
+    () => api.cloud.sendBounce.mutate({ name, test, address: form.values.address.trim() }),
+    {
+      invalidates: [CLOUD_KEY],
+    },
+  );
   if (!may('cloud.sendBounce')) return null;
   const taken = send.data?.taken ? 'taken' : 'refused';
   return (
-    <form onSubmit={submit} style={{ width: '100%' }}>
+    <form onSubmit={form.onSubmit(() => send.mutate())} style={{ width: '100%' }}>
       <Group align="flex-end" gap="sm">
         <TextInput
           label={t(`cloud.bounce.${test}`)}
@@ -52,8 +51,7 @@ function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isRea
           required
           flex="1 1 220px"
           maw={420}
-          value={address}
-          onChange={(event) => setAddress(event.currentTarget.value)}
+          {...form.field('address')}
         />
         <Button type="submit" variant="default" loading={send.isPending} disabled={!isReady}>
           {t('cloud.bounce.send')}

@@ -1,14 +1,12 @@
 /** What the gateway has to know of a mail server in a cloud: which one, whose, and which way mail takes. */
-import { Button, Checkbox, Group, PasswordInput, Stack, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
-import { type FormEvent, useState } from 'react';
+import { Checkbox, PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { invalidate } from '../../../api/query-client.ts';
 import type { CloudServerRow, CloudSettings } from '../../../api/types.ts';
-import { Dialog } from '../../../components/dialog.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
+import { FormDialog } from '../../../components/form-dialog.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
+import type { Form } from '../../../components/use-form.ts';
+import { splitList, useForm } from '../../../components/use-form.ts';
 import { CLOUD_KEY } from './use-cloud.ts';
 
 interface CloudDialogProps {
@@ -37,152 +35,122 @@ const NEW: CloudSettings = {
   },
 };
 
-const listOf = (text: string): string[] =>
-  text
-    .toLowerCase()
-    .split(/[\s,;]+/)
-    .filter(Boolean);
+type CloudValues = Omit<CloudSettings, 'domains'> & { name: string; domains: string; reason: string };
 
 export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
   const { t } = useTranslation();
-  const [name, setName] = useState(server?.name ?? '');
-  const [draft, setDraft] = useState<CloudSettings>(server?.settings ?? NEW);
-  const [domains, setDomains] = useState(draft.domains.join(', '));
-  const [reason, setReason] = useState('');
-  const put = (change: Partial<CloudSettings>): void => setDraft({ ...draft, ...change });
-  const save = useMutation({
-    async mutationFn() {
-      const wanted = { ...draft, domains: listOf(domains) };
-      const { kind } = draft;
-      const isExchange = kind === 'exchange-online';
-      const hosts =
-        draft.host === '' || draft.relayHost === ''
-          ? await api.cloudGuide.usualHosts.query({ kind, domain: wanted.domains[0] ?? '' })
-          : {};
-      const settings = { ...wanted, ...hosts, tenantId: isExchange ? draft.tenantId : null };
-      if (server) await api.cloud.change.mutate({ name, settings, reason });
-      else await api.cloud.add.mutate({ name, settings });
-      await invalidate(CLOUD_KEY);
-    },
-    onSuccess() {
-      onClose();
-      onDone(name);
-    },
+  const current = server?.settings ?? NEW;
+  const form = useForm<CloudValues>({
+    ...current,
+    name: server?.name ?? '',
+    domains: current.domains.join(', '),
+    reason: '',
   });
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    save.mutate();
+  const { name, reason, domains, ...draft } = form.values;
+  const save = async (): Promise<void> => {
+    const wanted = { ...draft, domains: splitList(domains.toLowerCase()) };
+    const { kind } = draft;
+    const isExchange = kind === 'exchange-online';
+    const hosts =
+      draft.host === '' || draft.relayHost === ''
+        ? await api.cloudGuide.usualHosts.query({ kind, domain: wanted.domains[0] ?? '' })
+        : {};
+    const settings = { ...wanted, ...hosts, tenantId: isExchange ? draft.tenantId : null };
+    if (server) await api.cloud.change.mutate({ name, settings, reason });
+    else await api.cloud.add.mutate({ name, settings });
   };
   return (
-    <Dialog opened onClose={onClose} title={t(server ? 'cloud.change' : 'cloud.add')}>
-      <form onSubmit={submit}>
-        <Stack>
-          {server === null && (
-            <>
-              <RadioChoice
-                label={t('cloud.which')}
-                value={draft.kind}
-                onChange={(kind) => put({ kind, host: '', relayHost: '' })}
-                choices={{
-                  'exchange-online': t('cloud.kind.exchange-online'),
-                  'google-workspace': t('cloud.kind.google-workspace'),
-                }}
-              />
-              <TextInput
-                label={t('cloud.name')}
-                description={t('cloud.nameHelp')}
-                value={name}
-                required
-                maxLength={40}
-                pattern="[a-z0-9][a-z0-9\-]*"
-                onChange={(event) => setName(event.currentTarget.value.toLowerCase())}
-              />
-            </>
-          )}
-          <TextInput
-            label={t('cloud.domains')}
-            description={t('cloud.domainsHelp')}
-            placeholder="example.com, example.org"
-            value={domains}
-            required
-            onChange={(event) => setDomains(event.currentTarget.value)}
+    <FormDialog
+      title={t(server ? 'cloud.change' : 'cloud.add')}
+      action={t(server ? 'cloud.save' : 'cloud.next')}
+      onClose={onClose}
+      onSubmit={save}
+      invalidates={[CLOUD_KEY]}
+      onDone={() => onDone(name)}
+    >
+      {server === null && (
+        <>
+          <RadioChoice
+            label={t('cloud.which')}
+            value={draft.kind}
+            onChange={(kind) => form.setValues({ kind, host: '', relayHost: '' })}
+            choices={{
+              'exchange-online': t('cloud.kind.exchange-online'),
+              'google-workspace': t('cloud.kind.google-workspace'),
+            }}
           />
-          {draft.kind === 'exchange-online' && (
-            <TextInput
-              label={t('cloud.tenantId')}
-              description={t('cloud.tenantIdHelp')}
-              placeholder="a32d39e2-3702-4ff5-9628-31358774c091"
-              value={draft.tenantId ?? ''}
-              required
-              onChange={(event) => put({ tenantId: event.currentTarget.value.trim().toLowerCase() || null })}
-            />
-          )}
-          {draft.kind === 'exchange-online' && (
-            <TextInput
-              label={t('cloud.host')}
-              description={t('cloud.hostHelp')}
-              placeholder="example-com.mail.protection.outlook.com"
-              value={draft.host}
-              required
-              onChange={(event) => {
-                const host = event.currentTarget.value.trim().toLowerCase();
-                put({ host, ...(draft.relayHost === draft.host && { relayHost: host }) });
-              }}
-            />
-          )}
-          <WayFields draft={draft} put={put} />
-          {server && (
-            <TextInput
-              label={t('reason.label')}
-              description={t('reason.help')}
-              value={reason}
-              required
-              minLength={3}
-              maxLength={500}
-              onChange={(event) => setReason(event.currentTarget.value)}
-            />
-          )}
-          <ErrorNotice error={save.error} />
-          <Group justify="flex-end">
-            <Button variant="default" onClick={onClose}>
-              {t('cancel')}
-            </Button>
-            <Button type="submit" loading={save.isPending}>
-              {t(server ? 'cloud.save' : 'cloud.next')}
-            </Button>
-          </Group>
-        </Stack>
-      </form>
-    </Dialog>
+          <TextInput
+            label={t('cloud.name')}
+            description={t('cloud.nameHelp')}
+            required
+            maxLength={40}
+            pattern="[a-z0-9][a-z0-9\-]*"
+            {...form.parsed('name', (text) => text.toLowerCase())}
+          />
+        </>
+      )}
+      <TextInput
+        label={t('cloud.domains')}
+        description={t('cloud.domainsHelp')}
+        placeholder="example.com, example.org"
+        required
+        {...form.field('domains')}
+      />
+      {draft.kind === 'exchange-online' && (
+        <TextInput
+          label={t('cloud.tenantId')}
+          description={t('cloud.tenantIdHelp')}
+          placeholder="a32d39e2-3702-4ff5-9628-31358774c091"
+          {...form.parsed('tenantId', (text) => text.trim().toLowerCase() || null)}
+          required
+        />
+      )}
+      {draft.kind === 'exchange-online' && (
+        <TextInput
+          label={t('cloud.host')}
+          description={t('cloud.hostHelp')}
+          placeholder="example-com.mail.protection.outlook.com"
+          value={draft.host}
+          required
+          onChange={(event) => {
+            const host = event.currentTarget.value.trim().toLowerCase();
+            form.setValues({ host, ...(draft.relayHost === draft.host && { relayHost: host }) });
+          }}
+        />
+      )}
+      <WayFields form={form} />
+      {server && (
+        <TextInput
+          label={t('reason.label')}
+          description={t('reason.help')}
+          required
+          minLength={3}
+          maxLength={500}
+          {...form.field('reason')}
+        />
+      )}
+    </FormDialog>
   );
 }
 
-interface WayFieldsProps {
-  readonly draft: CloudSettings;
-  put(change: Partial<CloudSettings>): void;
-}
-
-function WayFields({ draft, put }: WayFieldsProps) {
+function WayFields({ form }: { form: Form<CloudValues> }) {
   const { t } = useTranslation();
-  const { setup, wayOut, user, kind } = draft;
-  const putSetup = (change: Partial<CloudSettings['setup']>): void => put({ setup: { ...setup, ...change } });
+  const { setup, wayOut, user, kind } = form.values;
   const isExchange = kind === 'exchange-online';
   const putUser = (change: Partial<NonNullable<CloudSettings['user']>>): void => {
     const next = { name: '', password: '', ...user, ...change };
-    put({ user: next.name === '' && next.password === '' ? null : next });
+    form.setValues({ user: next.name === '' && next.password === '' ? null : next });
   };
   return (
     <>
       <RadioChoice
         label={t('cloud.mx')}
-        value={setup.mx}
-        onChange={(mx) => putSetup({ mx })}
+        {...form.field('setup.mx')}
         choices={{ gateway: t('cloud.mxGateway'), cloud: t('cloud.mxCloud') }}
       />
       <RadioChoice
         label={t('cloud.wayOut')}
-        value={wayOut}
-        onChange={(way) => put({ wayOut: way })}
+        {...form.field('wayOut')}
         choices={{ internet: t('cloud.wayInternet'), tenant: t('cloud.wayTenant') }}
       />
       {!isExchange && wayOut === 'tenant' && (
@@ -206,30 +174,15 @@ function WayFields({ draft, put }: WayFieldsProps) {
         label={t('cloud.gatewayHost')}
         description={t('cloud.gatewayHostHelp')}
         placeholder="gateway.example.com"
-        value={setup.gatewayHost ?? ''}
-        onChange={(event) =>
-          putSetup({ gatewayHost: event.currentTarget.value.trim().toLowerCase() || null })
-        }
+        {...form.parsed('setup.gatewayHost', (text) => text.trim().toLowerCase() || null)}
       />
       {setup.mx === 'gateway' && (
-        <Checkbox
-          label={t('cloud.onlyFromGateway')}
-          checked={setup.onlyFromGateway}
-          onChange={(event) => putSetup({ onlyFromGateway: event.currentTarget.checked })}
-        />
+        <Checkbox label={t('cloud.onlyFromGateway')} {...form.checkbox('setup.onlyFromGateway')} />
       )}
       {isExchange && (
         <>
-          <Checkbox
-            label={t('cloud.meetingsPass')}
-            checked={setup.meetingsPass}
-            onChange={(event) => putSetup({ meetingsPass: event.currentTarget.checked })}
-          />
-          <Checkbox
-            label={t('cloud.noTnef')}
-            checked={setup.noTnef}
-            onChange={(event) => putSetup({ noTnef: event.currentTarget.checked })}
-          />
+          <Checkbox label={t('cloud.meetingsPass')} {...form.checkbox('setup.meetingsPass')} />
+          <Checkbox label={t('cloud.noTnef')} {...form.checkbox('setup.noTnef')} />
         </>
       )}
     </>

@@ -2,13 +2,14 @@
 import { Anchor, Button, Code, Group, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
-import { type FormEvent, useEffect, useState } from 'react';
+import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TestFinding } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import { useForm } from '../../../components/use-form.ts';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 import { CLOUD_KEY } from './use-cloud.ts';
 
@@ -36,12 +37,11 @@ export const MailInStep = (props: StepProps) => <MailTestStep {...props} test="i
 
 function MailTestStep({ number, server, guide, test }: StepProps & { test: TestMail }) {
   const { t } = useTranslation();
-  const [address, setAddress] = useState('');
+  const form = useForm({ address: '' });
   const [asked, setAsked] = useState<{ address: string; sinceMs: number } | null>(null);
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    setAsked({ address: address.trim(), sinceMs: Date.now() - SENT_BEFORE_MS });
-  };
+  const submit = form.onSubmit(() => {
+    setAsked({ address: form.values.address.trim(), sinceMs: Date.now() - SENT_BEFORE_MS });
+  });
   return (
     <CloudStep
       number={number}
@@ -60,8 +60,7 @@ function MailTestStep({ number, server, guide, test }: StepProps & { test: TestM
             required
             flex="1 1 220px"
             maw={420}
-            value={address}
-            onChange={(event) => setAddress(event.currentTarget.value)}
+            {...form.field('address')}
           />
           <Button type="submit" variant="default">
             {t('cloud.test.look')}

@@ -7,6 +7,7 @@ import type { DoorChanged, DoorState } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import { useForm } from '../../../components/use-form.ts';
 
 interface DialogProps {
   readonly state: DoorState;
@@ -24,10 +25,11 @@ const EXAMPLE = `- name: Scanner in the hall
 export function DoorRulesDialog({ state, onClose }: DialogProps) {
   const { t } = useTranslation();
   const [source, setSource] = useState(state.source);
-  const [anyway, setAnyway] = useState(false);
+  const form = useForm({ anyway: false });
   const check = useAction(() => api.door.setRules.mutate({ source, dryRun: true, reason: 'dry run' }));
   const found = check.data;
-  const isGood = found !== undefined && found.problems.length === 0 && (found.missed.length === 0 || anyway);
+  const isGood =
+    found !== undefined && found.problems.length === 0 && (found.missed.length === 0 || form.values.anyway);
   return (
     <ReasonDialog
       title={t('door.editTitle')}
@@ -46,7 +48,7 @@ export function DoorRulesDialog({ state, onClose }: DialogProps) {
         value={source}
         onChange={(event) => {
           setSource(event.currentTarget.value);
-          setAnyway(false);
+          form.setValues({ anyway: false });
           check.reset(); // It was about another text.
         }}
         autosize
@@ -62,13 +64,7 @@ export function DoorRulesDialog({ state, onClose }: DialogProps) {
       </Group>
       <ErrorNotice error={check.error} />
       {found && <Found found={found} />}
-      {found && found.missed.length > 0 && (
-        <Checkbox
-          label={t('door.anyway')}
-          checked={anyway}
-          onChange={(event) => setAnyway(event.currentTarget.checked)}
-        />
-      )}
+      {found && found.missed.length > 0 && <Checkbox label={t('door.anyway')} {...form.checkbox('anyway')} />}
     </ReasonDialog>
   );
 }

@@ -1,19 +1,17 @@
 /** What a client would be told: a dry run of the rules in force. */
 import { Button, Group, NativeSelect, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
-import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DoorAnswer } from '../../../api/types.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import { useForm } from '../../../components/use-form.ts';
 
 export function DoorTryCard({ listeners }: { listeners: readonly string[] }) {
   const { t } = useTranslation();
-  const [peer, setPeer] = useState('');
-  const [listener, setListener] = useState('');
-  const [sender, setSender] = useState('');
-  const [recipient, setRecipient] = useState('');
+  const form = useForm({ peer: '', listener: '', sender: '', recipient: '' });
+  const { peer, listener, sender, recipient } = form.values;
   const trial = useAction(() =>
     api.door.explain.mutate({
       peer: peer.trim(),
@@ -22,38 +20,24 @@ export function DoorTryCard({ listeners }: { listeners: readonly string[] }) {
       ...(recipient.trim() && { recipient: recipient.trim() }),
     }),
   );
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    trial.mutate();
-  };
   return (
     <Surface title={t('door.try')}>
-      <form onSubmit={submit}>
+      <form onSubmit={form.onSubmit(() => trial.mutate())}>
         <Stack>
           <SimpleGrid cols={{ base: 1, sm: 2 }}>
             <TextInput
               label={t('door.field.peer')}
               placeholder="192.0.2.1"
-              value={peer}
-              onChange={(event) => setPeer(event.currentTarget.value)}
+              {...form.field('peer')}
               required
             />
             <NativeSelect
               label={t('door.field.listener')}
-              value={listener}
-              onChange={(event) => setListener(event.currentTarget.value)}
+              {...form.field('listener')}
               data={[{ value: '', label: t('door.each') }, ...listeners]}
             />
-            <TextInput
-              label={t('door.field.sender')}
-              value={sender}
-              onChange={(event) => setSender(event.currentTarget.value)}
-            />
-            <TextInput
-              label={t('door.field.recipient')}
-              value={recipient}
-              onChange={(event) => setRecipient(event.currentTarget.value)}
-            />
+            <TextInput label={t('door.field.sender')} {...form.field('sender')} />
+            <TextInput label={t('door.field.recipient')} {...form.field('recipient')} />
           </SimpleGrid>
           <Group>
             <Button type="submit" variant="default" loading={trial.isPending} disabled={peer.trim() === ''}>

@@ -1,6 +1,6 @@
 /** What is done about one device: a new password, which is shown once, a certificate, on and off, and its end. */
 import { Button, Group, NativeSelect, NumberInput, Stack, Text, Textarea, TextInput } from '@mantine/core';
-import { useRef, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DeviceRow } from '../../../api/types.ts';
@@ -8,6 +8,7 @@ import { Dialog } from '../../../components/dialog.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
 import { ShownPassword } from '../../../components/shown-password.tsx';
+import { useForm } from '../../../components/use-form.ts';
 import { certificateWords } from './certificate-text.ts';
 
 export type DeviceAct = 'password' | 'certificate' | 'trust' | 'distrust' | 'disable' | 'enable' | 'remove';
@@ -21,11 +22,7 @@ interface ActProps {
 export function DeviceActDialog({ act, device, onClose }: ActProps) {
   const { t } = useTranslation();
   const { name } = device;
-  const isMade = useRef(false);
   const [password, setPassword] = useState<string | null>(null);
-  const [oldForHours, setOldForHours] = useState<number | string>(0);
-  const [certificate, setCertificate] = useState('');
-  const [host, setHost] = useState('');
   const proofs = [
     ...(device.passwords.length > 0 ? [{ value: 'password', label: t('devices.proof.password') }] : []),
     ...device.certificates.map((one, index) => ({
@@ -33,11 +30,16 @@ export function DeviceActDialog({ act, device, onClose }: ActProps) {
       label: certificateWords(one, t),
     })),
   ];
-  const [proof, setProof] = useState(proofs[0]?.value ?? '');
+  const form = useForm({
+    oldForHours: 0 as number | string,
+    certificate: '',
+    host: '',
+    proof: proofs[0]?.value ?? '',
+  });
+  const { oldForHours, certificate, host, proof } = form.values;
   const run = async (reason: string): Promise<void> => {
     if (act === 'password') {
       const made = await api.devices.newPassword.mutate({ name, oldForHours: Number(oldForHours), reason });
-      isMade.current = true;
       setPassword(made.password);
     } else if (act === 'certificate') {
       const made = await api.devices.issueCertificate.mutate({ name, reason });
@@ -76,9 +78,8 @@ export function DeviceActDialog({ act, device, onClose }: ActProps) {
       dangerous={['distrust', 'disable', 'remove'].includes(act)}
       needed={['distrust', 'disable', 'enable', 'remove'].includes(act)}
       blocked={act === 'trust' && certificate.trim() === '' && host.trim() === ''}
-      onClose={() => {
-        if (!isMade.current) onClose(); // Else the password is shown now.
-      }}
+      staysOpen={act === 'password'}
+      onClose={onClose}
       onConfirm={run}
       invalidates={[['devices']]}
     >
@@ -88,25 +89,18 @@ export function DeviceActDialog({ act, device, onClose }: ActProps) {
           description={t('devices.help.oldFor')}
           min={0}
           max={2160}
-          value={oldForHours}
-          onChange={setOldForHours}
+          {...form.field('oldForHours')}
         />
       )}
       {act === 'distrust' && (
-        <NativeSelect
-          label={t('devices.field.proof')}
-          data={proofs}
-          value={proof}
-          onChange={(event) => setProof(event.currentTarget.value)}
-        />
+        <NativeSelect label={t('devices.field.proof')} data={proofs} {...form.field('proof')} />
       )}
       {act === 'trust' && (
         <>
           <Textarea
             label={t('devices.field.certificate')}
             description={t('devices.help.certificate')}
-            value={certificate}
-            onChange={(event) => setCertificate(event.currentTarget.value)}
+            {...form.field('certificate')}
             minRows={3}
             maxRows={8}
             autosize
@@ -115,8 +109,7 @@ export function DeviceActDialog({ act, device, onClose }: ActProps) {
             label={t('devices.field.host')}
             description={t('devices.help.host')}
             placeholder="mail.branch.example.org"
-            value={host}
-            onChange={(event) => setHost(event.currentTarget.value)}
+            {...form.field('host')}
           />
         </>
       )}

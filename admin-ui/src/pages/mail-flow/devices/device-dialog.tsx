@@ -1,10 +1,10 @@
 /** Adds a device, or changes whose mail it may bring, from where, and how much. */
 import { Checkbox, NumberInput, TextInput } from '@mantine/core';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DeviceRow } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { useForm } from '../../../components/use-form.ts';
 
 interface DialogProps {
   /** Null: a new one. */
@@ -19,13 +19,16 @@ const dayText = (atMs: number | null): string =>
 export function DeviceDialog({ device, onClose }: DialogProps) {
   const { t } = useTranslation();
   const before = device?.settings;
-  const [name, setName] = useState(device?.name ?? '');
-  const [senders, setSenders] = useState(before?.senders.join(', ') ?? '');
-  const [peers, setPeers] = useState(before?.peers.join(', ') ?? '');
-  const [byAddress, setByAddress] = useState(before?.byAddress ?? false);
-  const [perHour, setPerHour] = useState<number | string>(before?.mailsPerHour ?? '');
-  const [until, setUntil] = useState(dayText(before?.endsAtMs ?? null));
-  const [note, setNote] = useState(before?.note ?? '');
+  const form = useForm({
+    name: device?.name ?? '',
+    senders: before?.senders.join(', ') ?? '',
+    peers: before?.peers.join(', ') ?? '',
+    byAddress: before?.byAddress ?? false,
+    perHour: (before?.mailsPerHour ?? '') as number | string,
+    until: dayText(before?.endsAtMs ?? null),
+    note: before?.note ?? '',
+  });
+  const { name, senders, peers, byAddress, perHour, until, note } = form.values;
   const save = async (reason: string): Promise<void> => {
     const settings = {
       senders: listOf(senders),
@@ -54,8 +57,7 @@ export function DeviceDialog({ device, onClose }: DialogProps) {
         label={t('devices.field.name')}
         description={t('devices.help.name')}
         placeholder="scanner-3"
-        value={name}
-        onChange={(event) => setName(event.currentTarget.value)}
+        {...form.field('name')}
         readOnly={device !== null}
         required
       />
@@ -63,42 +65,28 @@ export function DeviceDialog({ device, onClose }: DialogProps) {
         label={t('devices.field.senders')}
         description={t('devices.help.senders')}
         placeholder="scanner@example.org"
-        value={senders}
-        onChange={(event) => setSenders(event.currentTarget.value)}
+        {...form.field('senders')}
         required
       />
       <TextInput
         label={t('devices.field.peers')}
         description={t('devices.help.peers')}
         placeholder="10.1.0.0/16"
-        value={peers}
-        onChange={(event) => setPeers(event.currentTarget.value)}
+        {...form.field('peers')}
       />
       <Checkbox
         label={t('devices.field.byAddress')}
         description={t('devices.help.byAddress')}
-        checked={byAddress}
-        onChange={(event) => setByAddress(event.currentTarget.checked)}
+        {...form.checkbox('byAddress')}
       />
       <NumberInput
         label={t('devices.field.perHour')}
         description={t('devices.help.perHour')}
         min={1}
-        value={perHour}
-        onChange={setPerHour}
+        {...form.field('perHour')}
       />
-      <TextInput
-        type="date"
-        label={t('devices.field.until')}
-        value={until}
-        onChange={(event) => setUntil(event.currentTarget.value)}
-      />
-      <TextInput
-        label={t('devices.field.note')}
-        value={note}
-        onChange={(event) => setNote(event.currentTarget.value)}
-        maxLength={500}
-      />
+      <TextInput type="date" label={t('devices.field.until')} {...form.field('until')} />
+      <TextInput label={t('devices.field.note')} {...form.field('note')} maxLength={500} />
     </ReasonDialog>
   );
 }

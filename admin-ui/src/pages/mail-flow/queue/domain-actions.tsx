@@ -6,6 +6,7 @@ import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { toast } from '../../../components/toast.tsx';
+import { useForm } from '../../../components/use-form.ts';
 import { WordsForSender } from '../../../components/words-for-sender.tsx';
 
 const ACTS = ['retry', 'stop', 'resume', 'giveBack', 'remove'] as const;
@@ -15,11 +16,16 @@ export function DomainActions({ domain, hasStopped }: { domain: string; hasStopp
   const { t } = useTranslation();
   const may = useMay();
   const [act, setAct] = useState<Act | null>(null);
-  const [text, setText] = useState('');
+  const form = useForm({ text: '' });
   if (!may('queue.applyToDomain')) return null;
   const shown = act ?? 'retry';
   const perform = async (reason: string): Promise<void> => {
-    const result = await api.queue.applyToDomain.mutate({ act: shown, domain, reason, text });
+    const result = await api.queue.applyToDomain.mutate({
+      act: shown,
+      domain,
+      reason,
+      text: form.values.text,
+    });
     const { done = 0, ...others } = result.messages;
     const found = [
       ...Object.entries(others).map(([outcome, count]) => t(`queue.outcome.${outcome}`, { count })),
@@ -48,7 +54,7 @@ export function DomainActions({ domain, hasStopped }: { domain: string; hasStopp
         onConfirm={perform}
         invalidates={[['queue']]}
       >
-        {shown === 'giveBack' && <WordsForSender value={text} onType={setText} />}
+        {shown === 'giveBack' && <WordsForSender {...form.field('text')} />}
       </ReasonDialog>
     </Group>
   );

@@ -4,7 +4,6 @@ import { Group, Select, SimpleGrid, Stack, Text, TextInput } from '@mantine/core
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconMailCheck } from '@tabler/icons-react';
 import { Link, useSearch } from '@tanstack/react-router';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { QueuedList, QueuedRow } from '../../../api/types.ts';
@@ -26,6 +25,7 @@ import { FlowPages } from '../mail-flow-tabs.tsx';
 import { DomainActions } from './domain-actions.tsx';
 import { RouteCard } from './route-card.tsx';
 import '../../messages/messages.css';
+import { useForm } from '../../../components/use-form.ts';
 
 const TYPING_MS = 250;
 const NOTHING = { search: '', domain: '', state: '', order: '' };
@@ -35,8 +35,8 @@ type Order = Parameters<typeof api.queue.queuedEverywhere.query>[0]['order'];
 export function QueuePage() {
   const { t } = useTranslation();
   const { search = '', state } = useSearch({ from: '/mail-flow/queue' });
-  const [typed, setTyped] = useState({ ...NOTHING, search, state: state === 'stopped' ? state : '' });
-  const [asked] = useDebouncedValue(typed, TYPING_MS);
+  const form = useForm({ ...NOTHING, search, state: state === 'stopped' ? state : '' });
+  const [asked] = useDebouncedValue(form.values, TYPING_MS);
   const { query, pages } = useWaitingPages(['queue', asked], (page) =>
     api.queue.queuedEverywhere.query({
       ...page,
@@ -50,34 +50,24 @@ export function QueuePage() {
     ...mailColumns(t, 'queuedAtMs'),
     { label: t('list.answer'), value: (row) => row.lastAnswer, order: 'lastAnswer' },
   ];
-  const change = (what: Partial<typeof NOTHING>): void => setTyped({ ...typed, ...what });
   return (
     <>
       <PageHead title={t('queue.title')} lead={t('queue.lead')} />
       <FlowPages />
       <SimpleGrid cols={{ base: 1, xs: 2, md: 4 }} spacing="md">
-        <SearchField
-          placeholder={t('queue.placeholder')}
-          value={typed.search}
-          onType={(search) => change({ search })}
-        />
-        <TextInput
-          label={t('queue.domain')}
-          placeholder="example.org"
-          value={typed.domain}
-          onChange={(event) => change({ domain: event.currentTarget.value })}
-        />
+        <SearchField placeholder={t('queue.placeholder')} {...form.field('search')} />
+        <TextInput label={t('queue.domain')} placeholder="example.org" {...form.field('domain')} />
         <Select
           label={t('queue.state')}
-          value={typed.state}
-          onChange={(state) => change({ state: state ?? '' })}
+          value={form.values.state}
+          onChange={(state) => form.setValues({ state: state ?? '' })}
           data={[
             { value: '', label: t('mails.every') },
             { value: 'waiting', label: t('queue.waiting') },
             { value: 'stopped', label: t('queue.stopped') },
           ]}
         />
-        <OrderChoice columns={columns} value={typed.order} onChange={(order) => change({ order })} />
+        <OrderChoice columns={columns} {...form.field('order')} />
       </SimpleGrid>
       <Waiting query={query}>{(list) => <Lists {...{ list, pages, columns }} />}</Waiting>
       <RouteCard />

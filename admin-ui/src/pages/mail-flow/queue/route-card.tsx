@@ -1,32 +1,24 @@
 /** Which way mail for an address takes, by the mailer table of the gateway that serves this page. */
 import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
-import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { RouteExplained } from '../../../api/types.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import { useForm } from '../../../components/use-form.ts';
 
 export function RouteCard() {
   const { t } = useTranslation();
-  const [address, setAddress] = useState('');
+  const form = useForm({ address: '' });
+  const { address } = form.values;
   const ask = useAction(() => api.queue.explainRoute.query({ address: address.trim() }));
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    ask.mutate();
-  };
   return (
     <Surface title={t('route.title')}>
       <Stack gap="sm">
-        <form onSubmit={submit}>
+        <form onSubmit={form.onSubmit(() => ask.mutate())}>
           <Group align="end" gap="sm">
-            <TextInput
-              label={t('route.address')}
-              placeholder="jo@example.org"
-              value={address}
-              onChange={(event) => setAddress(event.currentTarget.value)}
-            />
+            <TextInput label={t('route.address')} placeholder="jo@example.org" {...form.field('address')} />
             <Button type="submit" variant="default" disabled={!address.includes('@')} loading={ask.isPending}>
               {t('route.ask')}
             </Button>

@@ -1,6 +1,5 @@
 /** A look at one domain: which servers take its mail, and what protects the way to each. */
 import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
-import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { HostWay, WayCheck } from '../../../api/types.ts';
@@ -8,6 +7,7 @@ import { Mark, type Tone } from '../../../components/mark.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import { useForm } from '../../../components/use-form.ts';
 
 const TONES: Readonly<Record<WayCheck['safety'], Tone>> = {
   proven: 'good',
@@ -20,12 +20,12 @@ const TONES: Readonly<Record<WayCheck['safety'], Tone>> = {
 
 export function CheckCard() {
   const { t } = useTranslation();
-  const [domain, setDomain] = useState('');
+  const form = useForm({ domain: '' });
+  const { domain } = form.values;
   const check = useAction(() => api.tlsOut.check.query({ domain: domain.trim() }));
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
+  const submit = form.onSubmit(() => {
     if (domain.trim() !== '') check.mutate();
-  };
+  });
   return (
     <Surface title={t('tlsOut.check')}>
       <Stack gap="md">
@@ -36,8 +36,7 @@ export function CheckCard() {
               label={t('tlsOut.domain')}
               description={t('tlsOut.checkText')}
               placeholder="example.com"
-              value={domain}
-              onChange={(event) => setDomain(event.currentTarget.value)}
+              {...form.field('domain')}
             />
             <Button type="submit" variant="default" loading={check.isPending}>
               {t('tlsOut.checkNow')}

@@ -9,6 +9,7 @@ import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Mark } from '../../../components/mark.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { useForm } from '../../../components/use-form.ts';
 import type { SignInState } from './sign-in-state.ts';
 
 type Account = SignInState['accounts'][number];
@@ -79,8 +80,8 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
 
 function AccountDialog({ act, account, onClose }: { act: Act; account: Account; onClose(): void }) {
   const { t } = useTranslation();
-  const [subject, setSubject] = useState(account.subject ?? '');
-  const [factor, setFactor] = useState('all');
+  const form = useForm({ subject: account.subject ?? '', factor: 'all' });
+  const { subject, factor } = form.values;
   const { id } = account;
   const perform = async (reason: string): Promise<void> => {
     if (act === 'bind') await api.signIn.bind.mutate({ id, subject: subject.trim() || null, reason });
@@ -98,8 +99,7 @@ function AccountDialog({ act, account, onClose }: { act: Act; account: Account; 
         <TextInput
           label={t('accounts.subject')}
           description={t('accounts.subjectHelp')}
-          value={subject}
-          onChange={(event) => setSubject(event.currentTarget.value)}
+          {...form.field('subject')}
           data-autofocus
         />
       ) : (
@@ -110,8 +110,7 @@ function AccountDialog({ act, account, onClose }: { act: Act; account: Account; 
             ...(account.appSinceMs === null ? [] : [{ value: 'app', label: t('factors.app') }]),
             ...account.passkeys.map(({ id: value, name }) => ({ value, label: name })),
           ]}
-          value={factor}
-          onChange={(event) => setFactor(event.currentTarget.value)}
+          {...form.field('factor')}
         />
       )}
     </ReasonDialog>

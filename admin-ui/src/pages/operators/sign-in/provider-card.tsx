@@ -1,13 +1,14 @@
 /** The company's identity provider: which one, and its settings. */
 import { Button, Group, NativeSelect, PasswordInput, Stack, Text, Textarea, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { type FormEvent, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { useForm } from '../../../components/use-form.ts';
 import { ROLES, rolesQuery } from '../own-roles.ts';
 import type { SignInState } from './sign-in-state.ts';
 
@@ -61,19 +62,18 @@ const NEW = { name: '', issuer: '', clientId: '', trust: '', scopes: 'profile', 
 
 function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & { onClose(): void }) {
   const { t } = useTranslation();
-  const [typed, setTyped] = useState({
+  const form = useForm({
     ...NEW,
     ...provider,
     secret: '',
     pages: provider?.pages.join(' ') ?? location.origin,
   });
+  const typed = form.values;
   const [roles, setRoles] = useState<Meanings>(provider?.roles ?? []);
   const field = (name: keyof typeof NEW | 'secret' | 'pages') => ({
     label: t(`provider.field.${name}`),
     description: t(`provider.help.${name}`),
-    value: typed[name],
-    onChange: ({ currentTarget: { value } }: FormEvent<HTMLInputElement | HTMLTextAreaElement>) =>
-      setTyped({ ...typed, [name]: value }),
+    ...form.field(name),
   });
   const pages = typed.pages.split(/[\s,]+/).filter(Boolean);
   const save = async (reason: string): Promise<void> => {

@@ -59,14 +59,13 @@ function Policy({ policy }: Pick<SignInState, 'policy'>) {
           queryKey={[]}
           onSave={(chosen, reason) => api.signIn.setPolicy.mutate({ ...chosen, reason })}
         >
-          {({ policy: draft, put }) =>
+          {(form) =>
             (['secondFactor', 'confirmDangerous'] as const).map((name) => (
               <Switch
                 key={name}
                 label={t(`signInSettings.${name}`)}
                 description={t(`signInSettings.${name}Help`)}
-                checked={draft[name]}
-                onChange={(event) => put({ [name]: event.currentTarget.checked })}
+                {...form.checkbox(name)}
               />
             ))
           }

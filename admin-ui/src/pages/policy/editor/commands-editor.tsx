@@ -1,10 +1,10 @@
 /** Subject commands: the word that rules use, and what a sender writes for it. */
 import { ActionIcon, Button, Group, Stack, Text, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
-import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { RuleBook } from '../../../api/types.ts';
 import { Surface } from '../../../components/surface.tsx';
+import { useForm } from '../../../components/use-form.ts';
 import { CommandWords } from './command-words.tsx';
 import { OwnCommands, useOwnCommands } from './own-commands.tsx';
 
@@ -19,16 +19,16 @@ export function CommandsEditor({
   onChange(commands: Commands): void;
 }) {
   const { t } = useTranslation();
-  const [word, setWord] = useState('');
+  const form = useForm({ word: '' });
+  const { word } = form.values;
   const own = useOwnCommands();
   const valid = WORD.test(word) && !Object.hasOwn(commands, word) && !own.includes(word);
   const added = Object.entries(commands).filter(([name]) => !own.includes(name));
-  const add = (event: FormEvent): void => {
-    event.preventDefault();
+  const add = form.onSubmit(() => {
     if (!valid) return;
     onChange({ ...commands, [word]: word });
-    setWord('');
-  };
+    form.setValues({ word: '' });
+  });
   return (
     <Surface title={t('commands.title')}>
       <Stack gap="sm">
@@ -64,8 +64,7 @@ export function CommandsEditor({
             <TextInput
               label={t('commands.word')}
               placeholder="encrypt"
-              value={word}
-              onChange={(event) => setWord(event.currentTarget.value.trim())}
+              {...form.parsed('word', (text) => text.trim())}
             />
             <Button type="submit" variant="default" disabled={!valid}>
               {t('add')}

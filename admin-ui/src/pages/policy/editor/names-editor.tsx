@@ -1,9 +1,10 @@
 /** Texts under names that conditions use, one in a line: lists, and days. */
 import { ActionIcon, Button, Group, Stack, Text, Textarea, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
-import { type FormEvent, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { Surface } from '../../../components/surface.tsx';
+import { useForm } from '../../../components/use-form.ts';
 
 type Named = Readonly<Record<string, readonly string[]>>;
 
@@ -19,15 +20,15 @@ const linesOf = (text: string): string[] => text.split('\n').filter((line) => li
 
 export function NamesEditor({ texts, named, problems, onChange }: NamesEditorProps) {
   const { t } = useTranslation();
-  const [name, setName] = useState('');
+  const form = useForm({ name: '' });
+  const { name } = form.values;
   const valid = NAME.test(name) && !Object.hasOwn(named, name);
   const all = Object.fromEntries(Object.entries(named).map(([one, entries]) => [one, [...entries]]));
-  const add = (event: FormEvent): void => {
-    event.preventDefault();
+  const add = form.onSubmit(() => {
     if (!valid) return;
     onChange({ ...all, [name]: [] });
-    setName('');
-  };
+    form.setValues({ name: '' });
+  });
   return (
     <Surface title={t(`${texts}.title`)}>
       <Stack gap="sm">
@@ -65,8 +66,7 @@ export function NamesEditor({ texts, named, problems, onChange }: NamesEditorPro
             <TextInput
               label={t(`${texts}.name`)}
               placeholder={t(`${texts}.placeholder`)}
-              value={name}
-              onChange={(event) => setName(event.currentTarget.value.trim())}
+              {...form.parsed('name', (text) => text.trim())}
             />
             <Button type="submit" variant="default" disabled={!valid}>
               {t('add')}

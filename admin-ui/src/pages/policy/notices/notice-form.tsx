@@ -1,14 +1,12 @@
 /** Subject and text of one notice in one language, with what people will read beside it; an empty field is the built-in text. */
 import { Button, Group, NativeSelect, SimpleGrid, Stack, Text, Textarea, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { invalidate } from '../../../api/query-client.ts';
 import type { NoticeKind, NoticeTemplate, NoticeWords } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { toast } from '../../../components/toast.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { NoticePreview } from './notice-preview.tsx';
 
 type Language = keyof NoticeTemplate;
@@ -30,18 +28,9 @@ export function NoticeForm(props: NoticeFormProps) {
   const may = useMay();
   const kinds = Object.keys(words) as NoticeKind[];
   const [draft, setDraft] = useState(() => own ?? emptyTemplate(kinds));
-  const done = async (): Promise<void> => {
-    toast(t('notices.saved'));
-    await invalidate(['notices', 'templates']);
-  };
-  const save = useMutation({
-    mutationFn: () => api.notices.setTemplate.mutate({ domain, template: draft }),
-    onSuccess: done,
-  });
-  const remove = useMutation({
-    mutationFn: () => api.notices.removeTemplate.mutate({ domain }),
-    onSuccess: done,
-  });
+  const effects = { success: t('notices.saved'), invalidates: [['notices', 'templates']] };
+  const save = useAction(() => api.notices.setTemplate.mutate({ domain, template: draft }), effects);
+  const remove = useAction(() => api.notices.removeTemplate.mutate({ domain }), effects);
   const { subject, text } = draft[language][kind];
   const put = (change: Partial<{ subject: string; text: string }>): void =>
     setDraft({

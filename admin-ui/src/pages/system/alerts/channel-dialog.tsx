@@ -1,11 +1,11 @@
 /** Adds a channel of alarms, or changes one. */
 import { FileInput, PasswordInput, TextInput } from '@mantine/core';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
 import { fileAsBase64 } from '../../../components/save-file.ts';
+import { useForm } from '../../../components/use-form.ts';
 import type { Channel } from './channel-row.tsx';
 
 interface DialogProps {
@@ -17,13 +17,16 @@ interface DialogProps {
 
 export function ChannelDialog({ channel, taken, onClose }: DialogProps) {
   const { t } = useTranslation();
-  const isSealed = channel?.kind === 'webhook'; // Its whole address never comes back.
-  const [name, setName] = useState(channel?.name ?? '');
-  const [kind, setKind] = useState(channel?.kind ?? 'mail');
-  const [target, setTarget] = useState(isSealed ? '' : (channel?.target ?? ''));
-  const [secret, setSecret] = useState('');
-  const [file, setFile] = useState<File | null>(null);
-  const [least, setLeast] = useState(channel?.least ?? 'amber');
+  const isSealed = channel?.kind === 'webhook'; // The gateway never returns a webhook's full URL.
+  const form = useForm({
+    name: channel?.name ?? '',
+    kind: channel?.kind ?? 'mail',
+    target: isSealed ? '' : (channel?.target ?? ''),
+    secret: '',
+    file: null as File | null,
+    least: channel?.least ?? 'amber',
+  });
+  const { name, kind, target, secret, file, least } = form.values;
   const isTaken = channel === null && taken.some((one) => one.name === name);
   const given = {
     ...(target.trim() !== '' && { target }),
@@ -51,8 +54,7 @@ export function ChannelDialog({ channel, taken, onClose }: DialogProps) {
       <TextInput
         data-autofocus
         label={t('alarms.field.name')}
-        value={name}
-        onChange={(event) => setName(event.currentTarget.value.toLowerCase().replace(/[^a-z0-9]/g, '-'))}
+        {...form.parsed('name', (text) => text.toLowerCase().replace(/[^a-z0-9]/g, '-'))}
         error={isTaken && t('alarms.taken')}
         maxLength={40}
         readOnly={channel !== null}
@@ -61,16 +63,14 @@ export function ChannelDialog({ channel, taken, onClose }: DialogProps) {
       {channel === null && (
         <RadioChoice<Channel['kind']>
           label={t('alarms.field.kind')}
-          value={kind}
+          {...form.field('kind')}
           choices={kinds}
-          onChange={setKind}
         />
       )}
       <TextInput
         label={t('alarms.field.target')}
         description={t(isSealed ? 'alarms.keeps' : `alarms.target.${kind}`)}
-        value={target}
-        onChange={(event) => setTarget(event.currentTarget.value)}
+        {...form.field('target')}
         autoComplete="off"
         required={!isSealed}
       />
@@ -78,8 +78,7 @@ export function ChannelDialog({ channel, taken, onClose }: DialogProps) {
         <PasswordInput
           label={t('alarms.field.secret')}
           description={t('alarms.secretHelp')}
-          value={secret}
-          onChange={(event) => setSecret(event.currentTarget.value)}
+          {...form.field('secret')}
           autoComplete="new-password"
         />
       )}
@@ -89,16 +88,14 @@ export function ChannelDialog({ channel, taken, onClose }: DialogProps) {
           description={t('alarms.trustedHelp')}
           placeholder={t('timeStamps.choose')}
           accept=".pem,.crt,.cer,.der,.p7b,.p7c"
-          value={file}
-          onChange={setFile}
+          {...form.field('file')}
           clearable
         />
       )}
       <RadioChoice<Channel['least']>
         label={t('alarms.field.least')}
-        value={least}
+        {...form.field('least')}
         choices={{ amber: t('alarms.least.amber'), red: t('alarms.least.red') }}
-        onChange={setLeast}
       />
     </ReasonDialog>
   );

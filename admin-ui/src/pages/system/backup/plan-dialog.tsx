@@ -1,7 +1,6 @@
 /** Sets up backups, or changes their plan. */
 import { Button, Group, NativeSelect, PasswordInput, Textarea, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { TextError } from '../../../api/error-text.ts';
@@ -10,6 +9,7 @@ import { Notice } from '../../../components/notice.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
 import { saveFile } from '../../../components/save-file.ts';
+import { type Form, useForm } from '../../../components/use-form.ts';
 import { newAgeKey } from './age-key.ts';
 import type { BackupPlan } from './use-backups.ts';
 import { BACKUPS_KEY } from './use-backups.ts';
@@ -37,11 +37,8 @@ function formOf(plan: BackupPlan | null) {
   };
 }
 
-type Form = ReturnType<typeof formOf>;
-
 interface FieldsProps {
-  readonly form: Form;
-  change(part: Partial<Form>): void;
+  readonly form: Form<ReturnType<typeof formOf>>;
 }
 
 interface DialogProps {
@@ -51,17 +48,17 @@ interface DialogProps {
 
 export function PlanDialog({ plan, onClose }: DialogProps) {
   const { t } = useTranslation();
-  const [form, setForm] = useState(() => formOf(plan));
-  const change = (part: Partial<Form>): void => setForm((before) => ({ ...before, ...part }));
-  const { kind, path, url, region, accessKeyId, secretKey, everyHours, atHourUtc, keepDays } = form;
+  const form = useForm(formOf(plan));
+  const { keys, kind, path, url, region, accessKeyId, secretKey, trust, everyHours, atHourUtc, keepDays } =
+    form.values;
   const save = async (reason: string): Promise<void> => {
-    if (/AGE-SECRET-KEY/i.test(form.keys)) throw new TextError('backup.notPrivate');
+    if (/AGE-SECRET-KEY/i.test(keys)) throw new TextError('backup.notPrivate');
     await api.backups.set.mutate({
-      keys: form.keys.split(/[\s,]+/).filter(Boolean),
+      keys: keys.split(/[\s,]+/).filter(Boolean),
       target:
         kind === 'folder'
           ? { kind, path }
-          : { kind, url, region, accessKeyId, trust: form.trust.trim(), ...(secretKey && { secretKey }) },
+          : { kind, url, region, accessKeyId, trust: trust.trim(), ...(secretKey && { secretKey }) },
       everyHours: everyHours as (typeof INTERVALS_HOURS)[number],
       ...{ atHourUtc, keepDays, reason },
     });
@@ -71,37 +68,33 @@ export function PlanDialog({ plan, onClose }: DialogProps) {
       title={t(plan ? 'backup.change' : 'backup.setUp')}
       explanation={t('backup.planText')}
       action={t('backup.save')}
-      blocked={form.keys.trim() === ''}
+      blocked={keys.trim() === ''}
       onClose={onClose}
       onConfirm={save}
       invalidates={[BACKUPS_KEY]}
     >
-      <KeyFields form={form} change={change} />
-      <TargetFields form={form} change={change} hasSecret={plan?.target.kind === 's3'} />
+      <KeyFields form={form} />
+      <TargetFields form={form} hasSecret={plan?.target.kind === 's3'} />
       <NativeSelect
         label={t('backup.field.everyHours')}
         data={INTERVALS_HOURS.map((hours) => ({ value: String(hours), label: t(`backup.every.${hours}`) }))}
-        value={everyHours}
-        onChange={(event) => change({ everyHours: Number(event.currentTarget.value) })}
+        {...form.parsed('everyHours', Number)}
       />
       {everyHours > 1 && (
-        <NumberField
-          label={t('backup.field.atHourUtc')}
-          {...{ min: 0, max: 23, value: atHourUtc }}
-          onChange={(hour) => change({ atHourUtc: hour })}
-        />
+        <NumberField label={t('backup.field.atHourUtc')} min={0} max={23} {...form.field('atHourUtc')} />
       )}
       <NumberField
         label={t('backup.field.keepDays')}
         description={t('backup.keepHelp')}
-        {...{ min: 1, max: 3660, value: keepDays }}
-        onChange={(days) => change({ keepDays: days })}
+        min={1}
+        max={3660}
+        {...form.field('keepDays')}
       />
     </ReasonDialog>
   );
 }
 
-function KeyFields({ form, change }: FieldsProps) {
+function KeyFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   const made = useMutation({
     async mutationFn() {
@@ -111,7 +104,7 @@ function KeyFields({ form, change }: FieldsProps) {
         mediaType: 'application/octet-stream',
         base64: btoa(file),
       });
-      change({ keys: `${form.keys}\n${publicKey}`.trim() });
+      form.setValues({ keys: `${form.values.keys}\n${publicKey}`.trim() });
     },
   });
   return (
@@ -121,8 +114,7 @@ function KeyFields({ form, change }: FieldsProps) {
         label={t('backup.field.keys')}
         description={t('backup.keysHelp')}
         placeholder="age1…"
-        value={form.keys}
-        onChange={(event) => change({ keys: event.currentTarget.value })}
+        {...form.field('keys')}
         spellCheck={false}
         autosize
         required
@@ -138,13 +130,11 @@ function KeyFields({ form, change }: FieldsProps) {
   );
 }
 
-function TargetFields({ form, change, hasSecret }: FieldsProps & { hasSecret: boolean }) {
+function TargetFields({ form, hasSecret }: FieldsProps & { hasSecret: boolean }) {
   const { t } = useTranslation();
   const field = (name: 'path' | 'url' | 'region' | 'accessKeyId' | 'secretKey' | 'trust') => ({
     label: t(`backup.field.${name}`),
-    value: form[name],
-    onChange: (event: { currentTarget: { value: string } }) =>
-      change({ [name]: event.currentTarget.value.trimStart() }),
+    ...form.parsed(name, (text) => text.trimStart()),
     autoComplete: 'off',
     required: true,
   });
@@ -152,11 +142,10 @@ function TargetFields({ form, change, hasSecret }: FieldsProps & { hasSecret: bo
     <>
       <RadioChoice
         label={t('backup.field.kind')}
-        value={form.kind}
+        {...form.field('kind')}
         choices={{ folder: t('backup.kind.folder'), s3: t('backup.kind.s3') }}
-        onChange={(kind) => change({ kind })}
       />
-      {form.kind === 'folder' ? (
+      {form.values.kind === 'folder' ? (
         <TextInput {...field('path')} description={t('backup.pathHelp')} placeholder="/mnt/backup" />
       ) : (
         <>

@@ -1,10 +1,10 @@
 /** Asks before a machine gets another run level or log level, or one of its processes is restarted. */
 import { NativeSelect } from '@mantine/core';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { durationText } from '../../../components/time.tsx';
+import { useForm } from '../../../components/use-form.ts';
 
 type RunLevel = Parameters<typeof api.system.setRunLevel.mutate>[0]['level'];
 type ProcessName = Parameters<typeof api.system.restart.mutate>[0]['process'];
@@ -49,8 +49,8 @@ export function MachineDialog({ act, ...props }: DialogProps & { readonly act: M
 
 function LogLevelDialog({ gateway, ...ends }: DialogProps) {
   const { t, i18n } = useTranslation();
-  const [level, setLevel] = useState<(typeof LOG_LEVELS)[number]>('debug');
-  const [minutes, setMinutes] = useState(30);
+  const form = useForm({ level: 'debug' as (typeof LOG_LEVELS)[number], minutes: 30 });
+  const { level, minutes } = form.values;
   return (
     <ReasonDialog
       needed={false}
@@ -64,15 +64,13 @@ function LogLevelDialog({ gateway, ...ends }: DialogProps) {
     >
       <NativeSelect
         label={t('machines.log.level')}
-        value={level}
-        onChange={(event) => setLevel(event.currentTarget.value as typeof level)}
+        {...form.field('level')}
         data={LOG_LEVELS.map((value) => ({ value, label: t(`machines.log.levels.${value}`) }))}
       />
       {level !== 'usual' && (
         <NativeSelect
           label={t('machines.log.time')}
-          value={String(minutes)}
-          onChange={(event) => setMinutes(Number(event.currentTarget.value))}
+          {...form.parsed('minutes', Number)}
           data={MINUTES.map((one) => ({
             value: String(one),
             label: durationText(one * 60e6, i18n.language),

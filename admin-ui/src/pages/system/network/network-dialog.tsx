@@ -1,10 +1,11 @@
 /** Tries another setting of one interface, or of the machine's name, DNS and time servers. */
 import { Checkbox, NativeSelect, Textarea, TextInput } from '@mantine/core';
-import { type ChangeEvent, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { durationText } from '../../../components/time.tsx';
+import { useForm } from '../../../components/use-form.ts';
 
 export type NetworkView = Awaited<ReturnType<typeof api.network.view.query>>;
 export type LinkState = NetworkView['state']['interfaces'][number];
@@ -33,11 +34,12 @@ function formOf({ state, link }: DialogProps) {
     dhcp: link?.dhcp ?? false,
   };
 }
-type Form = ReturnType<typeof formOf>;
+type NetworkValues = ReturnType<typeof formOf>;
 
 /** Only what differs: the rest of the machine is not touched. */
-function changeOf(form: Form, before: Form, link: LinkState | null): Change {
-  const differs = (...names: (keyof Form)[]): boolean => names.some((name) => form[name] !== before[name]);
+function changeOf(form: NetworkValues, before: NetworkValues, link: LinkState | null): Change {
+  const differs = (...names: (keyof NetworkValues)[]): boolean =>
+    names.some((name) => form[name] !== before[name]);
   const routes = form.routes.split(/[\n,]/).flatMap((line) => {
     const [to, ...via] = listOf(line).filter((word) => word !== 'via');
     return to === undefined ? [] : [{ to, via: via.join(' ') }];
@@ -59,15 +61,12 @@ export function NetworkDialog(props: DialogProps) {
   const { t, i18n } = useTranslation();
   const { link, onClose, onDone } = props;
   const [before] = useState(() => formOf(props));
-  const [form, setForm] = useState(before);
-  const [seconds, setSeconds] = useState(300);
-  const change = changeOf(form, before, link);
-  const field = (name: Exclude<keyof Form, 'dhcp'>) => ({
+  const form = useForm({ ...before, seconds: 300 });
+  const change = changeOf(form.values, before, link);
+  const field = (name: Exclude<keyof NetworkValues, 'dhcp'>) => ({
     label: t(`network.field.${name}`),
     description: t(`network.help.${name}`),
-    value: form[name],
-    onChange: (event: ChangeEvent<HTMLInputElement | HTMLTextAreaElement>) =>
-      setForm({ ...form, [name]: event.currentTarget.value }),
+    ...form.field(name),
   });
   return (
     <ReasonDialog
@@ -75,18 +74,14 @@ export function NetworkDialog(props: DialogProps) {
       explanation={t('network.tryText')}
       action={t('network.try')}
       blocked={Object.keys(change).length === 0}
-      onConfirm={(reason) => api.network.try.mutate({ change, seconds, reason })}
+      onConfirm={(reason) => api.network.try.mutate({ change, seconds: form.values.seconds, reason })}
       {...{ onClose, onDone }}
     >
       {link ? (
         <>
           <TextInput {...field('addresses')} data-autofocus />
           <Textarea {...field('routes')} autosize minRows={2} />
-          <Checkbox
-            label={t('network.dhcp')}
-            checked={form.dhcp}
-            onChange={(event) => setForm({ ...form, dhcp: event.currentTarget.checked })}
-          />
+          <Checkbox label={t('network.dhcp')} {...form.checkbox('dhcp')} />
         </>
       ) : (
         <>
@@ -98,8 +93,7 @@ export function NetworkDialog(props: DialogProps) {
       )}
       <NativeSelect
         label={t('network.time')}
-        value={String(seconds)}
-        onChange={(event) => setSeconds(Number(event.currentTarget.value))}
+        {...form.parsed('seconds', Number)}
         data={SECONDS.map((one) => ({ value: String(one), label: durationText(one * 1e6, i18n.language) }))}
       />
     </ReasonDialog>

@@ -1,11 +1,11 @@
 /** The ways in which a server gets another certificate: from files, by ACME, or of the own authority. */
 import { Checkbox, FileInput, PasswordInput, TextInput } from '@mantine/core';
-import { type ChangeEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64 } from '../../../components/save-file.ts';
 import { toast } from '../../../components/toast.tsx';
+import { useForm } from '../../../components/use-form.ts';
 
 export type ServerRow = Awaited<ReturnType<typeof api.serverCertificates.list.query>>['rows'][number];
 export type Way = 'upload' | 'acme' | 'own' | 'stop';
@@ -50,9 +50,8 @@ export function ServerCertificateDialog(props: DialogProps) {
 
 function UploadDialog(props: DialogProps) {
   const { t } = useTranslation();
-  const [chosen, setChosen] = useState<File[]>([]);
-  const [password, setPassword] = useState('');
-  const [otherName, setOtherName] = useState(false);
+  const form = useForm({ chosen: [] as File[], password: '', otherName: false });
+  const { chosen, password, otherName } = form.values;
   const upload = async (reason: string): Promise<void> => {
     const files = await Promise.all(chosen.map(async (file) => ({ base64: await fileAsBase64(file) })));
     await api.serverCertificates.upload.mutate({
@@ -70,20 +69,10 @@ function UploadDialog(props: DialogProps) {
         multiple
         label={t('servers.upload.files')}
         placeholder={t('timeStamps.choose')}
-        value={chosen}
-        onChange={setChosen}
+        {...form.field('chosen')}
       />
-      <PasswordInput
-        label={t('servers.upload.password')}
-        value={password}
-        onChange={(event) => setPassword(event.currentTarget.value)}
-        autoComplete="off"
-      />
-      <Checkbox
-        label={t('servers.upload.otherName')}
-        checked={otherName}
-        onChange={(event) => setOtherName(event.currentTarget.checked)}
-      />
+      <PasswordInput label={t('servers.upload.password')} {...form.field('password')} autoComplete="off" />
+      <Checkbox label={t('servers.upload.otherName')} {...form.checkbox('otherName')} />
     </ReasonDialog>
   );
 }
@@ -91,31 +80,30 @@ function UploadDialog(props: DialogProps) {
 function AcmeDialog(props: DialogProps) {
   const { t } = useTranslation();
   const { server, acme, certificate } = props.row;
-  const [form, setForm] = useState({
+  const form = useForm({
     names: (acme?.names ?? certificate?.names ?? [props.hostname]).join(', '),
     directory: acme?.directory ?? LETS_ENCRYPT,
     contact: acme?.contact ?? '',
     port: String(acme?.challengePort ?? 80),
     account: '',
     key: '',
+    trusted: null as File | null,
+    agrees: false,
   });
-  const [trusted, setTrusted] = useState<File | null>(null);
-  const [agrees, setAgrees] = useState(false);
-  const field = (name: keyof typeof form) => ({
+  const { names, directory, contact, port, account, key, trusted, agrees } = form.values;
+  const field = (name: 'names' | 'directory' | 'contact' | 'port' | 'account' | 'key') => ({
     label: t(`servers.acme.${name}`),
-    value: form[name],
-    onChange: (event: ChangeEvent<HTMLInputElement>) =>
-      setForm({ ...form, [name]: event.currentTarget.value }),
+    ...form.field(name),
   });
   const order = async (reason: string): Promise<void> =>
     api.serverCertificates.order.mutate({
       server,
-      directory: form.directory.trim(),
-      names: form.names.split(/[\s,]+/).filter(Boolean),
-      contact: form.contact.trim() || null,
-      challengePort: Number(form.port),
+      directory: directory.trim(),
+      names: names.split(/[\s,]+/).filter(Boolean),
+      contact: contact.trim() || null,
+      challengePort: Number(port),
       trusted: trusted && { base64: await fileAsBase64(trusted) },
-      account: form.account.trim() === '' ? null : { id: form.account, key: form.key },
+      account: account.trim() === '' ? null : { id: account, key },
       agreesToTerms: true,
       reason,
     });
@@ -125,23 +113,18 @@ function AcmeDialog(props: DialogProps) {
       <TextInput {...field('directory')} type="url" required />
       <TextInput {...field('contact')} type="email" />
       <TextInput {...field('port')} description={t('servers.acme.portHelp')} inputMode="numeric" required />
-      {form.directory !== LETS_ENCRYPT && (
+      {directory !== LETS_ENCRYPT && (
         <>
           <FileInput
             label={t('servers.acme.trusted')}
             placeholder={t('timeStamps.choose')}
-            value={trusted}
-            onChange={setTrusted}
+            {...form.field('trusted')}
           />
           <TextInput {...field('account')} autoComplete="off" />
-          {form.account !== '' && <PasswordInput {...field('key')} autoComplete="off" required />}
+          {account !== '' && <PasswordInput {...field('key')} autoComplete="off" required />}
         </>
       )}
-      <Checkbox
-        label={t('servers.acme.terms')}
-        checked={agrees}
-        onChange={(event) => setAgrees(event.currentTarget.checked)}
-      />
+      <Checkbox label={t('servers.acme.terms')} {...form.checkbox('agrees')} />
     </ReasonDialog>
   );
 }

@@ -1,11 +1,11 @@
 /** Changes one entry: the new value, its difference to the present one, and why. */
 import { Button, Group, Text, Textarea } from '@mantine/core';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import { type Form, useForm } from '../../../components/use-form.ts';
 import { SettingsDifference } from './settings-difference.tsx';
 import { type SettingsEntry, useFollowChange } from './use-settings.ts';
 
@@ -14,7 +14,8 @@ const MOVES_THE_PAGE = ['web.address', 'web.port', 'web.tls'];
 export function EntryDialog({ entry, onClose }: { entry: SettingsEntry; onClose(): void }) {
   const { t } = useTranslation();
   const follow = useFollowChange();
-  const [text, setText] = useState(entry.value);
+  const form: Form<{ text: string }> = useForm({ text: entry.value }, () => preview.reset());
+  const { text } = form.values;
   const entries = [{ name: entry.name, value: text.trim() === '' ? null : text }];
   const preview = useAction(() => api.settings.preview.mutate({ entries }));
   const difference = preview.data?.difference;
@@ -41,11 +42,7 @@ export function EntryDialog({ entry, onClose }: { entry: SettingsEntry; onClose(
       <Textarea
         label={t('settings.value')}
         description={t('settings.valueHelp')}
-        value={text}
-        onChange={(event) => {
-          setText(event.currentTarget.value);
-          preview.reset();
-        }}
+        {...form.field('text')}
         styles={{ input: { fontFamily: 'var(--mantine-font-family-monospace)' } }}
         spellCheck={false}
         autosize

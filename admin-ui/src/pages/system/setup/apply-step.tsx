@@ -1,13 +1,14 @@
 /** What the answers change, whether the try-out ends, and doing it. */
 import { Button, Group, List, Stack, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { useEffect, useState } from 'react';
+import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES, invalidate } from '../../../api/query-client.ts';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
+import { useForm } from '../../../components/use-form.ts';
 import { RestartNotice } from '../settings/restart-notice.tsx';
 import { SettingsDifference } from '../settings/settings-difference.tsx';
 import { useFollowChange, useSettings } from '../settings/use-settings.ts';
@@ -42,8 +43,8 @@ function Changes({ plan }: { plan: Plan }) {
 export function ApplyStep({ state, onNext }: StepProps) {
   const { t } = useTranslation();
   const follow = useFollowChange();
-  const [mode, setMode] = useState<string>('stay');
-  const [reason, setReason] = useState(() => t('setup.title'));
+  const form = useForm({ mode: 'stay', reason: t('setup.title') });
+  const { mode, reason } = form.values;
   const leaveTryOut = mode === 'leave';
   const settings = useSettings().data;
   const isRestarting = settings?.isRestarting === true;
@@ -70,15 +71,12 @@ export function ApplyStep({ state, onNext }: StepProps) {
   const modes = { stay: t('setup.mode.stay'), leave: t('setup.mode.leave') };
   return (
     <Stack>
-      {state.tryOut && (
-        <RadioChoice label={t('setup.mode.label')} value={mode} choices={modes} onChange={setMode} />
-      )}
+      {state.tryOut && <RadioChoice label={t('setup.mode.label')} {...form.field('mode')} choices={modes} />}
       <Waiting query={plan}>{(known) => <Changes plan={known} />}</Waiting>
       <TextInput
         label={t('reason.label')}
         description={t('reason.help')}
-        value={reason}
-        onChange={(event) => setReason(event.currentTarget.value)}
+        {...form.field('reason')}
         maw={560}
       />
       {settings && <RestartNotice state={settings} />}

@@ -9,7 +9,7 @@ import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { Findings } from './findings.tsx';
-import { CHOICES, type Form, QUESTIONS } from './questions.ts';
+import { CHOICES, QUESTIONS, type StepValues } from './questions.ts';
 import { type Answers, type Asked, SETUP_KEY, type StepProps } from './use-setup.ts';
 
 function Field({ name, value, onChange }: { name: string; value: string; onChange(value: string): void }) {
@@ -43,7 +43,7 @@ const isTestable = ({ mailServer, authority, rules }: Answers): boolean =>
 export function QuestionStep({ name, state, onNext }: StepProps & { name: Asked }) {
   const { t } = useTranslation();
   const question = QUESTIONS[name];
-  const [form, setForm] = useState<Form>(() => question.begin(state));
+  const [form, setForm] = useState<StepValues>(() => question.begin(state));
   const answers = question.answer(form, state);
   const check = useAction(() =>
     api.setup.check.mutate({ answers, partner: form.partner?.trim() || undefined }),

@@ -2,12 +2,12 @@
 import type { Answers, Asked, SetupState } from './use-setup.ts';
 
 /** The fields as they are typed. A field's texts are `setup.field.<name>` and `setup.help.<name>`. */
-export type Form = Readonly<Record<string, string>>;
+export type StepValues = Readonly<Record<string, string>>;
 
 interface Question {
-  begin(state: SetupState): Form;
-  shown(form: Form, state: SetupState): readonly string[];
-  answer(form: Form, state: SetupState): Answers;
+  begin(state: SetupState): StepValues;
+  shown(form: StepValues, state: SetupState): readonly string[];
+  answer(form: StepValues, state: SetupState): Answers;
 }
 
 type Server = Extract<NonNullable<Answers['mailServer']>, { host: string }>;
@@ -21,13 +21,13 @@ export const CHOICES: Readonly<Record<string, readonly string[]>> = {
 };
 
 const listOf = (text = ''): string[] => text.split(/[\s,;]+/).filter(Boolean);
-const isCloud = ({ server }: Form): boolean => server === 'exchange-online' || server === 'google';
+const isCloud = ({ server }: StepValues): boolean => server === 'exchange-online' || server === 'google';
 
-const serverFields = (known: object | null | undefined): Form => {
+const serverFields = (known: object | null | undefined): StepValues => {
   const { host = '', port = 25, tls = 'opportunistic' } = (known ?? {}) as Partial<Server>;
   return { host, port: String(port), tls };
 };
-const serverOf = ({ host = '', port, tls }: Form) => ({
+const serverOf = ({ host = '', port, tls }: StepValues) => ({
   host,
   port: Number(port),
   tls: tls as Server['tls'],

@@ -2,7 +2,6 @@
 import { Anchor, Button, Group, Stack, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { getRouteApi, Link } from '@tanstack/react-router';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { MailTrace } from '../../../api/types.ts';
@@ -12,6 +11,7 @@ import { StageLine } from '../../messages/stage-progress.tsx';
 import { Findings } from './findings.tsx';
 import type { StepProps } from './use-setup.ts';
 import '../../messages/messages.css';
+import { useForm } from '../../../components/use-form.ts';
 
 const POLL_MS = 2_000;
 const route = getRouteApi('/system/setup');
@@ -60,8 +60,8 @@ export function TestStep({ state }: StepProps) {
   const { t } = useTranslation();
   const { from, to, since } = route.useSearch();
   const navigate = route.useNavigate();
-  const [mail, setMail] = useState({ sender: from ?? '', recipient: to ?? '' });
-  const typed = { sender: mail.sender.trim(), recipient: mail.recipient.trim() };
+  const form = useForm({ sender: from ?? '', recipient: to ?? '' });
+  const typed = { sender: form.values.sender.trim(), recipient: form.values.recipient.trim() };
   const send = useMutation({
     mutationFn: () => api.setup.sendTestMail.mutate(typed),
     onSuccess: ({ sinceMs }) =>
@@ -69,12 +69,7 @@ export function TestStep({ state }: StepProps) {
   });
   return (
     <Stack>
-      <form
-        onSubmit={(event) => {
-          event.preventDefault();
-          send.mutate();
-        }}
-      >
+      <form onSubmit={form.onSubmit(() => send.mutate())}>
         <Stack>
           {(['sender', 'recipient'] as const).map((name) => (
             <TextInput
@@ -82,8 +77,7 @@ export function TestStep({ state }: StepProps) {
               type="email"
               label={t(`setup.field.${name}`)}
               description={t(`setup.help.${name}`)}
-              value={mail[name]}
-              onChange={(event) => setMail({ ...mail, [name]: event.currentTarget.value })}
+              {...form.field(name)}
               required
               maw={560}
             />

@@ -4,7 +4,7 @@ import { useTranslation } from 'react-i18next';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
 import type { StepProps } from './server-steps.tsx';
 
-export function CertificatesStep({ draft: { readsCertificates, publishes }, put }: StepProps) {
+export function CertificatesStep({ form }: StepProps) {
   const { t } = useTranslation();
   return (
     <>
@@ -12,19 +12,17 @@ export function CertificatesStep({ draft: { readsCertificates, publishes }, put 
         data-autofocus
         label={t('directories.certificates.read')}
         description={t('directories.certificates.readHelp')}
-        checked={readsCertificates}
-        onChange={(event) => put({ readsCertificates: event.currentTarget.checked })}
+        {...form.checkbox('readsCertificates')}
       />
       <RadioChoice
         label={t('directories.published.label')}
         description={t('directories.published.help')}
-        value={publishes}
+        {...form.field('publishes')}
         choices={{
           no: t('directories.published.no'),
           yes: t('directories.published.yes'),
           outlook: t('directories.published.outlook'),
         }}
-        onChange={(value) => put({ publishes: value })}
       />
     </>
   );

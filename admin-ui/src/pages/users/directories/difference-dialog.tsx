@@ -1,20 +1,20 @@
 /** What reading a directory would change now, and the word that lets it. */
 import { Checkbox, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ClientCertificatesPreview, PublishedPreview, SeatsPreview } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
+import { useForm } from '../../../components/use-form.ts';
 import { haltWords } from './directory-row.tsx';
 import { ImportPreviewView, Some } from './import-preview.tsx';
 import { NotAsked } from './test-result.tsx';
 
 export function DifferenceDialog({ name, onClose }: { name: string; onClose(): void }) {
   const { t } = useTranslation();
-  const [confirmed, setConfirmed] = useState(false);
+  const form = useForm({ confirmed: false });
   const preview = useQuery({
     queryKey: ['directories-difference', name],
     queryFn: () => api.directories.preview.mutate({ name }),
@@ -33,7 +33,7 @@ export function DifferenceDialog({ name, onClose }: { name: string; onClose(): v
       title={t('directories.difference', { name })}
       explanation={t('directories.differenceText')}
       action={t('directories.take')}
-      blocked={!preview.data || preview.isFetching || (halts.length > 0 && !confirmed)}
+      blocked={!preview.data || preview.isFetching || (halts.length > 0 && !form.values.confirmed)}
       onClose={onClose}
       onConfirm={sync}
       success={t('directories.done', { name })}
@@ -66,13 +66,7 @@ export function DifferenceDialog({ name, onClose }: { name: string; onClose(): v
             {seats && <Seats seats={seats} />}
             {certificates && <Certificates certificates={certificates} />}
             {published && <Published published={published} />}
-            {halts.length > 0 && (
-              <Checkbox
-                label={t('directory.confirm')}
-                checked={confirmed}
-                onChange={(event) => setConfirmed(event.currentTarget.checked)}
-              />
-            )}
+            {halts.length > 0 && <Checkbox label={t('directory.confirm')} {...form.checkbox('confirmed')} />}
           </Stack>
         )}
       </Waiting>

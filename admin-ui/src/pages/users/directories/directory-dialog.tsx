@@ -1,6 +1,6 @@
 /** Connects a directory step by step; what was typed can be tried on the way, and nothing is recorded before the last step. */
 import { Button, Group, Stack, Text } from '@mantine/core';
-import { type FormEvent, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DirectorySettings } from '../../../api/types.ts';
@@ -8,12 +8,14 @@ import { Dialog } from '../../../components/dialog.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import type { Form } from '../../../components/use-form.ts';
+import { useForm } from '../../../components/use-form.ts';
 import { CertificatesStep } from './certificates-step.tsx';
 import { LookupStep } from './lookup-step.tsx';
 import { isServer } from './new-directory.ts';
 import { ReadingStep } from './reading-step.tsx';
 import { SeatsStep } from './seats-step.tsx';
-import { PeopleStep, ServerStep, type StepProps, UserStep } from './server-steps.tsx';
+import { PeopleStep, ServerStep, UserStep } from './server-steps.tsx';
 import { TestResult } from './test-result.tsx';
 
 interface DirectoryDialogProps {
@@ -38,13 +40,11 @@ const TESTED: readonly string[] = ['server', 'user', 'people'];
 
 export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryDialogProps) {
   const { t } = useTranslation();
-  const [draft, setDraft] = useState(settings);
+  // A test result only applies to the settings that were tested.
+  const form: Form<DirectorySettings> = useForm(settings, () => test.reset());
+  const draft = form.values;
   const [at, setAt] = useState(0);
   const test = useAction(() => api.directories.test.mutate({ settings: draft }));
-  const put: StepProps['put'] = (change) => {
-    setDraft({ ...draft, ...change });
-    test.reset(); // It was said of other settings.
-  };
   const title = isNew ? t('directories.connect') : t('directories.changeOf', { name: settings.name });
   const isReady = draft.name.trim() !== '' && draft.servers.length > 0 && draft.servers.every(isServer);
   const step = STEPS[at];
@@ -69,11 +69,10 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
         </Group>
       </ReasonDialog>
     );
-  const Form = FORMS[step];
-  const next = (event: FormEvent): void => {
-    event.preventDefault();
+  const Step = FORMS[step];
+  const next = form.onSubmit(() => {
     if (isReady) setAt(at + 1);
-  };
+  });
   return (
     <Dialog opened onClose={onClose} title={title}>
       <form onSubmit={next}>
@@ -81,7 +80,7 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
           <Text size="sm" fw={600} aria-live="polite">
             {t('directories.step', { at: at + 1, of: STEPS.length + 1 })}: {t(`directories.steps.${step}`)}
           </Text>
-          <Form key={step} draft={draft} isNew={isNew} found={test.data ?? null} put={put} />
+          <Step key={step} form={form} isNew={isNew} found={test.data ?? null} />
           {TESTED.includes(step) && (
             <>
               <Group>

@@ -8,6 +8,7 @@ import type { ImportedList, ImportPreview } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { packedAsBase64 } from '../../../components/save-file.ts';
+import { useForm } from '../../../components/use-form.ts';
 import { ImportPreviewView } from './import-preview.tsx';
 import { NotAsked } from './test-result.tsx';
 
@@ -30,7 +31,8 @@ export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
   const { t } = useTranslation();
   const [file, setFile] = useState<File | null>(null);
   const [options, setOptions] = useState({ ...BEGIN, columns: read?.columns ?? [] });
-  const [confirmed, setConfirmed] = useState(false);
+  const form = useForm({ confirmed: false });
+  const { confirmed } = form.values;
   const isGiven = file !== null || read !== undefined;
   const content = async (): Promise<string> => (file ? packedAsBase64(file) : (read?.base64 ?? ''));
   const preview = useQuery({
@@ -44,7 +46,7 @@ export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
   const shown = !isGiven || preview.isError ? null : (preview.data ?? null);
   const change = (next: Partial<Options>): void => {
     setOptions({ ...options, ...next });
-    setConfirmed(false);
+    form.setValues({ confirmed: false });
   };
   const take = async (reason: string): Promise<void> => {
     await api.directory.import.mutate({ ...options, base64: await content(), confirmed, reason });
@@ -79,13 +81,7 @@ export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
           <>
             <ImportOptions preview={shown} options={options} onChange={change} />
             <ImportPreviewView preview={shown} />
-            {shown.mustConfirm && (
-              <Checkbox
-                label={t('directory.confirm')}
-                checked={confirmed}
-                onChange={(event) => setConfirmed(event.currentTarget.checked)}
-              />
-            )}
+            {shown.mustConfirm && <Checkbox label={t('directory.confirm')} {...form.checkbox('confirmed')} />}
           </>
         )}
       </Stack>

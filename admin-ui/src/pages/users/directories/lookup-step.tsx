@@ -21,9 +21,11 @@ const TIMES = [
   ['waitMinutes', 0, 120],
 ] as const;
 
-export function LookupStep({ draft: { lookup }, put }: StepProps) {
+export function LookupStep({ form }: StepProps) {
+  const { lookup } = form.values;
   const { t } = useTranslation();
-  const change = (next: Partial<Lookup>): void => put({ lookup: { ...(lookup ?? USUAL), ...next } });
+  const change = (next: Partial<Lookup>): void =>
+    form.setValues({ lookup: { ...(lookup ?? USUAL), ...next } });
   return (
     <>
       <Checkbox
@@ -31,7 +33,7 @@ export function LookupStep({ draft: { lookup }, put }: StepProps) {
         label={t('directories.lookup.on')}
         description={t('directories.lookup.help')}
         checked={lookup !== null}
-        onChange={(event) => put({ lookup: event.currentTarget.checked ? USUAL : null })}
+        onChange={(event) => form.setValues({ lookup: event.currentTarget.checked ? USUAL : null })}
       />
       {lookup && (
         <>

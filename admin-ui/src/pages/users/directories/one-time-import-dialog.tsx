@@ -1,15 +1,12 @@
 /** A directory server that is asked once, with a password that is not kept: for a list, or to write certificates there. */
-import { Button, Group, Stack, Text } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
-import { type FormEvent, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { TextError } from '../../../api/error-text.ts';
-import { Dialog } from '../../../components/dialog.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
+import { FormDialog, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
 import { toast } from '../../../components/toast.tsx';
+import { useForm } from '../../../components/use-form.ts';
 import { Published } from './difference-dialog.tsx';
 import { ImportListDialog } from './import-list-dialog.tsx';
 import { Some } from './import-preview.tsx';
@@ -23,61 +20,44 @@ type Preview = Awaited<ReturnType<typeof api.directory.certificates.mutate>>;
 
 export function OnceDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const [draft, setDraft] = useState(newDirectory([]));
+  const form = useForm(newDirectory([]));
+  const draft = form.values;
+  const [result, setResult] = useState<Awaited<ReturnType<typeof lookUp>>>();
   const [aim, setAim] = useState<Aim>('people');
   const { servers, startTls, authority, user, base, columns, follow } = draft;
-  const ask = useMutation({
-    gcTime: 0, // It holds the password.
-    async mutationFn() {
-      const filter = aim === 'groups' ? draft.groupsFilter : draft.peopleFilter;
-      const where = { server: servers[0] ?? '', startTls, authority, user, base, filter };
-      if (aim === 'people' || aim === 'groups') {
-        const request = { ...where, what: aim, columns: [...columns], follow: [...follow] };
-        return { read: { ...(await api.directory.read.mutate(request)), columns: request.columns } };
-      }
-      const request = { ...where, alsoSmime: aim === 'outlook' };
-      return { write: { request, preview: await api.directory.certificates.mutate(request) } };
-    },
-  });
-  if (ask.data?.read) return <ImportListDialog read={ask.data.read} onClose={onClose} />;
-  if (ask.data?.write) return <WriteDialog {...ask.data.write} onClose={onClose} />;
-  const step: StepProps = {
-    draft,
-    isNew: true,
-    found: null,
-    once: aim,
-    put: (change) => setDraft({ ...draft, ...change }),
-  };
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    ask.mutate();
-  };
+  async function lookUp() {
+    const filter = aim === 'groups' ? draft.groupsFilter : draft.peopleFilter;
+    const where = { server: servers[0] ?? '', startTls, authority, user, base, filter };
+    if (aim === 'people' || aim === 'groups') {
+      const request = { ...where, what: aim, columns: [...columns], follow: [...follow] };
+      return { read: { ...(await api.directory.read.mutate(request)), columns: request.columns } };
+    }
+    const request = { ...where, alsoSmime: aim === 'outlook' };
+    return { write: { request, preview: await api.directory.certificates.mutate(request) } };
+  }
+  if (result?.read) return <ImportListDialog read={result.read} onClose={onClose} />;
+  if (result?.write) return <WriteDialog {...result.write} onClose={onClose} />;
+  const step: StepProps = { form, isNew: true, found: null, once: aim };
   return (
-    <Dialog opened title={t('once.title')} onClose={onClose}>
-      <form onSubmit={submit}>
-        <Stack>
-          <Text size="sm">{t('once.text')}</Text>
-          <RadioChoice<Aim>
-            label={t('list.what')}
-            value={aim}
-            choices={Object.fromEntries(AIMS.map((one) => [one, t(`once.${one}`)])) as Record<Aim, string>}
-            onChange={setAim}
-          />
-          <ServerStep {...step} />
-          <UserStep {...step} />
-          <PeopleStep {...step} />
-          <ErrorNotice error={ask.error} />
-          <Group justify="flex-end">
-            <Button variant="default" onClick={onClose}>
-              {t('cancel')}
-            </Button>
-            <Button type="submit" loading={ask.isPending} disabled={!isServer(servers[0] ?? '')}>
-              {t('once.look')}
-            </Button>
-          </Group>
-        </Stack>
-      </form>
-    </Dialog>
+    <FormDialog
+      title={t('once.title')}
+      explanation={t('once.text')}
+      action={t('once.look')}
+      blocked={!isServer(servers[0] ?? '')}
+      staysOpen
+      onClose={onClose}
+      onSubmit={() => lookUp().then(setResult)}
+    >
+      <RadioChoice<Aim>
+        label={t('list.what')}
+        value={aim}
+        choices={Object.fromEntries(AIMS.map((one) => [one, t(`once.${one}`)])) as Record<Aim, string>}
+        onChange={setAim}
+      />
+      <ServerStep {...step} />
+      <UserStep {...step} />
+      <PeopleStep {...step} />
+    </FormDialog>
   );
 }
 

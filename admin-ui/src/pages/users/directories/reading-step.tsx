@@ -10,7 +10,7 @@ const NUMBERS = [
   ['patienceHours', 1, 8760],
 ] as const;
 
-export function ReadingStep({ draft, put }: StepProps) {
+export function ReadingStep({ form }: StepProps) {
   const { t } = useTranslation();
   return (
     <>
@@ -19,8 +19,7 @@ export function ReadingStep({ draft, put }: StepProps) {
           key={name}
           label={t(`directories.reading.${name}`)}
           {...{ min, max }}
-          value={draft[name]}
-          onChange={(value) => put({ [name]: value })}
+          {...form.field(name)}
         />
       ))}
       {(['peopleList', 'groupsList'] as const).map((name) => (
@@ -29,8 +28,7 @@ export function ReadingStep({ draft, put }: StepProps) {
           label={t(`directories.reading.${name}`)}
           maxLength={60}
           required
-          value={draft[name]}
-          onChange={(event) => put({ [name]: event.currentTarget.value })}
+          {...form.field(name)}
         />
       ))}
     </>

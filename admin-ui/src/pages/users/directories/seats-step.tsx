@@ -6,7 +6,8 @@ import { api } from '../../../api/client.ts';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
 import type { StepProps } from './server-steps.tsx';
 
-export function SeatsStep({ draft: { seats }, put }: StepProps) {
+export function SeatsStep({ form }: StepProps) {
+  const { seats } = form.values;
   const { t } = useTranslation();
   const names = useQuery({ queryKey: ['directory', 'names'], queryFn: () => api.directory.names.query() });
   const before = seats ?? { groups: [], takesOver: false };
@@ -15,7 +16,7 @@ export function SeatsStep({ draft: { seats }, put }: StepProps) {
       <RadioChoice
         label={t('directories.seatsLabel')}
         value={String(seats !== null)}
-        onChange={(value) => put({ seats: value === 'true' ? before : null })}
+        onChange={(value) => form.setValues({ seats: value === 'true' ? before : null })}
         choices={{ false: t('directories.noSeats'), true: t('directories.givesSeats') }}
       />
       {seats && (
@@ -28,12 +29,14 @@ export function SeatsStep({ draft: { seats }, put }: StepProps) {
             maxTags={200}
             splitChars={[]} // A group may have a comma in its name.
             acceptValueOnBlur
-            onChange={(groups) => put({ seats: { ...seats, groups } })}
+            onChange={(groups) => form.setValues({ seats: { ...seats, groups } })}
           />
           <Checkbox
             label={t('directories.takesOver')}
             checked={seats.takesOver}
-            onChange={(event) => put({ seats: { ...seats, takesOver: event.currentTarget.checked } })}
+            onChange={(event) =>
+              form.setValues({ seats: { ...seats, takesOver: event.currentTarget.checked } })
+            }
           />
         </>
       )}

@@ -3,21 +3,21 @@ import { PasswordInput, TagsInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DirectorySettings, DirectoryTest } from '../../../api/types.ts';
 import { AuthorityField, changedUser, StartTlsField } from '../../../components/server-fields.tsx';
+import type { Form } from '../../../components/use-form.ts';
 import { hostOf, isServer, serverOf } from './new-directory.ts';
 
 export interface StepProps {
-  readonly draft: DirectorySettings;
+  readonly form: Form<DirectorySettings>;
   readonly isNew: boolean;
   /** Of the last test; null: none was made of these settings. */
   readonly found: DirectoryTest | null;
   /** What a server is asked for once: nothing is kept, and only what that needs is asked. */
   readonly once?: 'people' | 'groups' | 'certificates' | 'outlook';
-  put(change: Partial<DirectorySettings>): void;
 }
 
-export function ServerStep({ draft, isNew, once, put }: StepProps) {
+export function ServerStep({ form, isNew, once }: StepProps) {
   const { t } = useTranslation();
-  const { name, servers, startTls, authority } = draft;
+  const { servers } = form.values;
   const wrong = servers.find((one) => !isServer(one));
   return (
     <>
@@ -26,10 +26,9 @@ export function ServerStep({ draft, isNew, once, put }: StepProps) {
           data-autofocus
           label={t('directories.name')}
           description={t('directories.nameHelp')}
-          value={name}
+          {...form.field('name')}
           maxLength={60}
           required
-          onChange={(event) => put({ name: event.currentTarget.value })}
         />
       )}
       <TagsInput
@@ -42,17 +41,16 @@ export function ServerStep({ draft, isNew, once, put }: StepProps) {
         acceptValueOnBlur
         required
         error={wrong === undefined ? undefined : t('directories.wrongServer', { server: wrong })}
-        onChange={(typed) => put({ servers: [...new Set(typed.map(serverOf))] })}
+        onChange={(typed) => form.setValues({ servers: [...new Set(typed.map(serverOf))] })}
       />
-      {servers.some((server) => server.startsWith('ldap:')) && (
-        <StartTlsField value={startTls} onChange={(on) => put({ startTls: on })} />
-      )}
-      <AuthorityField value={authority} onChange={(pem) => put({ authority: pem })} />
+      {servers.some((server) => server.startsWith('ldap:')) && <StartTlsField {...form.field('startTls')} />}
+      <AuthorityField {...form.field('authority')} />
     </>
   );
 }
 
-export function UserStep({ draft: { user }, isNew, once, put }: StepProps) {
+export function UserStep({ form, isNew, once }: StepProps) {
+  const { user } = form.values;
   const { t } = useTranslation();
   return (
     <>
@@ -64,24 +62,23 @@ export function UserStep({ draft: { user }, isNew, once, put }: StepProps) {
         autoComplete="off"
         maxLength={500}
         value={user?.dn ?? ''}
-        onChange={(event) => put({ user: changedUser(user, { dn: event.currentTarget.value }) })}
+        onChange={(event) => form.setValues({ user: changedUser(user, { dn: event.currentTarget.value }) })}
       />
       <PasswordInput
         label={t('keyServers.password')}
         description={!once && (isNew ? t('directories.passwordHelp') : t('directories.passwordKept'))}
         autoComplete="new-password"
         value={user?.password ?? ''}
-        onChange={(event) => put({ user: changedUser(user, { password: event.currentTarget.value }) })}
+        onChange={(event) =>
+          form.setValues({ user: changedUser(user, { password: event.currentTarget.value }) })
+        }
       />
     </>
   );
 }
 
-export function PeopleStep({
-  draft: { base, peopleFilter, groupsFilter, columns, follow },
-  once,
-  put,
-}: StepProps) {
+export function PeopleStep({ form, once }: StepProps) {
+  const { columns, follow } = form.values;
   const { t } = useTranslation();
   return (
     <>
@@ -91,8 +88,7 @@ export function PeopleStep({
         description={t('directories.baseHelp')}
         placeholder="OU=Staff,DC=example,DC=org"
         maxLength={500}
-        value={base}
-        onChange={(event) => put({ base: event.currentTarget.value })}
+        {...form.field('base')}
       />
       {once !== 'groups' && (
         <TextInput
@@ -100,8 +96,7 @@ export function PeopleStep({
           description={t('directories.filterHelp')}
           placeholder="(employeeType=internal)"
           maxLength={1000}
-          value={peopleFilter}
-          onChange={(event) => put({ peopleFilter: event.currentTarget.value })}
+          {...form.field('peopleFilter')}
         />
       )}
       {(!once || once === 'groups') && (
@@ -109,8 +104,7 @@ export function PeopleStep({
           label={t('directories.groupsFilter')}
           description={t('directories.groupsFilterHelp')}
           maxLength={1000}
-          value={groupsFilter}
-          onChange={(event) => put({ groupsFilter: event.currentTarget.value })}
+          {...form.field('groupsFilter')}
         />
       )}
       {(!once || once === 'people') && (
@@ -120,7 +114,7 @@ export function PeopleStep({
           value={[...columns]}
           maxTags={100}
           acceptValueOnBlur
-          onChange={(names) => put({ columns: names })}
+          onChange={(names) => form.setValues({ columns: names })}
         />
       )}
       {(!once || once === 'people' || once === 'groups') && (
@@ -131,7 +125,7 @@ export function PeopleStep({
           value={[...follow]}
           maxTags={50}
           acceptValueOnBlur
-          onChange={(typed) => put({ follow: [...new Set(typed.map(hostOf))] })}
+          onChange={(typed) => form.setValues({ follow: [...new Set(typed.map(hostOf))] })}
         />
       )}
     </>
