@@ -9,7 +9,7 @@ import { Dialog } from '../components/dialog.tsx';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
 import { ShownPassword } from '../components/shown-password.tsx';
 import { useForm } from '../components/use-form.ts';
-import { makePasskey } from './passkeys.ts';
+import { createPasskey } from './passkeys.ts';
 import { useSession } from './use-session.ts';
 
 const QR_PX = 200;
@@ -75,7 +75,7 @@ export function PasskeyDialog({ known, ...props }: AddingProps & { known: readon
   const { t } = useTranslation();
   const operator = useSession().name;
   const add = async (name: string) =>
-    api.session.addPasskey.mutate({ ...(await makePasskey(operator, known)), name, page: location.origin });
+    api.session.addPasskey.mutate({ ...(await createPasskey(operator, known)), name, page: location.origin });
   return (
     <AddDialog title={t('factors.addPasskey')} label={t('factors.passkeyName')} add={add} {...props}>
       <Text size="sm">{t('factors.passkeyText', { page: location.origin })}</Text>

@@ -11,7 +11,7 @@ import { Waiting } from '../components/query-result.tsx';
 import { Surface } from '../components/surface.tsx';
 import { dayOf } from '../components/time.tsx';
 import { AppDialog, PasskeyDialog, RecoveryCodes } from './factor-dialogs.tsx';
-import { hasPasskeys } from './passkeys.ts';
+import { supportsPasskeys } from './passkeys.ts';
 import { ACCOUNT_KEY, useFactors } from './use-factors.ts';
 
 type Factors = NonNullable<ReturnType<typeof useFactors>['data']>;
@@ -76,7 +76,7 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
       )}
       <Stack className="sg-row" gap="sm">
         <Text size="sm" c="dimmed">
-          {t('factors.lead')} {!hasPasskeys() && t('factors.noPasskeysHere')}
+          {t('factors.lead')} {!supportsPasskeys() && t('factors.noPasskeysHere')}
         </Text>
         <ErrorNotice error={app.error} />
         <Group gap="sm">
@@ -85,7 +85,7 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
               {t('factors.addApp')}
             </Button>
           )}
-          <Button variant="default" disabled={!hasPasskeys()} onClick={() => setAddsPasskey(true)}>
+          <Button variant="default" disabled={!supportsPasskeys()} onClick={() => setAddsPasskey(true)}>
             {t('factors.addPasskey')}
           </Button>
         </Group>

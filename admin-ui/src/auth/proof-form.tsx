@@ -6,7 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
 import { useForm } from '../components/use-form.ts';
-import { hasPasskeys, signWithPasskey } from './passkeys.ts';
+import { signWithPasskey, supportsPasskeys } from './passkeys.ts';
 
 type Answer = Awaited<ReturnType<typeof api.session.signIn.mutate | typeof api.session.confirm.mutate>>;
 type SecondStep = Extract<Answer, { kind: 'second-step' }>;
@@ -90,7 +90,7 @@ export function ProofForm(props: ProofFormProps) {
         <Button type="submit" loading={isBy('typed')}>
           {t(signsIn ? 'signIn.action' : 'confirm.action')}
         </Button>
-        {hasPasskeys() && (step ? step.passkeys.length > 0 : offersPasskey) && (
+        {supportsPasskeys() && (step ? step.passkeys.length > 0 : offersPasskey) && (
           <Button variant="default" loading={isBy('passkey')} onClick={() => send.mutate('passkey')}>
             {t('secondStep.usePasskey')}
           </Button>
