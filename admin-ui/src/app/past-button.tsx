@@ -1,9 +1,9 @@
 /** In the menu, for those who may look at the past. */
-import { Button } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { lazy, Suspense, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { useMay } from '../auth/use-session.ts';
+import { RowButton } from '../components/buttons.tsx';
 
 const MomentDialog = lazy(() => import('./moment-dialog.tsx'));
 
@@ -13,14 +13,9 @@ export function PastButton() {
   if (!useMay()('audit.moment')) return null;
   return (
     <>
-      <Button
-        variant="default"
-        size="compact-sm"
-        leftSection={<IconHistory size={16} aria-hidden />}
-        onClick={() => setOpened(true)}
-      >
+      <RowButton leftSection={<IconHistory size={16} aria-hidden />} onClick={() => setOpened(true)}>
         {t('past.open')}
-      </Button>
+      </RowButton>
       <Suspense>{opened && <MomentDialog onClose={() => setOpened(false)} />}</Suspense>
     </>
   );

@@ -1,5 +1,5 @@
 /** The pages at a past moment: marked as such, and with only those rights of the operator that mean something there. */
-import { Anchor, Stack, Text } from '@mantine/core';
+import { Anchor, Stack } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { Outlet, useLocation } from '@tanstack/react-router';
@@ -11,6 +11,7 @@ import { ErrorNotice } from '../components/notice.tsx';
 import { ReadingLog } from '../components/reading-log.tsx';
 import { Shell } from './shell.tsx';
 import './past.css';
+import { Caption, RowTitle } from '../components/text.tsx';
 
 const AGAIN_MS = 100; // The gateway itself waits a second before it says that it is still reading.
 
@@ -55,15 +56,11 @@ export default function PastPages({ at }: { at: string }) {
       <Shell>
         <section className="sg-past" aria-label={t('past.mark')}>
           <IconHistory size={20} aria-hidden />
-          <Text size="sm" fw={600} flex="1 1 12rem">
-            {t('past.banner', { time, position: data.position })}
-          </Text>
+          <RowTitle flex="1 1 12rem">{t('past.banner', { time, position: data.position })}</RowTitle>
           {back}
         </section>
         <Outlet />
-        <Text size="xs" c="dimmed">
-          {t('past.limits')}
-        </Text>
+        <Caption>{t('past.limits')}</Caption>
       </Shell>
     </SessionContext>
   );

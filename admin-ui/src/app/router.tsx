@@ -105,168 +105,108 @@ const queue = createRoute({
   component: lazy(() => import('../pages/mail-flow/queue/queue-page.tsx'), 'QueuePage'),
 });
 
-/** One that takes nothing from the search of its address. */
-const page = <Path extends string>(path: Path, component: RouteComponent) =>
-  createRoute({ getParentRoute: () => root, path, component });
+/** A lazily loaded page without search parameters. */
+const page = <Path extends string, Name extends string>(
+  path: Path,
+  load: () => Promise<Record<NoInfer<Name>, RouteComponent>>,
+  name: Name,
+) => createRoute({ getParentRoute: () => root, path, component: lazy(load, name) as RouteComponent });
 
 export const router = createRouter({
   routeTree: root.addChildren([
-    page(
-      '/',
-      lazy(() => import('../pages/overview/overview-page.tsx'), 'OverviewPage'),
-    ),
+    page('/', () => import('../pages/overview/overview-page.tsx'), 'OverviewPage'),
     mails,
-    page(
-      '/mails/held',
-      lazy(() => import('../pages/messages/quarantine-page.tsx'), 'HeldPage'),
-    ),
-    page(
-      '/mails/$spoolId',
-      lazy(() => import('../pages/messages/message-page.tsx'), 'MailPage'),
-    ),
+    page('/mails/held', () => import('../pages/messages/quarantine-page.tsx'), 'HeldPage'),
+    page('/mails/$spoolId', () => import('../pages/messages/message-page.tsx'), 'MailPage'),
     certificates,
     page(
       '/certificates/$technology/$fingerprint',
-      lazy(() => import('../pages/certificates/list/certificate-page.tsx'), 'CertificatePage'),
+      () => import('../pages/certificates/list/certificate-page.tsx'),
+      'CertificatePage',
     ),
-    page(
-      '/approvals',
-      lazy(() => import('../pages/approvals/approvals-page.tsx'), 'ApprovalsPage'),
-    ),
+    page('/approvals', () => import('../pages/approvals/approvals-page.tsx'), 'ApprovalsPage'),
     page(
       '/certificates/servers',
-      lazy(() => import('../pages/certificates/key-servers/key-servers-page.tsx'), 'KeyServersPage'),
+      () => import('../pages/certificates/key-servers/key-servers-page.tsx'),
+      'KeyServersPage',
     ),
     page(
       '/certificates/authorities',
-      lazy(() => import('../pages/certificates/authorities/authorities-page.tsx'), 'AuthoritiesPage'),
+      () => import('../pages/certificates/authorities/authorities-page.tsx'),
+      'AuthoritiesPage',
     ),
     recovery,
     page(
       '/certificates/conflicts',
-      lazy(() => import('../pages/certificates/conflicts/conflicts-page.tsx'), 'ConflictsPage'),
+      () => import('../pages/certificates/conflicts/conflicts-page.tsx'),
+      'ConflictsPage',
     ),
     page(
       '/certificates/import',
-      lazy(() => import('../pages/certificates/bulk-import/bulk-import-page.tsx'), 'ImportManyPage'),
+      () => import('../pages/certificates/bulk-import/bulk-import-page.tsx'),
+      'ImportManyPage',
     ),
     page(
       '/certificates/ending',
-      lazy(() => import('../pages/certificates/expiring/expiring-page.tsx'), 'EndingPage'),
+      () => import('../pages/certificates/expiring/expiring-page.tsx'),
+      'EndingPage',
     ),
     page(
       '/certificates/time-stamps',
-      lazy(() => import('../pages/certificates/time-stamps/time-stamps-page.tsx'), 'TimeStampsPage'),
+      () => import('../pages/certificates/time-stamps/time-stamps-page.tsx'),
+      'TimeStampsPage',
     ),
-    page(
-      '/system/backup',
-      lazy(() => import('../pages/system/backup/backup-page.tsx'), 'BackupPage'),
-    ),
-    page(
-      '/mail-flow/tls',
-      lazy(() => import('../pages/mail-flow/tls/tls-page.tsx'), 'TlsPage'),
-    ),
+    page('/system/backup', () => import('../pages/system/backup/backup-page.tsx'), 'BackupPage'),
+    page('/mail-flow/tls', () => import('../pages/mail-flow/tls/tls-page.tsx'), 'TlsPage'),
     page(
       '/mail-flow/door',
-      lazy(() => import('../pages/mail-flow/connection-rules/connection-rules-page.tsx'), 'DoorPage'),
+      () => import('../pages/mail-flow/connection-rules/connection-rules-page.tsx'),
+      'DoorPage',
     ),
-    page(
-      '/mail-flow/devices',
-      lazy(() => import('../pages/mail-flow/devices/devices-page.tsx'), 'DevicesPage'),
-    ),
-    page(
-      '/mail-flow/dkim',
-      lazy(() => import('../pages/mail-flow/dkim/dkim-page.tsx'), 'DkimPage'),
-    ),
-    page(
-      '/system/machines',
-      lazy(() => import('../pages/system/machines/machines-page.tsx'), 'MachinesPage'),
-    ),
+    page('/mail-flow/devices', () => import('../pages/mail-flow/devices/devices-page.tsx'), 'DevicesPage'),
+    page('/mail-flow/dkim', () => import('../pages/mail-flow/dkim/dkim-page.tsx'), 'DkimPage'),
+    page('/system/machines', () => import('../pages/system/machines/machines-page.tsx'), 'MachinesPage'),
     page(
       '/system/certificates',
-      lazy(
-        () => import('../pages/system/server-certificates/server-certificates-page.tsx'),
-        'ServerCertificatesPage',
-      ),
+      () => import('../pages/system/server-certificates/server-certificates-page.tsx'),
+      'ServerCertificatesPage',
     ),
-    page(
-      '/system/network',
-      lazy(() => import('../pages/system/network/network-page.tsx'), 'NetworkPage'),
-    ),
-    page(
-      '/system/alarms',
-      lazy(() => import('../pages/system/alerts/alerts-page.tsx'), 'AlarmsPage'),
-    ),
-    page(
-      '/people',
-      lazy(() => import('../pages/users/users-page.tsx'), 'PeoplePage'),
-    ),
-    page(
-      '/rules',
-      lazy(() => import('../pages/policy/policy-page.tsx'), 'RulesPage'),
-    ),
-    page(
-      '/pdf',
-      lazy(() => import('../pages/pdf/pdf-page.tsx'), 'PdfPage'),
-    ),
-    page(
-      '/webmail',
-      lazy(() => import('../pages/webmail/webmail-page.tsx'), 'WebmailPage'),
-    ),
-    page(
-      '/mail-flow',
-      lazy(() => import('../pages/mail-flow/mail-flow-tabs.tsx'), 'FirstFlowPage'),
-    ),
+    page('/system/network', () => import('../pages/system/network/network-page.tsx'), 'NetworkPage'),
+    page('/system/alarms', () => import('../pages/system/alerts/alerts-page.tsx'), 'AlarmsPage'),
+    page('/people', () => import('../pages/users/users-page.tsx'), 'PeoplePage'),
+    page('/rules', () => import('../pages/policy/policy-page.tsx'), 'RulesPage'),
+    page('/pdf', () => import('../pages/pdf/pdf-page.tsx'), 'PdfPage'),
+    page('/webmail', () => import('../pages/webmail/webmail-page.tsx'), 'WebmailPage'),
+    page('/mail-flow', () => import('../pages/mail-flow/mail-flow-tabs.tsx'), 'FirstFlowPage'),
     queue,
-    page(
-      '/system/settings',
-      lazy(() => import('../pages/system/settings/settings-page.tsx'), 'SettingsPage'),
-    ),
+    page('/system/settings', () => import('../pages/system/settings/settings-page.tsx'), 'SettingsPage'),
     systemSetup,
-    page(
-      '/mail-flow/cloud',
-      lazy(() => import('../pages/mail-flow/cloud/cloud-page.tsx'), 'CloudPage'),
-    ),
+    page('/mail-flow/cloud', () => import('../pages/mail-flow/cloud/cloud-page.tsx'), 'CloudPage'),
     page(
       '/mail-flow/cloud/$name',
-      lazy(() => import('../pages/mail-flow/cloud/cloud-server-page.tsx'), 'CloudServerPage'),
+      () => import('../pages/mail-flow/cloud/cloud-server-page.tsx'),
+      'CloudServerPage',
     ),
     log,
     logDifference,
     logHistory,
-    page(
-      '/operators/tokens',
-      lazy(() => import('../pages/operators/tokens/tokens-page.tsx'), 'TokensPage'),
-    ),
-    page(
-      '/operators',
-      lazy(() => import('../pages/operators/operators-page.tsx'), 'OperatorsPage'),
-    ),
-    page(
-      '/operators/roles',
-      lazy(() => import('../pages/operators/roles-page.tsx'), 'RolesPage'),
-    ),
+    page('/operators/tokens', () => import('../pages/operators/tokens/tokens-page.tsx'), 'TokensPage'),
+    page('/operators', () => import('../pages/operators/operators-page.tsx'), 'OperatorsPage'),
+    page('/operators/roles', () => import('../pages/operators/roles-page.tsx'), 'RolesPage'),
     page(
       '/operators/organisations',
-      lazy(() => import('../pages/operators/organisations-page.tsx'), 'OrganisationsPage'),
+      () => import('../pages/operators/organisations-page.tsx'),
+      'OrganisationsPage',
     ),
-    page(
-      '/cluster',
-      lazy(() => import('../pages/cluster/cluster-page.tsx'), 'ClusterPage'),
-    ),
-    page('/system', FirstSystemPage),
-    page(
-      '/mailbox',
-      lazy(() => import('../pages/mailbox/mailbox-page.tsx'), 'MailboxPage'),
-    ),
+    page('/cluster', () => import('../pages/cluster/cluster-page.tsx'), 'ClusterPage'),
+    createRoute({ getParentRoute: () => root, path: '/system', component: FirstSystemPage }),
+    page('/mailbox', () => import('../pages/mailbox/mailbox-page.tsx'), 'MailboxPage'),
     page(
       '/operators/sign-in',
-      lazy(() => import('../pages/operators/sign-in/sign-in-settings-page.tsx'), 'SignInSettingsPage'),
+      () => import('../pages/operators/sign-in/sign-in-settings-page.tsx'),
+      'SignInSettingsPage',
     ),
-    page(
-      '/password',
-      lazy(() => import('../auth/account-page.tsx'), 'AccountPage'),
-    ),
+    page('/password', () => import('../auth/account-page.tsx'), 'AccountPage'),
   ]),
   defaultPreload: 'intent',
   defaultErrorComponent: Unexpected,

@@ -1,6 +1,6 @@
 /** The frame around every page: where one is, where one can go, who one is. */
 
-import { AppShell, Box, Burger, Button, FocusTrap, Group, ScrollArea, Stack, Text } from '@mantine/core';
+import { AppShell, Box, Burger, Button, FocusTrap, Group, ScrollArea, Stack } from '@mantine/core';
 import {
   IconBook2,
   IconCertificate,
@@ -25,6 +25,7 @@ import { AT } from '../api/past.ts';
 import { useSession, useSignOut } from '../auth/use-session.ts';
 import { Logo } from '../components/logo.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
+import { Caption } from '../components/text.tsx';
 import { SYSTEM_TABS } from '../pages/system/system-tabs.tsx';
 import { NotYours } from './forbidden.tsx';
 import { PastButton } from './past-button.tsx';
@@ -129,7 +130,7 @@ export function Shell({ children }: { children: ReactNode }) {
                 <Link to="/password" className="sg-me" title={t('account.title')} onClick={close}>
                   {session.name}
                 </Link>
-                <Text size="xs" c="dimmed" truncate>
+                <Caption truncate>
                   {[
                     session.organisation ?? [],
                     session.roles.map((role) => t(`role.${role}`)),
@@ -137,7 +138,7 @@ export function Shell({ children }: { children: ReactNode }) {
                   ]
                     .flat()
                     .join(', ')}
-                </Text>
+                </Caption>
               </Box>
               <Button
                 variant="subtle"

@@ -53,6 +53,7 @@ export const theme = createTheme({
     Modal: { defaultProps: { centered: true, radius: 'lg' } },
     // A typed thousands separator would be read as a decimal point: 1.000 and 1,000 would both be 1.
     NumberInput: { defaultProps: { allowDecimal: false } },
+    Select: { defaultProps: { allowDeselect: false } },
     Tooltip: { defaultProps: { withArrow: true, multiline: true, maw: 320 } },
   },
 });

@@ -5,10 +5,12 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { invalidate, SESSION_KEY } from '../api/query-client.ts';
+import { SecondaryButton } from '../components/buttons.tsx';
 import { Dialog } from '../components/dialog.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
 import { Waiting } from '../components/query-result.tsx';
 import { Surface } from '../components/surface.tsx';
+import { Caption, Hint, RowTitle } from '../components/text.tsx';
 import { dayOf } from '../components/time.tsx';
 import { AppDialog, PasskeyDialog, RecoveryCodes } from './factor-dialogs.tsx';
 import { supportsPasskeys } from './passkeys.ts';
@@ -75,19 +77,19 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
         <Line name={t('factors.recovery')} about={t('factors.left', { count })} does="renew" act={renew} />
       )}
       <Stack className="sg-row" gap="sm">
-        <Text size="sm" c="dimmed">
+        <Hint>
           {t('factors.lead')} {!supportsPasskeys() && t('factors.noPasskeysHere')}
-        </Text>
+        </Hint>
         <ErrorNotice error={app.error} />
         <Group gap="sm">
           {appSinceMs === null && (
-            <Button variant="default" loading={app.isPending} onClick={() => app.mutate()}>
+            <SecondaryButton loading={app.isPending} onClick={() => app.mutate()}>
               {t('factors.addApp')}
-            </Button>
+            </SecondaryButton>
           )}
-          <Button variant="default" disabled={!supportsPasskeys()} onClick={() => setAddsPasskey(true)}>
+          <SecondaryButton disabled={!supportsPasskeys()} onClick={() => setAddsPasskey(true)}>
             {t('factors.addPasskey')}
-          </Button>
+          </SecondaryButton>
         </Group>
       </Stack>
       {app.data && <AppDialog begun={app.data} {...{ onAdded, onClose }} />}
@@ -112,12 +114,8 @@ function Line({ name, about, does, act }: LineProps) {
   return (
     <Group className="sg-row" justify="space-between" gap="sm">
       <div className="sg-long">
-        <Text size="sm" fw={600}>
-          {name}
-        </Text>
-        <Text size="xs" c="dimmed">
-          {about}
-        </Text>
+        <RowTitle>{name}</RowTitle>
+        <Caption>{about}</Caption>
       </div>
       <Button variant="subtle" size="compact-sm" aria-label={title} onClick={() => setAsks(true)}>
         {t(`factors.${does}`)}

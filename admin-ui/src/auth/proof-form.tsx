@@ -4,6 +4,7 @@ import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
+import { SecondaryButton } from '../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
 import { useForm } from '../components/use-form.ts';
 import { signWithPasskey, supportsPasskeys } from './passkeys.ts';
@@ -91,9 +92,9 @@ export function ProofForm(props: ProofFormProps) {
           {t(signsIn ? 'signIn.action' : 'confirm.action')}
         </Button>
         {supportsPasskeys() && (step ? step.passkeys.length > 0 : offersPasskey) && (
-          <Button variant="default" loading={isBy('passkey')} onClick={() => send.mutate('passkey')}>
+          <SecondaryButton loading={isBy('passkey')} onClick={() => send.mutate('passkey')}>
             {t('secondStep.usePasskey')}
-          </Button>
+          </SecondaryButton>
         )}
         {step && signsIn && (
           <Button variant="subtle" onClick={back}>

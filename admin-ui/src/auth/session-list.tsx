@@ -4,6 +4,7 @@ import { useTranslation } from 'react-i18next';
 import type { api } from '../api/client.ts';
 import { Mark } from '../components/mark.tsx';
 import { RowList } from '../components/row-list.tsx';
+import { Caption, RowTitle } from '../components/text.tsx';
 import { fullTime } from '../components/time.tsx';
 
 type Row = Awaited<ReturnType<typeof api.signIn.sessions.query>>[number] & { readonly isThis?: boolean };
@@ -27,12 +28,12 @@ export function SessionList({ rows, onEnd }: { rows: readonly Row[]; onEnd: ((ro
       line={(row) => (
         <Group key={row.id} className="sg-row" justify="space-between" gap="sm">
           <div className="sg-long">
-            <Text size="sm" fw={600}>
+            <RowTitle>
               {row.operator} · {row.address} · {methodOf(row)}
-            </Text>
-            <Text size="xs" c="dimmed">
+            </RowTitle>
+            <Caption>
               {t('sessions.opened')}: {time(row.openedAtMs)} · {t('sessions.used')}: {time(row.usedAtMs)}
-            </Text>
+            </Caption>
           </div>
           {row.isThis && <Mark tone="good">{t('sessions.this')}</Mark>}
           {!row.isThis && onEnd && (

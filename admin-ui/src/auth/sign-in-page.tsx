@@ -1,13 +1,15 @@
 /** Sign-in: with a password, a passkey, or at the company's identity provider. */
-import { Button, Center, Group, Stack, Text, Title } from '@mantine/core';
+import { Center, Group, Stack, Text, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { invalidate, SESSION_KEY } from '../api/query-client.ts';
+import { SecondaryButton } from '../components/buttons.tsx';
 import { LogoSign } from '../components/logo.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
+import { Hint } from '../components/text.tsx';
 import { useAction } from '../components/use-action.ts';
 import { ProofForm } from './proof-form.tsx';
 import { beginTrip } from './provider-redirect.ts';
@@ -30,9 +32,9 @@ export function SignInPage() {
           </Text>
         </Stack>
         {ways?.provider && (
-          <Button variant="default" loading={trip.isPending} onClick={() => trip.mutate()}>
+          <SecondaryButton loading={trip.isPending} onClick={() => trip.mutate()}>
             {t('provider.signIn', { name: ways.provider })}
-          </Button>
+          </SecondaryButton>
         )}
         <ErrorNotice error={trip.error} />
         <div className="sg-surface" style={{ padding: 'var(--mantine-spacing-lg)' }}>
@@ -42,9 +44,7 @@ export function SignInPage() {
             onProven={() => invalidate(SESSION_KEY)}
           />
         </div>
-        <Text size="sm" c="dimmed" ta="center">
-          {t('signIn.first')}
-        </Text>
+        <Hint ta="center">{t('signIn.first')}</Hint>
         <Group justify="center" gap="xs">
           <ColourSchemeSwitch />
           <LanguageSelect />

@@ -8,6 +8,7 @@ import { IconDownload } from '@tabler/icons-react';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { SecondaryButton } from './buttons.tsx';
 import { type Column, csvOf, type SomeRows } from './list-view.ts';
 import { ErrorNotice, Notice } from './notice.tsx';
 import { saveBlob } from './save-file.ts';
@@ -61,15 +62,14 @@ export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row
           <Notice tone="warn" title={t('list.notAll')}>
             {[...(rest ? [t('list.cut', { part, count })] : []), ...gaps].join(' ')}
             {rest && (
-              <Button
+              <SecondaryButton
                 display="block"
                 mt="xs"
                 size="xs"
-                variant="default"
                 onClick={() => save.isPending || save.mutate({ part: part + 1, get: rest })}
               >
                 {t('list.nextPart', { part: part + 1 })}
-              </Button>
+              </SecondaryButton>
             )}
           </Notice>
         </Box>

@@ -2,6 +2,7 @@
 import { Button, Group, Stack, Text, Textarea, TextInput } from '@mantine/core';
 import type { FormEvent, KeyboardEvent, ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
+import { SecondaryButton } from './buttons.tsx';
 import { Dialog } from './dialog.tsx';
 import { ErrorNotice } from './notice.tsx';
 import { type ActionEffects, useAction } from './use-action.ts';
@@ -61,9 +62,7 @@ export function FormDialog<Result>(props: FormDialogProps<Result>) {
             {props.children}
             <ErrorNotice error={action.error} />
             <Group justify="flex-end">
-              <Button variant="default" onClick={close}>
-                {t('cancel')}
-              </Button>
+              <SecondaryButton onClick={close}>{t('cancel')}</SecondaryButton>
               <Button
                 type="submit"
                 color={props.dangerous ? 'red.9' : 'seal'}

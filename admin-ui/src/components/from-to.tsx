@@ -1,6 +1,7 @@
 /** Two lines of a mail in a list: its sender and how long ago it was, and to whom it goes. */
 import { Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import { RowTitle } from './text.tsx';
 import { Ago } from './time.tsx';
 
 interface FromToProps {
@@ -15,9 +16,7 @@ export function FromTo({ sender, recipients: [first = '', ...others], atMs }: Fr
   return (
     <>
       <Group justify="space-between" wrap="nowrap" gap="sm">
-        <Text size="sm" fw={600} truncate>
-          {sender || t('mails.nullSender')}
-        </Text>
+        <RowTitle truncate>{sender || t('mails.nullSender')}</RowTitle>
         <Text size="xs" c="dimmed" style={{ whiteSpace: 'nowrap' }} component="span">
           <Ago atMs={atMs} />
         </Text>

@@ -1,5 +1,6 @@
 /** Below a list that grows: its next rows, while there are any. */
-import { Button, Group } from '@mantine/core';
+import { Group } from '@mantine/core';
+import { SecondaryButton } from './buttons.tsx';
 
 interface MoreButtonProps {
   readonly label: string;
@@ -14,9 +15,9 @@ export function MoreButton({ label, query }: MoreButtonProps) {
   if (!query.hasNextPage) return null;
   return (
     <Group justify="center">
-      <Button variant="default" loading={query.isFetchingNextPage} onClick={() => void query.fetchNextPage()}>
+      <SecondaryButton loading={query.isFetchingNextPage} onClick={() => void query.fetchNextPage()}>
         {label}
-      </Button>
+      </SecondaryButton>
     </Group>
   );
 }

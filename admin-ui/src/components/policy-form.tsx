@@ -3,6 +3,7 @@ import { Button, Group, Stack } from '@mantine/core';
 import type { QueryKey } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { SecondaryButton } from './buttons.tsx';
 import { ReasonDialog } from './form-dialog.tsx';
 import type { Form } from './use-form.ts';
 import { useForm } from './use-form.ts';
@@ -35,9 +36,9 @@ export function PolicyForm<Policy extends object>(props: PolicyFormProps<Policy>
             <Button disabled={!changed} onClick={() => setSaving(true)}>
               {action}
             </Button>
-            <Button variant="default" disabled={!changed} onClick={form.reset}>
+            <SecondaryButton disabled={!changed} onClick={form.reset}>
               {t('cancel')}
-            </Button>
+            </SecondaryButton>
           </Group>
         )}
       </Stack>

@@ -3,7 +3,7 @@
  *
  * It stands inside a `<Surface flush>`. A list that is seen at a glance has no fields above it, only the way to the file.
  */
-import { Box, Group, NativeSelect, Text } from '@mantine/core';
+import { Box, Group, NativeSelect } from '@mantine/core';
 import { IconSearchOff } from '@tabler/icons-react';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -13,6 +13,7 @@ import { type Column, type ListView, textOf, viewed } from './list-view.ts';
 import { OrderChoice } from './order-choice.tsx';
 import { Pager } from './pager.tsx';
 import { SearchField } from './search-field.tsx';
+import { Caption } from './text.tsx';
 
 const PAGE_ROWS = 25;
 const GLANCE_ROWS_MAX = 7; // So many fit on a phone.
@@ -66,11 +67,7 @@ export function RowList<Row>({ name, rows, columns, line, empty, cut }: RowListP
           rows={() => ({ rows: fitting, gaps: cut ? [cut] : [] })}
         />
       </Group>
-      {cut && (
-        <Text className="sg-row" size="xs" c="dimmed">
-          {cut}
-        </Text>
-      )}
+      {cut && <Caption className="sg-row">{cut}</Caption>}
     </>
   );
 }

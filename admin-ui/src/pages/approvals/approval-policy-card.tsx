@@ -6,6 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../api/client.ts';
 import type { ConsentPolicy } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { Waiting } from '../../components/query-result.tsx';
@@ -68,9 +69,7 @@ function Policy({ policy }: { policy: ConsentPolicy }) {
       {isChanged && (
         <Group>
           <Button onClick={() => setSaving(true)}>{t('consentPolicy.save')}</Button>
-          <Button variant="default" onClick={() => setWanted(null)}>
-            {t('cancel')}
-          </Button>
+          <SecondaryButton onClick={() => setWanted(null)}>{t('cancel')}</SecondaryButton>
           <Text size="sm" role="status">
             {t('consentPolicy.unsaved')}
           </Text>

@@ -5,7 +5,9 @@ import { Fragment } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { ApprovalRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { RowButton } from '../../components/buttons.tsx';
 import { Mark, type Tone } from '../../components/mark.tsx';
+import { Caption, LongText, RowTitle } from '../../components/text.tsx';
 import { fullTime } from '../../components/time.tsx';
 
 export interface ApprovalDecision {
@@ -39,14 +41,12 @@ export function ApprovalLine({ row, onDecide }: { row: ApprovalRow; onDecide(one
   return (
     <div className="sg-row">
       <Group justify="space-between" align="flex-start" gap="sm">
-        <Text size="sm" fw={600}>
-          {t(`guardedAct.${row.act}`, row.act)}
-        </Text>
+        <RowTitle>{t(`guardedAct.${row.act}`, row.act)}</RowTitle>
         <Mark tone={TONES[state]}>{t(`approvals.state.${state}`)}</Mark>
       </Group>
       <Stack gap={2} mt={4}>
         {Object.entries(row.about).map(([name, value]) => (
-          <Text key={name} size="sm" className="sg-long">
+          <LongText key={name}>
             {t(`approvals.about.${name}`, name)}:{' '}
             {value.split(', ').map((one, index) => (
               <Fragment key={one}>
@@ -54,26 +54,22 @@ export function ApprovalLine({ row, onDecide }: { row: ApprovalRow; onDecide(one
                 <AboutValue name={name} value={one} />
               </Fragment>
             ))}
-          </Text>
+          </LongText>
         ))}
-        <Text size="sm" className="sg-long">
+        <LongText>
           {t('approvals.askedBy', { by: nameOf(row.askedBy), at: fullTime(row.askedAtMs, i18n.language) })}: “
           {row.reason}”
-        </Text>
+        </LongText>
         {decision && (
-          <Text size="sm" className="sg-long">
+          <LongText>
             {t(state === 'declined' ? 'approvals.declinedBy' : 'approvals.approvedBy', {
               by: nameOf(decision.by),
               at: fullTime(decision.atMs, i18n.language),
             })}
             : “{decision.reason}”
-          </Text>
+          </LongText>
         )}
-        {isOpen && (
-          <Text size="xs" c="dimmed">
-            {t('approvals.ends', { at: fullTime(row.untilMs, i18n.language) })}
-          </Text>
-        )}
+        {isOpen && <Caption>{t('approvals.ends', { at: fullTime(row.untilMs, i18n.language) })}</Caption>}
       </Stack>
       {state === 'approved' && row.isOwn && (
         <Text size="sm" mt="xs">
@@ -87,9 +83,9 @@ export function ApprovalLine({ row, onDecide }: { row: ApprovalRow; onDecide(one
               {t('approvals.approve.action')}
             </Button>
           )}
-          <Button size="compact-sm" variant="default" onClick={() => onDecide({ row, decision: 'decline' })}>
+          <RowButton onClick={() => onDecide({ row, decision: 'decline' })}>
             {t(row.isOwn ? 'approvals.takeBack' : 'approvals.decline.action')}
-          </Button>
+          </RowButton>
         </Group>
       )}
     </div>

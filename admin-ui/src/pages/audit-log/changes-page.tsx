@@ -1,5 +1,5 @@
 /** What differs between two moments, with who changed it and why. */
-import { Anchor, Box, Button, Group, SimpleGrid, Stack, Text } from '@mantine/core';
+import { Anchor, Box, Button, Group, SimpleGrid, Stack } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
@@ -21,6 +21,7 @@ import { fullTime } from '../../components/time.tsx';
 import { DraftDifference } from '../policy/draft-diff.tsx';
 import { LogTabs } from './audit-log-tabs.tsx';
 import '../policy/policy.css';
+import { Caption, Hint, LongText } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 
 type Difference = Extract<Awaited<ReturnType<typeof api.audit.difference.query>>, { state: 'ready' }>;
@@ -120,9 +121,7 @@ function Differences({ found: { from, to, events, total, rows } }: { found: Diff
   ];
   return (
     <>
-      <Text size="sm" c="dimmed">
-        {t('past.difference.between', { from: from.position, to: to.position, events, total })}
-      </Text>
+      <Hint>{t('past.difference.between', { from: from.position, to: to.position, events, total })}</Hint>
       {total > rows.length && (
         <Notice tone="warn">{t('past.difference.more', { shown: rows.length, total })}</Notice>
       )}
@@ -148,24 +147,22 @@ function DifferenceLine({ row }: { row: Row }) {
   return (
     <Stack className="sg-row" gap={6}>
       <Group justify="space-between" wrap="nowrap" align="flex-start" gap="sm">
-        <Text size="sm" className="sg-long" miw={0}>
+        <LongText miw={0}>
           {t(`past.section.${row.section}`)}: <strong>{row.name || row.id}</strong>
-        </Text>
+        </LongText>
         <Mark tone={TONES[row.kind]}>{t(`past.kind.${row.kind}`)}</Mark>
       </Group>
       {row.earlierEvents > 0 && (
-        <Text size="xs" c="dimmed">
-          {t('past.difference.earlier', { events: row.earlierEvents })}
-        </Text>
+        <Caption>{t('past.difference.earlier', { events: row.earlierEvents })}</Caption>
       )}
       {row.events.map(({ position, kind, atMs, actor, reason }) => (
-        <Text key={position} size="xs" c="dimmed" className="sg-long">
+        <Caption key={position} long>
           <Anchor inherit underline="always" href={addressAt(position, '/log')} title={t('past.atPosition')}>
             #{position}
           </Anchor>{' '}
           · {fullTime(atMs, i18n.language)} · {t(`event.${kind}`, kind)} · {actor}
           {reason !== '' && ` · ${reason}`}
-        </Text>
+        </Caption>
       ))}
       <details className="sg-details" open={row.kind === 'changed'}>
         <summary>{t('past.difference.details')}</summary>

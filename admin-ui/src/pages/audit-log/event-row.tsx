@@ -9,6 +9,7 @@ import { useTranslation } from 'react-i18next';
 import { addressAt } from '../../api/past.ts';
 import type { AuditRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { Caption, LongText, RowTitle } from '../../components/text.tsx';
 import { Ago, fullTime } from '../../components/time.tsx';
 import { eventTitle } from './event-title.ts';
 
@@ -30,36 +31,30 @@ export function EventLine({ row, title, children }: EventLineProps) {
         <IconChevronRight size={17} className="sg-chevron" data-opened={opened} aria-hidden />
         <div style={{ minWidth: 0, flex: 1 }}>
           <Group justify="space-between" wrap="nowrap" gap="sm">
-            <Text size="sm" fw={600} className="sg-long">
-              {title ?? eventTitle(t, row)}
-            </Text>
+            <RowTitle long>{title ?? eventTitle(t, row)}</RowTitle>
             <Text size="xs" c="dimmed" component="span" style={{ whiteSpace: 'nowrap' }}>
               <Ago atMs={row.atMs} />
             </Text>
           </Group>
-          <Text size="xs" c="dimmed" className="sg-long">
+          <Caption long>
             #{row.position} · {row.name === '' ? row.stream : `${row.name} (${row.stream})`} · {row.actor}
-          </Text>
-          {row.reason !== '' && (
-            <Text size="sm" className="sg-long">
-              {row.reason}
-            </Text>
-          )}
+          </Caption>
+          {row.reason !== '' && <LongText>{row.reason}</LongText>}
         </div>
       </UnstyledButton>
       <Collapse expanded={opened} id={id}>
         <div className="sg-event-body">
-          <Text size="xs" c="dimmed" className="sg-long">
+          <Caption long>
             {t('log.recorded', {
               time: fullTime(row.atMs, i18n.language),
               node: row.node,
               version: row.version,
               kind: row.kind,
             })}
-          </Text>
-          <Text size="xs" c="dimmed" className="sg-long">
+          </Caption>
+          <Caption long>
             {t('log.hash')} <code>{row.hash}</code>
-          </Text>
+          </Caption>
           <Group gap="md" my={6}>
             {may('audit.moment') && (
               <Anchor size="sm" href={addressAt(row.position, '/rules')}>

@@ -1,11 +1,13 @@
 /** The whole log as a signed file. The browser fetches it by itself, so it may be of any size. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Hint } from '../../components/text.tsx';
 
 async function download(reason: string): Promise<void> {
   const link = document.createElement('a');
@@ -22,13 +24,9 @@ export function LogExportCard() {
   return (
     <Surface title={t('logExport.title')}>
       <Stack gap="sm">
-        <Text size="sm" c="dimmed">
-          {t('logExport.text')}
-        </Text>
+        <Hint>{t('logExport.text')}</Hint>
         <Group>
-          <Button variant="default" onClick={() => setAsking(true)}>
-            {t('logExport.action')}
-          </Button>
+          <SecondaryButton onClick={() => setAsking(true)}>{t('logExport.action')}</SecondaryButton>
         </Group>
       </Stack>
       <ReasonDialog

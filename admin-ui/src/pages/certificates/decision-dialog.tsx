@@ -1,10 +1,11 @@
 /** A decision about one certificate or key, with its reason: trust, distrust, renew, revoke, or save what revokes it. */
-import { Checkbox, Select, Text } from '@mantine/core';
+import { Checkbox, Select } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { CertificateRow } from '../../api/types.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { saveFile } from '../../components/save-file.ts';
+import { LongText } from '../../components/text.tsx';
 import { toast } from '../../components/toast.tsx';
 import { useForm } from '../../components/use-form.ts';
 
@@ -56,9 +57,9 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
       invalidates={[['certificates']]}
     >
       {shown === 'trusted' && (
-        <Text size="sm" className="sg-long">
+        <LongText>
           {t('certificate.fingerprint')} <code>{certificate.fingerprint.replace(/.{4}(?=.)/g, '$& ')}</code>
-        </Text>
+        </LongText>
       )}
       {shown === 'trusted' && certificate.technology === 'openpgp' && (
         <Checkbox
@@ -70,7 +71,6 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
       {shown === 'revoke' && (
         <Select
           label={t(`revocation.label${ofPartner}`)}
-          allowDeselect={false}
           {...form.field('why')}
           data={REVOCATION_REASONS.map((value) => ({ value, label: t(`revocation.${value}`) }))}
         />

@@ -3,6 +3,7 @@ import { Button, FileButton, Text } from '@mantine/core';
 import { IconFileImport } from '@tabler/icons-react';
 import { type DragEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { Hint } from '../../components/text.tsx';
 
 const ACCEPTED = '.pem,.crt,.cer,.der,.p12,.pfx,.p7b,.p7c,.asc,.gpg,.pgp,.key';
 
@@ -28,9 +29,7 @@ export function DropArea({ busy, onFiles }: { busy: boolean; onFiles(files: read
     >
       <IconFileImport size={34} stroke={1.4} aria-hidden />
       <Text fw={600}>{t('import.drop')}</Text>
-      <Text size="sm" c="dimmed" ta="center">
-        {t('import.formats')}
-      </Text>
+      <Hint ta="center">{t('import.formats')}</Hint>
       <FileButton multiple accept={ACCEPTED} onChange={onFiles}>
         {(props) => (
           <Button variant="default" {...props} loading={busy} data-autofocus>

@@ -3,6 +3,7 @@ import { Anchor, Button, Group, PasswordInput, Stack, TextInput } from '@mantine
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { errorText } from '../../api/error-text.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { useForm } from '../../components/use-form.ts';
@@ -42,9 +43,7 @@ export function ImportDialog({ opened, onClose }: { opened: boolean; onClose(): 
           <Confirm busy={isPending} onConfirm={importing.record} />
         )}
         <Group justify="flex-end">
-          <Button variant="default" onClick={close}>
-            {t('close')}
-          </Button>
+          <SecondaryButton onClick={close}>{t('close')}</SecondaryButton>
         </Group>
       </Stack>
     </Dialog>

@@ -4,6 +4,7 @@ import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { ImportReport } from '../../api/types.ts';
 import { Mark, type Tone } from '../../components/mark.tsx';
+import { Caption, LongText } from '../../components/text.tsx';
 import { dayOf } from '../../components/time.tsx';
 
 const TONES: Record<ImportReport['entries'][number]['outcome'], Tone> = {
@@ -33,7 +34,7 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
             // biome-ignore lint/suspicious/noArrayIndexKey: entries of a file have no name but their place in it.
             <Group key={index} justify="space-between" align="flex-start" wrap="nowrap">
               <div style={{ minWidth: 0 }}>
-                <Text size="sm" className="sg-long">
+                <LongText>
                   {t(`imported.${entry.what}`)}:{' '}
                   {entry.id === null || entry.outcome === 'new' ? (
                     entry.name
@@ -51,13 +52,9 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
                       {entry.name}
                     </Anchor>
                   )}
-                </Text>
+                </LongText>
                 {entry.about && <About about={entry.about} />}
-                {entry.note !== '' && (
-                  <Text size="xs" c="dimmed" className="sg-long">
-                    {entry.note}
-                  </Text>
-                )}
+                {entry.note !== '' && <Caption long>{entry.note}</Caption>}
               </div>
               <Mark tone={TONES[entry.outcome]}>{t(`importOutcome.${entry.outcome}`)}</Mark>
             </Group>

@@ -1,8 +1,9 @@
 /** A person's certificate from another authority by file: the request goes out, and what the authority answers comes in. */
-import { Button, TextInput } from '@mantine/core';
+import { TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { saveFile } from '../../components/save-file.ts';
 import { useForm } from '../../components/use-form.ts';
@@ -17,12 +18,8 @@ export function RequestFile({ address = '' }: { address?: string }) {
   const close = (): void => setStep(null);
   return (
     <>
-      <Button variant="default" onClick={() => setStep('ask')}>
-        {t('requestFile.action')}
-      </Button>
-      <Button variant="default" onClick={() => setStep('install')}>
-        {t('requestFile.install')}
-      </Button>
+      <SecondaryButton onClick={() => setStep('ask')}>{t('requestFile.action')}</SecondaryButton>
+      <SecondaryButton onClick={() => setStep('install')}>{t('requestFile.install')}</SecondaryButton>
       <ReasonDialog
         opened={step === 'ask'}
         title={t('requestFile.title')}

@@ -1,5 +1,5 @@
 /** Where the cluster key lives, what is missing before it can move into security modules, and the move. */
-import { Button, Code, Group, List, Stack, Text } from '@mantine/core';
+import { Code, Group, List, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -7,10 +7,12 @@ import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
 import type { KeyHome } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { CopyTextButton } from '../../components/copy-text-button.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Hint } from '../../components/text.tsx';
 
 const REFRESH_MS = 5_000;
 const MOVING_MS = 1_000;
@@ -38,11 +40,7 @@ export function ClusterKeyCard() {
           </Text>
         )}
         {move?.problem && <Notice tone="warn">{t('clusterKey.waits', { problem: move.problem })}</Notice>}
-        {!hasTokens && (
-          <Text size="sm" c="dimmed">
-            {t('clusterKey.setUp')}
-          </Text>
-        )}
+        {!hasTokens && <Hint>{t('clusterKey.setUp')}</Hint>}
         {hasTokens && <Missing missing={missing} isFirst={home === 'software' && !move} />}
         {surplus.map(({ gateway, sha256 }) => (
           <div key={`${gateway} ${sha256}`}>
@@ -100,9 +98,7 @@ function Move({ to, missing }: { to: KeyHome['home']; missing: KeyHome['missing'
   if (!may('keyHome.move') || (to === 'token' && missing.length > 0)) return null;
   return (
     <Group>
-      <Button variant="default" onClick={() => setOpened(true)}>
-        {t(`${texts}.action`)}
-      </Button>
+      <SecondaryButton onClick={() => setOpened(true)}>{t(`${texts}.action`)}</SecondaryButton>
       <ReasonDialog
         opened={opened}
         title={t(`${texts}.title`)}

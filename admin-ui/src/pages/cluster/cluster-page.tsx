@@ -1,12 +1,13 @@
 /** The gateways that hold the log and the mail together: how they are, who they are, and who may join. */
 import { Button } from '@mantine/core';
-import { IconPlus, IconServer2 } from '@tabler/icons-react';
+import { IconServer2 } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { AT } from '../../api/past.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { AddButton } from '../../components/buttons.tsx';
 import { Teaching } from '../../components/empty-state.tsx';
 import { PageHead } from '../../components/page-head.tsx';
 import { Waiting } from '../../components/query-result.tsx';
@@ -57,12 +58,7 @@ function ClusterNow() {
         actions={
           isMember &&
           may('cluster.token') && (
-            <Button
-              leftSection={<IconPlus size={16} aria-hidden />}
-              onClick={() => setDialog({ kind: 'token' })}
-            >
-              {t('cluster.token.action')}
-            </Button>
+            <AddButton onClick={() => setDialog({ kind: 'token' })}>{t('cluster.token.action')}</AddButton>
           )
         }
       />

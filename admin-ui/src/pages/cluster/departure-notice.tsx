@@ -1,8 +1,9 @@
 /** A gateway was told to give away its mails: how far it is, or why it did not come about, and the way back. */
-import { Button, Group, Text } from '@mantine/core';
+import { Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterDeparture } from '../../api/types.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { DrainProgress } from './drain-progress.tsx';
@@ -30,9 +31,9 @@ export function DepartureNotice({ departure, mayStay }: DepartureNoticeProps) {
       <ErrorNotice error={stay.error} />
       {mayStay && (
         <Group mt="xs">
-          <Button variant="default" size="xs" loading={stay.isPending} onClick={() => stay.mutate()}>
+          <SecondaryButton size="xs" loading={stay.isPending} onClick={() => stay.mutate()}>
             {t(isUnderWay ? 'cluster.drain.stay' : 'close')}
-          </Button>
+          </SecondaryButton>
         </Group>
       )}
     </Notice>

@@ -1,9 +1,11 @@
 /** One member: who it is, what it does in the cluster, whether it is there, and how far it has the log. */
-import { Button, Flex, Group, Stack, Text } from '@mantine/core';
+import { Flex, Group, Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { ClusterMember, MemberGlance } from '../../api/types.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { Mark, type Tone } from '../../components/mark.tsx';
+import { Caption, LongText, RowTitle } from '../../components/text.tsx';
 
 interface MemberLineProps {
   readonly member: ClusterMember;
@@ -25,16 +27,12 @@ export function MemberLine({ member, members, onDrain, onRemove, onReplace }: Me
   return (
     <Group className="sg-row" justify="space-between" wrap="nowrap" align="flex-start" gap="sm">
       <div style={{ minWidth: 0 }}>
-        <Text size="sm" fw={600} className="sg-long">
-          {member.isSelf ? t('cluster.here', { name: member.name }) : member.name}
-        </Text>
-        <Text size="sm" className="sg-long">
+        <RowTitle long>{member.isSelf ? t('cluster.here', { name: member.name }) : member.name}</RowTitle>
+        <LongText>
           {t(`clusterRole.${member.role}.name`)}
           {states.map((state) => ` · ${state}`)}
-        </Text>
-        <Text size="xs" c="dimmed" className="sg-long">
-          {facts.join(' · ')}
-        </Text>
+        </LongText>
+        <Caption long>{facts.join(' · ')}</Caption>
       </div>
       <Stack gap={4} align="flex-end" style={{ flexShrink: 0 }}>
         <Presence member={member} />
@@ -42,15 +40,14 @@ export function MemberLine({ member, members, onDrain, onRemove, onReplace }: Me
           {Object.entries({ replace: onReplace, drain: onDrain, remove: onRemove }).map(
             ([act, onClick]) =>
               onClick && (
-                <Button
+                <SecondaryButton
                   key={act}
-                  variant="default"
                   size="compact-xs"
                   aria-label={t(`cluster.${act}.named`, { name: member.name })}
                   onClick={onClick}
                 >
                   {t(`cluster.${act}.action`)}
-                </Button>
+                </SecondaryButton>
               ),
           )}
         </Flex>

@@ -1,9 +1,10 @@
 /** How the cluster is, what is under way, and who belongs to it. */
 
-import { Button, Group, Stack } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterStatus } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
@@ -92,9 +93,9 @@ function Recovery({ status, onOpen }: MembersProps) {
   if (!may('cluster.recover') || !(isRecoverable || mayCallOff)) return null;
   return (
     <Group>
-      <Button variant="default" onClick={() => onOpen({ kind: mayCallOff ? 'call-off' : 'recover' })}>
+      <SecondaryButton onClick={() => onOpen({ kind: mayCallOff ? 'call-off' : 'recover' })}>
         {t(mayCallOff ? 'cluster.callOff.action' : 'cluster.recover.action')}
-      </Button>
+      </SecondaryButton>
     </Group>
   );
 }

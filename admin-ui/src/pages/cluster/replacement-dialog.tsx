@@ -8,8 +8,10 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterReplacement, ClusterStatus } from '../../api/types.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { Hint, LongText } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { DrainProgress } from './drain-progress.tsx';
 import { stageText } from './stage-text.ts';
@@ -35,13 +37,9 @@ export function ReplacementDialog({ replacement, status, onClose }: ReplacementD
         {departure && !isStuck && <DrainProgress node={node} />}
         {other?.givenUp === '' && <Text size="sm">{t('cluster.drain.before', { name: other.name })}</Text>}
         {isStuck && <GoOn replacement={replacement} why={departure.givenUp} />}
-        <Text size="sm" c="dimmed">
-          {t('cluster.replace.later')}
-        </Text>
+        <Hint>{t('cluster.replace.later')}</Hint>
         <Group justify="flex-end">
-          <Button variant="default" onClick={onClose}>
-            {t('close')}
-          </Button>
+          <SecondaryButton onClick={onClose}>{t('close')}</SecondaryButton>
         </Group>
       </Stack>
     </Dialog>
@@ -59,9 +57,9 @@ function Steps({ replacement: { steps, spare, at, name, now } }: { replacement: 
           aria-current={index === at ? 'step' : undefined}
           bullet={index < at ? <IconCheck size={14} aria-label={t('cluster.replace.stepDone')} /> : index + 1}
         >
-          <Text size="sm" fw={index === at ? 600 : 400} className="sg-long">
+          <LongText fw={index === at ? 600 : 400}>
             {t(`cluster.replace.step.${step}`, { name, spare })}
-          </Text>
+          </LongText>
           {index === at && (
             <Text size="sm" c="dimmed" className="sg-long" aria-live="polite">
               {stageText(now, name, t)}

@@ -2,6 +2,7 @@
 import { Button, Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterReplacement } from '../../api/types.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { stageText } from './stage-text.ts';
 
@@ -29,9 +30,9 @@ export function ReplacementNotice({
           </Button>
         )}
         {onEnd !== null && (
-          <Button size="xs" variant="default" onClick={onEnd}>
+          <SecondaryButton size="xs" onClick={onEnd}>
             {t('cluster.replace.end')}
-          </Button>
+          </SecondaryButton>
         )}
       </Group>
     </Notice>

@@ -7,8 +7,10 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { UpgradeRow, UpgradeStatus } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { LongText } from '../../components/text.tsx';
 import { CancelUpgradeDialog, GoOnDialog, UpgradeDialog } from './upgrade-dialogs.tsx';
 
 const REFRESH_MS = 5_000;
@@ -38,9 +40,9 @@ export function UpgradeCard() {
             {open?.state === 'stopped' && (
               <Button onClick={() => setDialog('goOn')}>{t('upgrade.goOn.action')}</Button>
             )}
-            <Button variant="default" onClick={() => setDialog(open ? 'cancel' : 'begin')}>
+            <SecondaryButton onClick={() => setDialog(open ? 'cancel' : 'begin')}>
               {t(open ? 'upgrade.cancel.action' : 'upgrade.open')}
-            </Button>
+            </SecondaryButton>
           </Group>
         )}
       </Stack>
@@ -59,9 +61,9 @@ function Versions({ status: { gateways, witnesses, upgrade, leftOut } }: { statu
   return (
     <Stack gap="xs">
       {versions.map((version) => (
-        <Text key={version} size="sm" className="sg-long">
+        <LongText key={version}>
           {t('upgrade.runs', { version: version || '?', names: namesOf(version) })}
-        </Text>
+        </LongText>
       ))}
       {upgrade && (
         <Text size="sm" c="dimmed" role="status">
@@ -109,18 +111,14 @@ function Progress({ upgrade }: { upgrade: UpgradeRow }) {
             aria-current={index === done ? 'step' : undefined}
             bullet={index < done ? <IconCheck size={14} aria-hidden /> : index + 1}
           >
-            <Text size="sm" fw={index === done ? 600 : 400} className="sg-long">
-              {name}
-            </Text>
+            <LongText fw={index === done ? 600 : 400}>{name}</LongText>
             <Text size="sm" c="dimmed" className="sg-long" aria-live="polite">
               {standOf(index)}
             </Text>
           </Timeline.Item>
         ))}
       </Timeline>
-      <Text size="sm" className="sg-long">
-        {t('cluster.replace.why', { reason })}
-      </Text>
+      <LongText>{t('cluster.replace.why', { reason })}</LongText>
     </>
   );
 }

@@ -1,5 +1,5 @@
 /** One mail of the mailbox: the gateway's word about it, its source, and the way to answer it encrypted. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Button, Group, Stack } from '@mantine/core';
 import { IconLockCheck } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -9,6 +9,7 @@ import { Mark } from '../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Caption, LongText, RowTitle } from '../../components/text.tsx';
 import { bytesText } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { PROTECTION_TONES } from './protection-tones.ts';
@@ -29,13 +30,11 @@ export function MailView({ id }: { id: string }) {
           <Stack gap="sm">
             <Group gap="md">
               <Mark tone={PROTECTION_TONES[mail.protection]}>{t(`leftAs.${mail.protection}`)}</Mark>
-              <Text size="xs" c="dimmed">
-                {bytesText(mail.sizeBytes, i18n.language)}
-              </Text>
+              <Caption>{bytesText(mail.sizeBytes, i18n.language)}</Caption>
             </Group>
-            <Text size="sm" className="sg-long">
+            <LongText>
               {mail.sender} → {mail.recipients.join(', ')}
-            </Text>
+            </LongText>
             {mail.statusHeader !== '' && (
               <Notice tone="good" title={t('mailbox.status')}>
                 {mail.statusHeader}
@@ -54,18 +53,12 @@ export function MailView({ id }: { id: string }) {
               </Group>
             )}
             <ErrorNotice error={answer.error} />
-            <Text size="sm" fw={600}>
-              {t('mailbox.source')}
-            </Text>
+            <RowTitle>{t('mailbox.source')}</RowTitle>
             {/* biome-ignore lint/a11y/noNoninteractiveTabindex: an area that scrolls must be reachable with the keyboard. */}
             <section className="sg-mail-source" aria-label={t('mailbox.source')} tabIndex={0}>
               <pre className="sg-source">{mail.source}</pre>
             </section>
-            {mail.truncated && (
-              <Text size="xs" c="dimmed">
-                {t('mailbox.truncated')}
-              </Text>
-            )}
+            {mail.truncated && <Caption>{t('mailbox.truncated')}</Caption>}
           </Stack>
         </Surface>
       )}

@@ -1,5 +1,5 @@
 /** The try-out's mailbox: what left the gateway, as it left; and the two buttons that make something happen. */
-import { Button, Grid, Group, Stack, Text } from '@mantine/core';
+import { Grid, Group, Stack, Text } from '@mantine/core';
 import { IconInbox } from '@tabler/icons-react';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -7,6 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailboxRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { RowButton } from '../../components/buttons.tsx';
 import { Teaching } from '../../components/empty-state.tsx';
 import { Mark } from '../../components/mark.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
@@ -14,6 +15,7 @@ import { PageHead } from '../../components/page-head.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Caption, RowTitle } from '../../components/text.tsx';
 import { Ago } from '../../components/time.tsx';
 import { useInsidePort } from '../../components/use-inside-port.ts';
 import { MailView } from './mail-view.tsx';
@@ -39,9 +41,9 @@ export function MailboxPage() {
   const shown = query.data ?? [];
   const id = shown.find((row) => row.id === chosen)?.id ?? shown[0]?.id ?? null;
   const clearButton = may('mailbox.clear') && (
-    <Button size="compact-sm" variant="default" loading={clear.isPending} onClick={() => clear.mutate()}>
+    <RowButton loading={clear.isPending} onClick={() => clear.mutate()}>
       {t('mailbox.clear')}
-    </Button>
+    </RowButton>
   );
   return (
     <>
@@ -101,16 +103,14 @@ function MailboxLine({ row, chosen, onChoose }: { row: MailboxRow; chosen: boole
     >
       <Stack gap={2}>
         <Group justify="space-between" wrap="nowrap" gap="sm">
-          <Text size="sm" fw={600} truncate>
-            {row.subject === '' ? t('mailbox.noSubject') : row.subject}
-          </Text>
+          <RowTitle truncate>{row.subject === '' ? t('mailbox.noSubject') : row.subject}</RowTitle>
           <Text size="xs" c="dimmed" component="span" style={{ whiteSpace: 'nowrap' }}>
             <Ago atMs={row.arrivedAtMs} />
           </Text>
         </Group>
-        <Text size="xs" c="dimmed" truncate>
+        <Caption truncate>
           {row.sender} → {row.recipients.join(', ')}
-        </Text>
+        </Caption>
         <Mark tone={PROTECTION_TONES[row.protection]}>{t(`leftAs.${row.protection}`)}</Mark>
       </Stack>
     </button>

@@ -3,6 +3,7 @@ import { Paper, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { MailboxMail } from '../../api/types.ts';
 import { Mark, type Tone } from '../../components/mark.tsx';
+import { Caption, LongText, RowTitle } from '../../components/text.tsx';
 
 type Reading = MailboxMail['reading'];
 
@@ -23,9 +24,7 @@ export function ReadingView({ reading, byPartner }: { reading: Reading; byPartne
   const isProtected = reading.encryption !== 'none' || reading.signature !== 'none';
   return (
     <Stack gap="xs">
-      <Text size="sm" fw={600}>
-        {t(byPartner ? 'mailbox.reading.partner' : 'mailbox.reading.recipient')}
-      </Text>
+      <RowTitle>{t(byPartner ? 'mailbox.reading.partner' : 'mailbox.reading.recipient')}</RowTitle>
       <Paper withBorder radius="md" p="md" className="sg-letter">
         <Stack gap="sm">
           {isProtected && (
@@ -38,17 +37,13 @@ export function ReadingView({ reading, byPartner }: { reading: Reading; byPartne
               )}
               {reading.problem !== null && <Text size="sm">{t(`verdict.problem.${reading.problem}`)}</Text>}
               {reading.signerAddress !== '' && (
-                <Text size="sm" className="sg-long">
+                <LongText>
                   {t('mailbox.reading.signer', { address: reading.signerAddress })}
                   {reading.signerIssuer !== '' &&
                     ` ${t('mailbox.reading.issuer', { issuer: reading.signerIssuer })}`}
-                </Text>
+                </LongText>
               )}
-              {reading.algorithms.length > 0 && (
-                <Text size="xs" c="dimmed" className="sg-long">
-                  {reading.algorithms.join(' · ')}
-                </Text>
-              )}
+              {reading.algorithms.length > 0 && <Caption long>{reading.algorithms.join(' · ')}</Caption>}
             </Stack>
           )}
           <Text className="sg-long" style={{ whiteSpace: 'pre-wrap' }}>

@@ -5,6 +5,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Hint } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 
 export function SampleCard() {
@@ -18,9 +19,7 @@ export function SampleCard() {
       <Group justify="space-between" gap="md">
         <Box maw={460}>
           <Text fw={600}>{t('mailbox.sampleTitle')}</Text>
-          <Text size="sm" c="dimmed">
-            {t('mailbox.sampleText')}
-          </Text>
+          <Hint>{t('mailbox.sampleText')}</Hint>
         </Box>
         <Group gap="sm">
           {(['smime', 'openpgp'] as const).map((technology) => (

@@ -5,10 +5,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { toast } from '../../components/toast.tsx';
-import { useForm } from '../../components/use-form.ts';
+import { splitList, useForm } from '../../components/use-form.ts';
 
 const KEY = ['held', 'digest'];
 type Digest = Awaited<ReturnType<typeof api.queue.digest.query>>;
@@ -38,7 +39,7 @@ function DigestForm({ set }: { set: Digest }) {
       await invalidate(KEY);
     },
   });
-  const addresses = to.split(/[\s,;]+/).filter((address) => address !== '');
+  const addresses = splitList(to);
   const isFixed = !may('queue.setDigest');
   return (
     <form onSubmit={form.onSubmit(() => save.mutate({ time, zone, to: addresses }))}>
@@ -67,9 +68,9 @@ function DigestForm({ set }: { set: Digest }) {
               {t('digest.save')}
             </Button>
             {set !== null && (
-              <Button size="xs" variant="default" disabled={save.isPending} onClick={() => save.mutate(null)}>
+              <SecondaryButton size="xs" disabled={save.isPending} onClick={() => save.mutate(null)}>
                 {t('digest.end')}
-              </Button>
+              </SecondaryButton>
             )}
           </Group>
         )}

@@ -1,10 +1,11 @@
 /** What became of a mail in the recipient's mailbox in webmail; an unread one can be taken back. */
-import { Button, Group } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { RecipientTrace } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Mark } from '../../components/mark.tsx';
 import { fullTime } from '../../components/time.tsx';
@@ -29,9 +30,7 @@ export function InMailbox({ spoolId, recipient, marks }: InMailboxProps) {
         </Mark>
       )}
       {isUnread && may('webmail.recall') && (
-        <Button size="compact-sm" variant="default" onClick={() => setAsking(true)}>
-          {t('recall.action')}
-        </Button>
+        <RowButton onClick={() => setAsking(true)}>{t('recall.action')}</RowButton>
       )}
       <ReasonDialog
         opened={asking}

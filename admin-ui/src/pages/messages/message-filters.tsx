@@ -69,6 +69,7 @@ export function MailFilterFields({ filters, change }: MailFilterFieldsProps) {
       {field('rule', t('mailFilter.rule'))}
       {field('server', t('mailFilter.server'))}
       <Select
+        allowDeselect
         flex="1 1 180px"
         label={t('mailFilter.left')}
         value={filters.left ?? ''}

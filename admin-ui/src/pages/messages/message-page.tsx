@@ -24,6 +24,7 @@ import { StageLine } from './stage-progress.tsx';
 import { TimelineCard } from './timeline-card.tsx';
 import { VerdictCard } from './verdict-card.tsx';
 import './messages.css';
+import { Hint } from '../../components/text.tsx';
 
 const REFRESH_MS = 3_000;
 /** The mail goes on by itself, or after an operator's word: the page follows it. */
@@ -96,7 +97,7 @@ function MailStory({ mail }: { mail: MailTrace }) {
             </Surface>
           ))}
           <ReplayCard mail={mail} />
-          <Text size="sm" c="dimmed">
+          <Hint>
             {t('mail.position', { position: decision.position, rules: decision.ruleBookPosition })}{' '}
             {may('audit.moment') && (
               <Anchor
@@ -107,7 +108,7 @@ function MailStory({ mail }: { mail: MailTrace }) {
                 {t('past.atDecision')}
               </Anchor>
             )}
-          </Text>
+          </Hint>
         </>
       )}
     </Stack>

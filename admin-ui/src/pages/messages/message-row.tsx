@@ -5,6 +5,7 @@ import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { MailRow } from '../../api/types.ts';
 import { Mark, type Tone } from '../../components/mark.tsx';
+import { Caption, RowTitle } from '../../components/text.tsx';
 import { Ago } from '../../components/time.tsx';
 
 export const STATE_TONES: Readonly<Record<MailRow['state'], Tone>> = {
@@ -23,9 +24,7 @@ export function MailLine({ row }: { row: MailRow }) {
   return (
     <Link to="/mails/$spoolId" params={{ spoolId: row.spoolId }} className="sg-row-link">
       <Group justify="space-between" wrap="nowrap" gap="sm">
-        <Text size="sm" fw={600} truncate>
-          {row.sender ?? t('mails.nullSender')}
-        </Text>
+        <RowTitle truncate>{row.sender ?? t('mails.nullSender')}</RowTitle>
         <Text size="xs" c="dimmed" style={{ whiteSpace: 'nowrap' }} component="span">
           <Ago atMs={row.atMs} />
         </Text>
@@ -37,11 +36,7 @@ export function MailLine({ row }: { row: MailRow }) {
         </Text>
         <Mark tone={STATE_TONES[row.state]}>{t(`mailState.${row.state}`)}</Mark>
       </Group>
-      {words.length > 0 && (
-        <Text size="xs" c="dimmed" truncate>
-          {words.join(' · ')}
-        </Text>
-      )}
+      {words.length > 0 && <Caption truncate>{words.join(' · ')}</Caption>}
     </Link>
   );
 }

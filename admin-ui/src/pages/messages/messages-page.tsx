@@ -9,6 +9,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { Teaching } from '../../components/empty-state.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { MoreButton } from '../../components/more-button.tsx';
@@ -122,9 +123,9 @@ export function MailsPage() {
               void navigate({ search: (old) => ({ ...old, order: value || undefined }), replace: true })
             }
           />
-          <Button variant="default" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          <SecondaryButton aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
             {t(isOpen ? 'mailFilter.less' : 'mailFilter.more')}
-          </Button>
+          </SecondaryButton>
         </Group>
         {isOpen && (
           <MailFilterFields

@@ -1,10 +1,11 @@
 /** The parts of a mail that are held: why, on which gateway, what they consist of, and the ways on. */
-import { Stack, Text } from '@mantine/core';
+import { Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { Surface } from '../../components/surface.tsx';
+import { LongText } from '../../components/text.tsx';
 import { HeldActions } from './quarantine-action.tsx';
 import { HeldOutline } from './quarantine-outline.tsx';
 
@@ -19,10 +20,10 @@ export function HeldCards({ spoolId }: { spoolId: string }) {
   return held.data?.rows.map((part) => (
     <Surface key={part.holdId} title={t('held.title')}>
       <Stack gap="sm">
-        <Text size="sm" className="sg-long">
+        <LongText>
           {part.recipients.join(', ')}: {t(`failure.${part.reason}`, part.reason)}
           {part.gateway !== '' && ` (${part.gateway})`}
-        </Text>
+        </LongText>
         <HeldActions mails={[part]} />
         <HeldOutline holdId={part.holdId} />
       </Stack>

@@ -6,6 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailOutline } from '../../api/types.ts';
 import { Waiting } from '../../components/query-result.tsx';
+import { Hint, LongText, RowTitle } from '../../components/text.tsx';
 import { bytesText } from '../../components/time.tsx';
 
 const INDENT_REM = 1;
@@ -40,9 +41,7 @@ function Outline({ outline }: { outline: MailOutline }) {
   const { t, i18n } = useTranslation();
   return (
     <Stack gap="sm">
-      <Text size="sm" c="dimmed">
-        {t('outline.lead')}
-      </Text>
+      <Hint>{t('outline.lead')}</Hint>
       <DataList labelWidth={140}>
         {outline.fields.map(({ name, value }, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: fields may be the same twice, and never change.
@@ -52,14 +51,12 @@ function Outline({ outline }: { outline: MailOutline }) {
           </DataList.Item>
         ))}
       </DataList>
-      <Text size="sm" fw={600}>
-        {t('outline.parts')}
-      </Text>
+      <RowTitle>{t('outline.parts')}</RowTitle>
       <ul className="sg-parts">
         {outline.parts.map((part, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: parts have no name of their own, and never change.
           <li key={index} style={{ paddingInlineStart: `${part.depth * INDENT_REM}rem` }}>
-            <Text size="sm" className="sg-long">
+            <LongText>
               {part.name === '' ? part.type : `${part.name} (${part.type})`}
               <Text span size="xs" c="dimmed">
                 {' '}
@@ -67,7 +64,7 @@ function Outline({ outline }: { outline: MailOutline }) {
                 {part.protection &&
                   ` · ${t(`technology.${part.protection.technology}`)}, ${t(`outline.kind.${part.protection.kind}`)}`}
               </Text>
-            </Text>
+            </LongText>
           </li>
         ))}
       </ul>

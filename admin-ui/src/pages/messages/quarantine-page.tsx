@@ -1,6 +1,6 @@
 /** All held mails of all gateways: found by why, by whom and since when; acted on together. */
 
-import { Anchor, Checkbox, Group, Select, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
+import { Anchor, Checkbox, Group, Select, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconMailCheck } from '@tabler/icons-react';
 import { Link } from '@tanstack/react-router';
@@ -22,6 +22,7 @@ import { mailColumns } from './message-columns.ts';
 import { HeldActions } from './quarantine-action.tsx';
 import { GapNotices, useWaitingPages, WaitingRows } from './waiting-list.tsx';
 import './messages.css';
+import { Caption } from '../../components/text.tsx';
 import type { Form } from '../../components/use-form.ts';
 import { useForm } from '../../components/use-form.ts';
 
@@ -136,6 +137,7 @@ function Filters({ form, kinds, columns }: FiltersProps) {
     <SimpleGrid cols={{ base: 2, sm: 4 }} spacing="md">
       <SearchField placeholder={t('held.placeholder')} {...form.field('search')} />
       <Select
+        allowDeselect
         label={t('held.why')}
         value={form.values.kind}
         onChange={(kind) => form.setValues({ kind: kind ?? '' })}
@@ -145,6 +147,7 @@ function Filters({ form, kinds, columns }: FiltersProps) {
         ]}
       />
       <Select
+        allowDeselect
         label={t('held.since')}
         value={form.values.age}
         onChange={(age) => form.setValues({ age: age ?? '' })}
@@ -184,9 +187,7 @@ function HeldLine({ row, isMarked, mark }: HeldLineProps) {
       )}
       <Link to="/mails/$spoolId" params={{ spoolId: row.spoolId }} className="sg-row-link">
         <FromTo sender={row.sender} recipients={row.recipients} atMs={row.heldAtMs} />
-        <Text size="xs" c="dimmed" className="sg-long">
-          {row.gateway === '' ? why : `${why} · ${row.gateway}`}
-        </Text>
+        <Caption long>{row.gateway === '' ? why : `${why} · ${row.gateway}`}</Caption>
       </Link>
     </div>
   );

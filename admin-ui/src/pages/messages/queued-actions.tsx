@@ -1,9 +1,10 @@
 /** What an operator can do with a copy that waits in the queue: have it tried at once, stop it, return it, delete it. */
-import { Button, Group } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { toast } from '../../components/toast.tsx';
 import { useForm } from '../../components/use-form.ts';
@@ -36,19 +37,11 @@ export function QueuedActions({ queueId, last }: QueuedActionsProps) {
       {last !== undefined && (
         <RetryButton queueId={queueId} label={t(last === 'stopped' ? 'queued.goOn' : 'mail.retry')} />
       )}
-      {last !== 'stopped' && (
-        <Button size="compact-sm" variant="default" onClick={() => setWay('stop')}>
-          {t('queued.stop.action')}
-        </Button>
-      )}
+      {last !== 'stopped' && <RowButton onClick={() => setWay('stop')}>{t('queued.stop.action')}</RowButton>}
       {last !== undefined && (
-        <Button size="compact-sm" variant="default" onClick={() => setWay('giveBack')}>
-          {t('queued.giveBack.action')}
-        </Button>
+        <RowButton onClick={() => setWay('giveBack')}>{t('queued.giveBack.action')}</RowButton>
       )}
-      <Button size="compact-sm" variant="default" onClick={() => setWay('remove')}>
-        {t('queued.remove.action')}
-      </Button>
+      <RowButton onClick={() => setWay('remove')}>{t('queued.remove.action')}</RowButton>
       <ReasonDialog
         opened={way !== null}
         title={t(`queued.${shown}.title`)}

@@ -5,6 +5,7 @@ import type { CopyTrace, MailTrace, RecipientTrace } from '../../api/types.ts';
 import { Mark, type Tone } from '../../components/mark.tsx';
 import { reasonWords } from '../../components/reason-words.ts';
 import { Surface } from '../../components/surface.tsx';
+import { Caption, LongText, RowTitle } from '../../components/text.tsx';
 import { fullTime } from '../../components/time.tsx';
 import { InMailbox } from './in-mailbox.tsx';
 import { QueuedActions } from './queued-actions.tsx';
@@ -47,9 +48,7 @@ export function RecipientCard({ spoolId, trace, answer }: RecipientCardProps) {
       <Stack gap="sm">
         {answer && <PlainAnswer answer={answer} recipient={trace.recipient} />}
         <div>
-          <Text size="sm" fw={600}>
-            {t('mail.why')}
-          </Text>
+          <RowTitle>{t('mail.why')}</RowTitle>
           <List size="sm" type="ordered" spacing={2}>
             {trace.reasons.map((reason) => (
               <List.Item key={reason}>{reasonWords(reason, t)}</List.Item>
@@ -82,10 +81,10 @@ export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
       <div key={attempt.atMs}>
         <Group gap="xs">
           <Mark tone={ATTEMPT_TONES[attempt.outcome]}>{t(`attempt.${attempt.outcome}`)}</Mark>
-          <Text size="xs" c="dimmed">
+          <Caption>
             {fullTime(attempt.atMs, i18n.language)} · {attempt.host}
             {attempt.tls !== '' && ` · ${attempt.tls}`}
-          </Text>
+          </Caption>
         </Group>
         <Text size="xs" ff="monospace" className="sg-long">
           {attempt.answer}
@@ -108,12 +107,12 @@ function ByHand({ atMs, words, by, reason }: ByHandProps) {
   const { t, i18n } = useTranslation();
   const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
   return (
-    <Text size="sm" className="sg-long">
+    <LongText>
       {t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act: words, name, reason })}{' '}
       <Text span size="xs" c="dimmed">
         {fullTime(atMs, i18n.language)}
       </Text>
-    </Text>
+    </LongText>
   );
 }
 
@@ -123,9 +122,7 @@ function CopyStory({ copy, recipient }: { copy: CopyTrace; recipient: string }) 
   const last = copy.attempts.at(-1)?.outcome;
   return (
     <div className="sg-copy">
-      <Text size="sm" fw={600}>
-        {t(`protection.${copy.protection}`, copy.protection)}
-      </Text>
+      <RowTitle>{t(`protection.${copy.protection}`, copy.protection)}</RowTitle>
       {copy.deliverTo !== recipient && (
         <Text size="sm">{t('mail.deliverTo', { address: copy.deliverTo })}</Text>
       )}

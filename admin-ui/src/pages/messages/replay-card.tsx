@@ -1,12 +1,14 @@
 /** The decision about a mail, made again with the rules of that time: the same, or not; and each condition with what it saw. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Group, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailTrace, Replay } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { Mark } from '../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Hint } from '../../components/text.tsx';
 import { fullTime } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { AskedRules } from '../policy/evaluated-rules.tsx';
@@ -25,18 +27,16 @@ export function ReplayCard({ mail }: { mail: MailTrace }) {
       <Stack gap="sm">
         <Text size="sm">{t('replay.lead')}</Text>
         <Group>
-          <Button variant="default" loading={replay.isPending} onClick={() => replay.mutate()}>
+          <SecondaryButton loading={replay.isPending} onClick={() => replay.mutate()}>
             {t('replay.action')}
-          </Button>
+          </SecondaryButton>
         </Group>
         <ErrorNotice error={replay.error} />
         <Stack gap="md" aria-live="polite">
           {replay.data && <Replayed replay={replay.data} />}
         </Stack>
         {looks.map(({ atMs, by }) => (
-          <Text key={`${atMs} ${by}`} size="sm" c="dimmed">
-            {t('replay.look', { time: fullTime(atMs, i18n.language), by })}
-          </Text>
+          <Hint key={`${atMs} ${by}`}>{t('replay.look', { time: fullTime(atMs, i18n.language), by })}</Hint>
         ))}
       </Stack>
     </Surface>

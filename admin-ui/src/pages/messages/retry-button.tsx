@@ -1,7 +1,7 @@
 /** Has a mail that waits for its next attempt tried at once. */
-import { Button } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { RowButton } from '../../components/buttons.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { useAction } from '../../components/use-action.ts';
 
@@ -13,9 +13,9 @@ export function RetryButton({ queueId, label }: { queueId: string; label: string
   });
   return (
     <>
-      <Button size="compact-sm" variant="default" loading={retry.isPending} onClick={() => retry.mutate()}>
+      <RowButton loading={retry.isPending} onClick={() => retry.mutate()}>
         {label}
-      </Button>
+      </RowButton>
       <ErrorNotice error={retry.error} />
     </>
   );

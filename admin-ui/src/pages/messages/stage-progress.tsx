@@ -1,8 +1,8 @@
 /** The line of stages as a row of steps: what was passed, where it stands, how long each took. */
-import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { MailTrace } from '../../api/types.ts';
 import { Surface } from '../../components/surface.tsx';
+import { Caption, RowTitle } from '../../components/text.tsx';
 import { durationText } from '../../components/time.tsx';
 
 type StepState = 'done' | 'now' | 'stopped' | 'open';
@@ -37,15 +37,11 @@ export function StageLine({ mail }: { mail: MailTrace }) {
       <ol className="sg-stages">
         {stepsOf(mail, i18n.language).map((step) => (
           <li key={step.name} data-state={step.state}>
-            <Text size="sm" fw={600}>
-              {t(`stage.${step.name}.name`, step.name)}
-            </Text>
-            <Text size="xs" c="dimmed">
-              {t(`stage.${step.name}.does`, '')}
-            </Text>
-            <Text size="xs" c="dimmed" style={{ fontVariantNumeric: 'tabular-nums' }}>
+            <RowTitle>{t(`stage.${step.name}.name`, step.name)}</RowTitle>
+            <Caption>{t(`stage.${step.name}.does`, '')}</Caption>
+            <Caption style={{ fontVariantNumeric: 'tabular-nums' }}>
               {step.took === '' ? t(`stepState.${step.state}`) : step.took}
-            </Text>
+            </Caption>
           </li>
         ))}
       </ol>

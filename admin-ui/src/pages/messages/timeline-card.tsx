@@ -4,6 +4,7 @@ import { useTranslation } from 'react-i18next';
 import type { MailTrace } from '../../api/types.ts';
 import { Mark, type Tone } from '../../components/mark.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Caption, LongText } from '../../components/text.tsx';
 import { durationText, fullTime } from '../../components/time.tsx';
 
 type Moment = MailTrace['timeline'][number];
@@ -42,15 +43,11 @@ function TimelineLine({ moment }: { moment: Moment }) {
   return (
     <li>
       <Mark tone={TONES[what] ?? 'calm'}>{done}</Mark>
-      <Text size="xs" c="dimmed">
+      <Caption>
         {fullTime(atMs, i18n.language)}
         {afterMs > 0 && ` · ${t('timeline.after', { time: durationText(afterMs * 1000, i18n.language) })}`}
-      </Text>
-      {what !== 'received' && (
-        <Text size="sm" className="sg-long">
-          {recipients.join(', ')}
-        </Text>
-      )}
+      </Caption>
+      {what !== 'received' && <LongText>{recipients.join(', ')}</LongText>}
       {said !== '' && (
         <Text size="xs" ff="monospace" className="sg-long">
           {said}

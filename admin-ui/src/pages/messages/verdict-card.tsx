@@ -4,6 +4,7 @@ import { useTranslation } from 'react-i18next';
 import type { Verdict } from '../../api/types.ts';
 import { Mark, type Tone } from '../../components/mark.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { LongText } from '../../components/text.tsx';
 import { fullTime } from '../../components/time.tsx';
 
 const SIGNATURE: Record<Verdict['signature'], Tone> = {
@@ -41,21 +42,21 @@ export function VerdictCard({ verdict }: { verdict: Verdict }) {
         )}
         {verdict.problem !== null && <Text size="sm">{t(`verdict.problem.${verdict.problem}`)}</Text>}
         {verdict.signer !== null && (
-          <Text size="sm" className="sg-long">
+          <LongText>
             {t('verdict.signer', {
               name: verdict.signer.name,
               addresses: verdict.signer.addresses.join(', '),
             })}
-          </Text>
+          </LongText>
         )}
         {verdict.timeStamp && (
-          <Text size="sm" className="sg-long">
+          <LongText>
             {t(`verdict.timeStamp.${verdict.timeStamp.outcome}`, {
               authority: verdict.timeStamp.outcome === 'wrong' ? '' : verdict.timeStamp.authority,
               at:
                 verdict.timeStamp.outcome === 'valid' ? fullTime(verdict.timeStamp.atMs, i18n.language) : '',
             })}
-          </Text>
+          </LongText>
         )}
         <List size="sm" spacing={4}>
           {verdict.layers.map((layer, index) => (

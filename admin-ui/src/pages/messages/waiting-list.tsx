@@ -1,11 +1,12 @@
 /** Queue and hold of all gateways: sorted there, given page by page, and saved as a file. */
-import { Button, Group, Text } from '@mantine/core';
+import { Group, Text } from '@mantine/core';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { type ReactNode, useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { HeldList } from '../../api/types.ts';
 import { followedRows } from '../../components/all-pages.ts';
+import { RowButton } from '../../components/buttons.tsx';
 import { ExportButton } from '../../components/export-button.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { Notice } from '../../components/notice.tsx';
@@ -83,9 +84,7 @@ export function WaitingRows<Row>({ name, list, pages, columns, line }: WaitingRo
     return { ...found, gaps: gapsOf(found, t).map((words) => words.join('. ')) };
   };
   const button = (way: 'previous' | 'next', to: readonly string[] | null) => (
-    <Button
-      variant="default"
-      size="compact-sm"
+    <RowButton
       disabled={to === null}
       onClick={() => {
         if (to === null || isTurning) return;
@@ -94,7 +93,7 @@ export function WaitingRows<Row>({ name, list, pages, columns, line }: WaitingRo
       }}
     >
       {t(`pager.${way}`)}
-    </Button>
+    </RowButton>
   );
   const isLong = next !== null || places.length > 0;
   return (

@@ -1,6 +1,6 @@
 /** Who may run this gateway, in which role, and one's own password. */
 
-import { Button, Group, Menu, Text } from '@mantine/core';
+import { Button, Group, Menu } from '@mantine/core';
 import { IconDots, IconUserShield } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
@@ -15,6 +15,7 @@ import { PageHead } from '../../components/page-head.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Caption, RowTitle } from '../../components/text.tsx';
 import { CreateOperatorDialog } from './create-operator-dialog.tsx';
 import { type OperatorChange, OperatorDialog } from './operator-dialog.tsx';
 import { OperatorTabs } from './operator-tabs.tsx';
@@ -87,14 +88,14 @@ function OperatorLine({ operator, onChange }: OperatorLineProps) {
   return (
     <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
       <div style={{ minWidth: 0 }}>
-        <Text size="sm" fw={600} truncate>
+        <RowTitle truncate>
           {operator.id}
           {operator.name !== '' && ` (${operator.name})`}
-        </Text>
-        <Text size="xs" c="dimmed">
+        </RowTitle>
+        <Caption>
           {rolesText(operator, t)}
           {operator.organisation !== null && ` · ${t('organisation.only', { name: operator.organisation })}`}
-        </Text>
+        </Caption>
       </div>
       <Group gap="xs" wrap="nowrap">
         <Mark tone={operator.enabled ? 'good' : 'none'}>

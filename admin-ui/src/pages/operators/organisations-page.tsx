@@ -1,17 +1,18 @@
 /** The companies that share this gateway, and which mail domains are whose. */
-import { Button, Group, NativeSelect, Stack, Text, TextInput } from '@mantine/core';
-import { IconPlus } from '@tabler/icons-react';
+import { Group, NativeSelect, Stack, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { AddButton, RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { PageHead } from '../../components/page-head.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Caption, RowTitle } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { OperatorTabs } from './operator-tabs.tsx';
 import { organisationsQuery, organisationText } from './organisations.ts';
@@ -33,9 +34,7 @@ export function OrganisationsPage() {
   const rulesText = (row: Organisation): string => t(`organisations.${row.ownRules ? 'own' : 'common'}`);
   const button = (does: Step['does'], name: string) =>
     may(`organisations.${does}`) && (
-      <Button size="compact-sm" variant="default" onClick={() => setStep({ does, name })}>
-        {t(`organisations.${does}.action`)}
-      </Button>
+      <RowButton onClick={() => setStep({ does, name })}>{t(`organisations.${does}.action`)}</RowButton>
     );
   const line = (row: Organisation) => (
     <Stack
@@ -47,14 +46,12 @@ export function OrganisationsPage() {
     >
       <Group justify="space-between" gap="sm">
         <Stack gap={2} flex="1 1 240px">
-          <Text size="sm" fw={600}>
-            {organisationText(row.name, t)}
-          </Text>
+          <RowTitle>{organisationText(row.name, t)}</RowTitle>
           <Text size="sm">{row.domains.join(', ') || t('organisations.noDomain')}</Text>
-          <Text size="xs" c="dimmed">
+          <Caption>
             {rulesText(row)}
             {row.operators.length > 0 && ` · ${t('operators.title')}: ${row.operators.join(', ')}`}
-          </Text>
+          </Caption>
         </Stack>
         <Group gap="xs">
           {domainsBeside(row.name).length > 0 && button('giveDomain', row.name)}
@@ -69,12 +66,7 @@ export function OrganisationsPage() {
     </Stack>
   );
   const add = (
-    <Button
-      leftSection={<IconPlus size={16} aria-hidden />}
-      onClick={() => setStep({ does: 'add', name: '' })}
-    >
-      {t('organisations.add.action')}
-    </Button>
+    <AddButton onClick={() => setStep({ does: 'add', name: '' })}>{t('organisations.add.action')}</AddButton>
   );
   const title = t('operators.tab.organisations');
   return (

@@ -1,18 +1,20 @@
 /** The seven roles, and those that the company makes from the same permissions. */
-import { Button, Group, Stack, Text } from '@mantine/core';
-import { IconPlus, IconUserShield } from '@tabler/icons-react';
+import { Group, Stack, Text } from '@mantine/core';
+import { IconUserShield } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { AddButton, RowButton } from '../../components/buttons.tsx';
 import { Teaching } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { PageHead } from '../../components/page-head.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Caption, RowTitle } from '../../components/text.tsx';
 import { OperatorTabs } from './operator-tabs.tsx';
 import { type OwnRole, permissionText, ROLES, rolesQuery } from './own-roles.ts';
 import { RoleDialog } from './role-dialog.tsx';
@@ -30,31 +32,19 @@ export function RolesPage() {
   const line = (role: OwnRole) => (
     <Group key={role.name} className="sg-row" justify="space-between" gap="sm">
       <Stack gap={2} flex="1 1 240px">
-        <Text size="sm" fw={600}>
-          {role.name}
-        </Text>
+        <RowTitle>{role.name}</RowTitle>
         <Text size="sm">{permitted(role)}</Text>
-        <Text size="xs" c="dimmed">
-          {role.operators.join(', ') || t('roles.nobody')}
-        </Text>
+        <Caption>{role.operators.join(', ') || t('roles.nobody')}</Caption>
       </Stack>
       {mayChange && (
         <Group gap="xs">
-          <Button size="compact-sm" variant="default" onClick={() => setEditing(role)}>
-            {t('roles.change')}
-          </Button>
-          <Button size="compact-sm" variant="default" onClick={() => setRemoving(role.name)}>
-            {t('roles.remove')}
-          </Button>
+          <RowButton onClick={() => setEditing(role)}>{t('roles.change')}</RowButton>
+          <RowButton onClick={() => setRemoving(role.name)}>{t('roles.remove')}</RowButton>
         </Group>
       )}
     </Group>
   );
-  const add = (
-    <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setEditing(NEW)}>
-      {t('roles.add')}
-    </Button>
-  );
+  const add = <AddButton onClick={() => setEditing(NEW)}>{t('roles.add')}</AddButton>;
   return (
     <>
       <PageHead title={t('operators.roles')} lead={t('roles.lead')} actions={mayChange && add} />
@@ -101,9 +91,7 @@ function SevenRoles() {
     <Surface title={t('roles.seven')} flush>
       {ROLES.map((role) => (
         <div key={role} className="sg-row">
-          <Text size="sm" fw={600}>
-            {t(`role.${role}`)}
-          </Text>
+          <RowTitle>{t(`role.${role}`)}</RowTitle>
           <Text size="sm">{t(`roleDoes.${role}`)}</Text>
         </div>
       ))}

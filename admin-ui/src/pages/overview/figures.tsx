@@ -3,6 +3,7 @@ import { SimpleGrid, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { GatewayStatus } from '../../api/types.ts';
 import { Mark, type Tone } from '../../components/mark.tsx';
+import { Hint } from '../../components/text.tsx';
 import { bytesText } from '../../components/time.tsx';
 
 export function Figures({ status }: { status: GatewayStatus }) {
@@ -35,9 +36,7 @@ export function Figures({ status }: { status: GatewayStatus }) {
 function Figure({ name, value, children }: { name: string; value: string; children: React.ReactNode }) {
   return (
     <Stack className="sg-surface sg-figure" p="md" gap={4}>
-      <Text size="sm" c="dimmed">
-        {name}
-      </Text>
+      <Hint>{name}</Hint>
       <Text fz={28} fw={650} lh={1.1} style={{ fontVariantNumeric: 'tabular-nums' }}>
         {value}
       </Text>

@@ -7,6 +7,7 @@ import { type KeyboardEvent, useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { ExportButton } from '../../components/export-button.tsx';
 import './plot.css';
+import { Caption } from '../../components/text.tsx';
 
 const HEIGHT = 120;
 const HATCH = 6;
@@ -44,9 +45,7 @@ export function Plot(props: PlotProps) {
         <Text component="h3" size="sm" fw={600} id={id}>
           {title}
         </Text>
-        <Text size="xs" c="dimmed">
-          {most > 0 ? t('plot.top', { value: text(most) }) : t('plot.nothing')}
-        </Text>
+        <Caption>{most > 0 ? t('plot.top', { value: text(most) }) : t('plot.nothing')}</Caption>
       </Group>
       {most > 0 && <Drawing {...props} {...{ id, most }} />}
       {most > 0 && <PlotTable {...props} />}
@@ -105,12 +104,8 @@ function Drawing({
         <Columns {...{ id, steps, series, most, chosen }} onPoint={setChosen} />
       </div>
       <Group justify="space-between" aria-hidden>
-        <Text size="xs" c="dimmed">
-          {steps[0]?.label}
-        </Text>
-        <Text size="xs" c="dimmed">
-          {t('plot.now')}
-        </Text>
+        <Caption>{steps[0]?.label}</Caption>
+        <Caption>{t('plot.now')}</Caption>
       </Group>
       <Text size="xs" fw={600} mt={6}>
         {when}

@@ -4,6 +4,7 @@ import { useTranslation } from 'react-i18next';
 import type { GatewayStatus } from '../../api/types.ts';
 import { Mark } from '../../components/mark.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Caption, RowTitle } from '../../components/text.tsx';
 
 const TONES = { ready: 'good', starting: 'warn', down: 'bad' } as const;
 
@@ -15,19 +16,13 @@ export function ProcessList({ status }: { status: GatewayStatus }) {
         {status.processes.map(({ name, state, detail }) => (
           <Group key={name} justify="space-between" wrap="nowrap" align="flex-start" gap="md">
             <div style={{ minWidth: 0 }}>
-              <Text size="sm" fw={600}>
-                {t(`process.${name}`)}
-              </Text>
-              <Text size="xs" c="dimmed" className="sg-long">
-                {detail === '' ? t(`processDoes.${name}`) : detail}
-              </Text>
+              <RowTitle>{t(`process.${name}`)}</RowTitle>
+              <Caption long>{detail === '' ? t(`processDoes.${name}`) : detail}</Caption>
             </div>
             <Mark tone={TONES[state]}>{t(`processState.${state}`)}</Mark>
           </Group>
         ))}
-        <Text size="sm" fw={600} mt="sm">
-          {t('overview.listeners')}
-        </Text>
+        <RowTitle mt="sm">{t('overview.listeners')}</RowTitle>
         {status.listeners.map((listener) => (
           <Text key={listener.name} size="sm">
             <code>

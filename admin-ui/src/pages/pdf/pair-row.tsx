@@ -1,10 +1,11 @@
 /** One pair: who writes to whom, the state of the password in words, and a menu of actions. */
-import { ActionIcon, Group, Menu, Text } from '@mantine/core';
+import { ActionIcon, Group, Menu } from '@mantine/core';
 import { IconBell, IconDots, IconEye, IconLockOpen, IconRefresh } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { PdfPairRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { Mark, type Tone } from '../../components/mark.tsx';
+import { Caption, RowTitle } from '../../components/text.tsx';
 import { dayOf, fullTime } from '../../components/time.tsx';
 
 export type PairAction = 'show' | 'resend' | 'reset' | 'unlock';
@@ -33,13 +34,11 @@ export function PairLine({ row, onAction }: { row: PdfPairRow; onAction(action: 
   return (
     <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
       <div style={{ minWidth: 0 }}>
-        <Text size="sm" fw={600} className="sg-long">
-          {row.recipient}
-        </Text>
-        <Text size="xs" c="dimmed" className="sg-long">
+        <RowTitle long>{row.recipient}</RowTitle>
+        <Caption long>
           {row.sender === '*' ? t('pdf.allSenders') : t('pdf.from', { sender: row.sender })}
           {details.map((text) => ` · ${text}`)}
-        </Text>
+        </Caption>
       </div>
       <Group gap="xs" wrap="nowrap">
         <Mark tone={row.lockedUntilMs === null ? TONES[row.state] : 'bad'}>

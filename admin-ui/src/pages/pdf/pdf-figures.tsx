@@ -1,11 +1,12 @@
 /** Figures of PDF mail: pairs, what waits, what is locked, and passwords day by day. */
-import { SimpleGrid, Stack, Text } from '@mantine/core';
+import { SimpleGrid, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfStatistics } from '../../api/types.ts';
 import { Figure } from '../../components/figure.tsx';
 import { Waiting } from '../../components/query-result.tsx';
+import { Hint } from '../../components/text.tsx';
 import { dayOf } from '../../components/time.tsx';
 
 export function PdfFigures() {
@@ -35,9 +36,7 @@ function Days({ days }: { days: PdfStatistics['perDay'] }) {
   const name = t('pdf.figure.perDay', { count: total });
   return (
     <Stack className="sg-surface sg-figure" p="md" gap={4}>
-      <Text size="sm" c="dimmed">
-        {name}
-      </Text>
+      <Hint>{name}</Hint>
       <svg viewBox={`0 0 ${days.length * STEP} ${HEIGHT}`} height={HEIGHT} role="img" aria-label={name}>
         {days.map((d, i) => {
           const height = d.passwords === 0 ? 1 : Math.max(3, (d.passwords / most) * HEIGHT);

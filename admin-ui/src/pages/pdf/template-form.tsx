@@ -15,6 +15,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfTemplate } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { fileAsBase64 } from '../../components/save-file.ts';
 import { useAction } from '../../components/use-action.ts';
@@ -103,9 +104,9 @@ export function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate
                 {t('pdf.template.save')}
               </Button>
               {own !== null && (
-                <Button variant="default" onClick={() => remove.mutate()} loading={remove.isPending}>
+                <SecondaryButton onClick={() => remove.mutate()} loading={remove.isPending}>
                   {t('pdf.template.remove')}
-                </Button>
+                </SecondaryButton>
               )}
             </Group>
           )}

@@ -7,6 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfTemplate } from '../../api/types.ts';
 import { Waiting } from '../../components/query-result.tsx';
+import { Hint, LongText } from '../../components/text.tsx';
 
 const TYPING_MS = 400;
 const SHEETS = ['cover', 'last', 'mail', 'notice', 'invitation'] as const;
@@ -52,15 +53,11 @@ export function TemplatePreview({ domain, template, language }: TemplatePreviewP
             />
           ) : (
             <div className="sg-sheet sg-sheet-text">
-              <Text size="sm" c="dimmed">
-                {t('pdf.template.preview.subject')}
-              </Text>
+              <Hint>{t('pdf.template.preview.subject')}</Hint>
               <Text fw={600} mb="sm" className="sg-long">
                 {preview.subject}
               </Text>
-              <Text size="sm" className="sg-long" style={{ whiteSpace: 'pre-wrap' }}>
-                {preview.text}
-              </Text>
+              <LongText style={{ whiteSpace: 'pre-wrap' }}>{preview.text}</LongText>
             </div>
           )
         }

@@ -8,6 +8,7 @@ import { useMay } from '../../auth/use-session.ts';
 import { Mark, type Tone } from '../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Hint } from '../../components/text.tsx';
 import { fullTime } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
@@ -37,13 +38,8 @@ export function DraftComparison() {
       <Stack gap="sm">
         <Text size="sm">{t('compare.lead')}</Text>
         <Group gap="sm" align="flex-end">
-          <Select
-            label={t('compare.mails')}
-            data={[...COUNTS]}
-            {...form.field('count')}
-            allowDeselect={false}
-          />
-          <Select label={t('compare.days')} data={[...DAYS]} {...form.field('days')} allowDeselect={false} />
+          <Select label={t('compare.mails')} data={[...COUNTS]} {...form.field('count')} />
+          <Select label={t('compare.days')} data={[...DAYS]} {...form.field('days')} />
           <Button loading={compare.isPending} onClick={() => compare.mutate()}>
             {t('compare.action')}
           </Button>
@@ -103,11 +99,7 @@ function ChangedGroup({ group }: { group: ComparedGroup }) {
       </Mark>
       <Text size="sm">{t('compare.from', { value: told(group.from) })}</Text>
       <Text size="sm">{t('compare.to', { value: told(group.to) })}</Text>
-      {group.looksForKey > 0 && (
-        <Text size="sm" c="dimmed">
-          {t('compare.looksForKey', { recipients: group.looksForKey })}
-        </Text>
-      )}
+      {group.looksForKey > 0 && <Hint>{t('compare.looksForKey', { recipients: group.looksForKey })}</Hint>}
       <List size="sm">
         {group.examples.map(({ spoolId, atMs, recipient }) => (
           <List.Item key={`${spoolId} ${recipient}`}>

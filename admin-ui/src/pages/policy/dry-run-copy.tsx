@@ -2,6 +2,7 @@
 import { Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DryRunDecision } from '../../api/types.ts';
+import { RowTitle } from '../../components/text.tsx';
 import { resultWords } from './result-words.ts';
 
 type Tried = DryRunDecision['copies'][number];
@@ -13,9 +14,9 @@ export function TriedCopy({ copy, isOnly }: { copy: Tried; isOnly: boolean }) {
   return (
     <Stack gap={2}>
       {!isOnly && (
-        <Text size="sm" fw={600}>
+        <RowTitle>
           {deliverTo}: {resultWords(result, t)}
-        </Text>
+        </RowTitle>
       )}
       {encryptsWith && <Text size="sm">{t('dryRun.encryptsWith', { key: keyWords(encryptsWith) })}</Text>}
       {signsWith && <Text size="sm">{t('dryRun.signsWith', { key: keyWords(signsWith) })}</Text>}

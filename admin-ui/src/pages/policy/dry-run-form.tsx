@@ -7,13 +7,13 @@ import {
   NativeSelect,
   SimpleGrid,
   Switch,
-  Text,
   Textarea,
   TextInput,
 } from '@mantine/core';
 import { IconMail } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { NumberField } from '../../components/number-field.tsx';
+import { LongText } from '../../components/text.tsx';
 import type { Form } from '../../components/use-form.ts';
 import type { Sketch } from './dry-run-mail.ts';
 import { conditionText, useConditionKinds } from './editor/condition-kinds.ts';
@@ -56,9 +56,7 @@ function MessageFile({ value: file, onChange }: { value: File | null; onChange(f
     return (
       <Group gap="xs">
         <IconMail size={18} aria-hidden />
-        <Text size="sm" className="sg-long">
-          {file.name}
-        </Text>
+        <LongText>{file.name}</LongText>
         <CloseButton aria-label={t('dryRun.withoutFile')} onClick={() => onChange(null)} />
       </Group>
     );

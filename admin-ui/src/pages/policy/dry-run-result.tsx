@@ -4,6 +4,7 @@ import { useTranslation } from 'react-i18next';
 import type { DryRunDecision } from '../../api/types.ts';
 import { reasonWords } from '../../components/reason-words.ts';
 import { Surface } from '../../components/surface.tsx';
+import { RowTitle } from '../../components/text.tsx';
 import { TriedCopy } from './dry-run-copy.tsx';
 import { AskedRules } from './evaluated-rules.tsx';
 import { resultWords } from './result-words.ts';
@@ -13,9 +14,7 @@ export function DryRunResult({ decision }: { decision: DryRunDecision }) {
   return (
     <Surface title={decision.recipient} aside={<Text size="sm">{t(`direction.${decision.direction}`)}</Text>}>
       <Stack gap="sm">
-        <Text size="sm" fw={600}>
-          {resultWords(decision.result, t)}
-        </Text>
+        <RowTitle>{resultWords(decision.result, t)}</RowTitle>
         <Text size="sm">
           {decision.rule === null ? t('mail.noRule') : t('mail.rule', { rule: decision.rule })}
         </Text>

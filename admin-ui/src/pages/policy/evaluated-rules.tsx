@@ -1,10 +1,11 @@
 /** Every rule that was asked, in order: each condition with its answer and the value that it saw. */
-import { List, Stack, Text } from '@mantine/core';
+import { List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { AskedCondition, AskedRule } from '../../api/types.ts';
 import { Mark } from '../../components/mark.tsx';
+import { Hint } from '../../components/text.tsx';
 import { type ConditionKinds, conditionKindsQuery } from './editor/condition-kinds.ts';
 import { conditionWords } from './editor/rule-words.ts';
 
@@ -43,9 +44,9 @@ function ConditionLine({ asked, kinds }: { asked: AskedCondition; kinds: Conditi
           {conditionWords(condition, kinds, t)}: {answer}
         </Mark>
         {!('always' in condition) && (
-          <Text size="sm" c="dimmed" className="sg-saw">
+          <Hint className="sg-saw">
             {saw === '' ? t('dryRun.sawNothing') : t('dryRun.saw', { value: sawWords(saw, t) })}
-          </Text>
+          </Hint>
         )}
       </List.Item>
     );

@@ -1,6 +1,6 @@
 /** The rule book: what holds now, the draft of what will, the difference between both, and a dry run. */
 
-import { Button, Group, Stack, Tabs, Text } from '@mantine/core';
+import { Button, Group, Stack, Tabs } from '@mantine/core';
 import { IconListDetails, IconPencil } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -27,6 +27,7 @@ import { NoticesTab } from './notices/notices-tab.tsx';
 import { BookNotes } from './rule-set-notes.tsx';
 import { UndoButton } from './undo-button.tsx';
 import './policy.css';
+import { Hint } from '../../components/text.tsx';
 
 export function RulesPage() {
   const { t } = useTranslation();
@@ -141,14 +142,14 @@ function Published({ state: { published, isCommon } }: { state: PolicyState }) {
   return (
     <Stack gap="sm">
       {isCommon && <Notice tone="calm" title={t('organisation.usesCommon')} />}
-      <Text size="sm" c="dimmed">
+      <Hint>
         {t('rules.publishedBy', {
           time: fullTime(published.atMs, i18n.language),
           by: published.by,
           position: published.position,
         })}
         {published.reason !== '' && ` — ${published.reason}`}
-      </Text>
+      </Hint>
       <WeakCiphersNotice book={published.book} />
       <BookNotes told={published} />
       <RuleCards

@@ -1,11 +1,11 @@
 /** Back to the rules that were in force before, after a look at what that changes. */
-import { Button } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PolicyState } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { DraftDifference } from './draft-diff.tsx';
@@ -25,9 +25,7 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
   if (!canUndo || !may('policy.undo')) return null;
   return (
     <>
-      <Button variant="default" onClick={() => setOpened(true)}>
-        {t('rules.undo')}
-      </Button>
+      <SecondaryButton onClick={() => setOpened(true)}>{t('rules.undo')}</SecondaryButton>
       <ReasonDialog
         opened={opened}
         title={t('rules.undo')}

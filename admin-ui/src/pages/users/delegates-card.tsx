@@ -1,17 +1,19 @@
 /** Who reads the mail of absent colleagues, now and later. */
 
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { DeputyRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Mark } from '../../components/mark.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Caption, Hint, RowTitle } from '../../components/text.tsx';
 import { dayOf } from '../../components/time.tsx';
 import { DeputyDialog } from './delegate-dialog.tsx';
 
@@ -29,11 +31,7 @@ export function DeputiesCard() {
         <Waiting query={query}>
           {(rows) => (
             <>
-              {rows.length === 0 && (
-                <Text size="sm" c="dimmed">
-                  {t('deputies.none')}
-                </Text>
-              )}
+              {rows.length === 0 && <Hint>{t('deputies.none')}</Hint>}
               <RowList
                 name={t('deputies.title')}
                 rows={rows}
@@ -56,9 +54,7 @@ export function DeputiesCard() {
         </Waiting>
         {may('deputies.appoint') && (
           <Group>
-            <Button variant="default" onClick={() => setAppointing(true)}>
-              {t('deputies.appoint')}
-            </Button>
+            <SecondaryButton onClick={() => setAppointing(true)}>{t('deputies.appoint')}</SecondaryButton>
           </Group>
         )}
       </Stack>
@@ -89,23 +85,16 @@ function DeputyLine({ row, onEnd }: { row: DeputyRow; onEnd: (() => void) | null
   return (
     <Group justify="space-between" gap="sm">
       <div style={{ minWidth: 0, flex: '1 1 200px' }}>
-        <Text size="sm" fw={600} style={{ overflowWrap: 'anywhere' }}>
+        <RowTitle style={{ overflowWrap: 'anywhere' }}>
           {t('deputies.line', { address: row.address, deputy: row.deputy })}
-        </Text>
-        <Text size="xs" c="dimmed">
-          {more.join(' · ')}
-        </Text>
+        </RowTitle>
+        <Caption>{more.join(' · ')}</Caption>
       </div>
       <Mark tone={row.isActive ? 'good' : 'none'}>{t(row.isActive ? 'deputies.now' : 'deputies.later')}</Mark>
       {onEnd && (
-        <Button
-          size="xs"
-          variant="default"
-          aria-label={t('deputies.endOf', { address: row.address })}
-          onClick={onEnd}
-        >
+        <SecondaryButton size="xs" aria-label={t('deputies.endOf', { address: row.address })} onClick={onEnd}>
           {t('deputies.end')}
-        </Button>
+        </SecondaryButton>
       )}
     </Group>
   );

@@ -1,6 +1,6 @@
 /** What rules know of people: the lists that are imported, and the number of seats. */
 
-import { ActionIcon, Button, Group, Stack, Text } from '@mantine/core';
+import { ActionIcon, Group, Stack } from '@mantine/core';
 import { IconFileImport, IconTrash } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -8,10 +8,12 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ImportedList } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Caption, Hint, RowTitle } from '../../components/text.tsx';
 import { Ago } from '../../components/time.tsx';
 import { Circles } from './directories/group-cycles.tsx';
 import { ImportListDialog } from './directories/import-list-dialog.tsx';
@@ -26,9 +28,7 @@ export function DirectoryCard() {
   return (
     <Surface title={t('directory.title')}>
       <Stack gap="sm">
-        <Text size="sm" c="dimmed">
-          {t('directory.lead')}
-        </Text>
+        <Hint>{t('directory.lead')}</Hint>
         <Waiting query={query}>
           {({ lists, circles }) => (
             <>
@@ -50,13 +50,12 @@ export function DirectoryCard() {
         </Waiting>
         {may('directory.import') && (
           <Group>
-            <Button
-              variant="default"
+            <SecondaryButton
               leftSection={<IconFileImport size={16} aria-hidden />}
               onClick={() => setImporting(true)}
             >
               {t('directory.import')}
-            </Button>
+            </SecondaryButton>
           </Group>
         )}
         {may('directory.seats') && <SeatsLine />}
@@ -81,12 +80,10 @@ function ListLine({ list, onRemove }: { list: ImportedList; onRemove: (() => voi
   return (
     <Group justify="space-between" gap="sm" wrap="nowrap">
       <div style={{ minWidth: 0 }}>
-        <Text size="sm" fw={600} truncate>
-          {list.name}
-        </Text>
-        <Text size="xs" c="dimmed">
+        <RowTitle truncate>{list.name}</RowTitle>
+        <Caption>
           {t(`directory.size.${list.kind}`, { count: list.size })} · <Ago atMs={list.atMs} />
-        </Text>
+        </Caption>
       </div>
       {onRemove && (
         <ActionIcon

@@ -1,6 +1,6 @@
 /** The mail domains that are ours: they decide what is incoming, outgoing and internal. */
 
-import { ActionIcon, Button, Group, Select, Stack, Text, TextInput } from '@mantine/core';
+import { ActionIcon, Group, Select, Stack, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -9,12 +9,14 @@ import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
 import type { MailDomainRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { OrganisationChoice } from '../../components/organisation-choice.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Caption, Hint, RowTitle } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
 
@@ -31,11 +33,7 @@ export function DomainsCard() {
         <Waiting query={query}>
           {(domains) => (
             <>
-              {domains.length === 0 && (
-                <Text size="sm" c="dimmed">
-                  {t('domains.none')}
-                </Text>
-              )}
+              {domains.length === 0 && <Hint>{t('domains.none')}</Hint>}
               <RowList
                 name={t('domains.title')}
                 rows={domains}
@@ -72,12 +70,8 @@ function DomainLine({ row, onRemove }: { row: MailDomainRow; onRemove: (() => vo
   return (
     <Group justify="space-between" gap="sm">
       <div style={{ minWidth: 0, flex: '1 1 140px' }}>
-        <Text size="sm" fw={600} truncate>
-          {row.domain}
-        </Text>
-        <Text size="xs" c="dimmed">
-          {t('domains.people', { count: row.people })}
-        </Text>
+        <RowTitle truncate>{row.domain}</RowTitle>
+        <Caption>{t('domains.people', { count: row.people })}</Caption>
       </div>
       <DomainSettings row={row} />
       {onRemove && (
@@ -160,7 +154,6 @@ function SettingSelect<Value extends string>({
     <Select<string>
       {...select}
       aria-label={label}
-      allowDeselect={false}
       disabled={readOnly || save.isPending}
       onChange={(value) => save.mutate(value as Value)}
     />
@@ -193,9 +186,9 @@ function AddDomain() {
             {...form.field('domain')}
           />
           <OrganisationChoice label={t('organisations.owner')} none="" {...form.field('organisation')} />
-          <Button type="submit" variant="default" loading={add.isPending}>
+          <SecondaryButton type="submit" loading={add.isPending}>
             {t('add')}
-          </Button>
+          </SecondaryButton>
         </Group>
         <ErrorNotice error={add.error} />
       </Stack>

@@ -2,6 +2,7 @@
 import { Box, Button, FileInput, Group, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { RowList } from '../../components/row-list.tsx';
@@ -46,9 +47,7 @@ export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose
             </Notice>
           )}
           <Group justify="flex-end">
-            <Button variant="default" onClick={close}>
-              {t('close')}
-            </Button>
+            <SecondaryButton onClick={close}>{t('close')}</SecondaryButton>
             <Button type="submit" loading={enroll.isPending} disabled={file === null}>
               {t('people.fromList')}
             </Button>

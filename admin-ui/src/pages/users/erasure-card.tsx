@@ -1,14 +1,16 @@
 /** Erasure of what is held about an address: the way to its preview, and the erasures so far with their statements. */
-import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
+import { Group, Stack, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { Mark } from '../../components/mark.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { saveFile } from '../../components/save-file.ts';
 import { Surface } from '../../components/surface.tsx';
+import { Caption, Hint, RowTitle } from '../../components/text.tsx';
 import { dayOf } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
 import type { Form } from '../../components/use-form.ts';
@@ -37,9 +39,7 @@ function ErasureQuestion() {
   return (
     <Surface title={t('erasure.title')}>
       <Stack gap="sm">
-        <Text size="sm" c="dimmed">
-          {t('erasure.text')}
-        </Text>
+        <Hint>{t('erasure.text')}</Hint>
         <form onSubmit={form.onSubmit(() => preview.mutate())}>
           <Group align="flex-end" gap="sm">
             <TextInput
@@ -49,9 +49,9 @@ function ErasureQuestion() {
               flex="1 1 220px"
               required
             />
-            <Button type="submit" variant="default" loading={preview.isPending}>
+            <SecondaryButton type="submit" loading={preview.isPending}>
               {t('erasure.look')}
-            </Button>
+            </SecondaryButton>
           </Group>
         </form>
         <ErrorNotice error={preview.error} />
@@ -99,24 +99,19 @@ function ErasureLine({ row: { address, position, atMs, actor, reason } }: { row:
   return (
     <Group className="sg-row" justify="space-between" gap="sm">
       <div style={{ minWidth: 0, flex: '1 1 200px', overflowWrap: 'anywhere' }}>
-        <Text size="sm" fw={600}>
-          {address}
-        </Text>
-        <Text size="xs" c="dimmed">
-          {[dayOf(atMs, i18n.language), actor, reason].join(' · ')}
-        </Text>
+        <RowTitle>{address}</RowTitle>
+        <Caption>{[dayOf(atMs, i18n.language), actor, reason].join(' · ')}</Caption>
         <ErrorNotice error={save.error} />
       </div>
       {position === null && <Mark tone="warn">{t('erasure.underWay')}</Mark>}
       {position !== null && may('erasure.proof') && (
-        <Button
+        <SecondaryButton
           size="xs"
-          variant="default"
           aria-label={t('erasure.proofOf', { address })}
           onClick={() => save.mutate()}
         >
           {t('erasure.proof')}
-        </Button>
+        </SecondaryButton>
       )}
     </Group>
   );

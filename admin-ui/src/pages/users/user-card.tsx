@@ -1,14 +1,16 @@
 /** What rules see of somebody whose address is typed: attributes, groups, where they are from, and which rules ask for them. */
-import { Button, Group, List, Stack, Text, TextInput } from '@mantine/core';
+import { Group, List, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PersonSource, PersonView } from '../../api/types.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { Mark } from '../../components/mark.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Hint } from '../../components/text.tsx';
 import { Ago } from '../../components/time.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { conditionKindsQuery } from '../policy/editor/condition-kinds.ts';
@@ -41,9 +43,9 @@ export function PersonCard() {
               maxLength={320}
               style={{ flex: '1 1 14rem' }}
             />
-            <Button type="submit" variant="default" disabled={typed.trim() === ''} loading={query.isFetching}>
+            <SecondaryButton type="submit" disabled={typed.trim() === ''} loading={query.isFetching}>
               {t('person.look')}
-            </Button>
+            </SecondaryButton>
           </Group>
           {address !== '' && <Waiting query={query}>{(person) => <Person person={person} />}</Waiting>}
         </Stack>
@@ -86,7 +88,7 @@ function Person({ person }: { person: PersonView }) {
 function SourceLine({ source: { kind, name, atMs, silence } }: { source: PersonSource }) {
   const { t } = useTranslation();
   return (
-    <Text size="sm" c="dimmed">
+    <Hint>
       {t(`person.from.${kind}`, { name })}
       {atMs !== null && (
         <>
@@ -95,7 +97,7 @@ function SourceLine({ source: { kind, name, atMs, silence } }: { source: PersonS
         </>
       )}
       {silence !== '' && ` · ${t('person.silent', { why: silence })}`}
-    </Text>
+    </Hint>
   );
 }
 
@@ -105,12 +107,7 @@ function Rules({ rules }: Pick<PersonView, 'rules'>) {
   const { t } = useTranslation();
   const { data: kinds } = useQuery(conditionKindsQuery);
   if (!kinds) return null;
-  if (rules.length === 0)
-    return (
-      <Text size="sm" c="dimmed">
-        {t('person.noRules')}
-      </Text>
-    );
+  if (rules.length === 0) return <Hint>{t('person.noRules')}</Hint>;
   return (
     <List size="sm" listStyleType="none" aria-label={t('person.rules')}>
       {rules.map(({ rule, condition, answer }) => (

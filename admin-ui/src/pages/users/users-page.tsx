@@ -1,6 +1,6 @@
 /** Our mail domains and our people: who may sign, whose mail is opened here. */
 
-import { ActionIcon, Button, Group, Text } from '@mantine/core';
+import { ActionIcon, Button, Group } from '@mantine/core';
 import { IconKey, IconUserMinus, IconUserPlus, IconUsers } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -8,11 +8,13 @@ import { api } from '../../api/client.ts';
 import type { PersonRow } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
 import { useMay } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { Teaching } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Mark } from '../../components/mark.tsx';
 import { PageHead } from '../../components/page-head.tsx';
 import { SearchedList } from '../../components/searched-list.tsx';
+import { Caption, RowTitle } from '../../components/text.tsx';
 import { toast } from '../../components/toast.tsx';
 import { CreateKeysDialog } from './create-keys-dialog.tsx';
 import { DeputiesCard } from './delegates-card.tsx';
@@ -37,9 +39,7 @@ export function PeoplePage() {
         actions={
           may('people.enroll') && (
             <>
-              <Button variant="default" onClick={() => setListing(true)}>
-                {t('people.fromList')}
-              </Button>
+              <SecondaryButton onClick={() => setListing(true)}>{t('people.fromList')}</SecondaryButton>
               <Button leftSection={<IconUserPlus size={16} aria-hidden />} onClick={() => setEnrolling(true)}>
                 {t('people.enroll')}
               </Button>
@@ -124,15 +124,13 @@ function PersonLine({ row, onKeys, onWithdraw }: PersonLineProps) {
   return (
     <Group className="sg-row" justify="space-between" gap="sm">
       <div style={{ minWidth: 0, flex: '1 1 180px' }}>
-        <Text size="sm" fw={600} truncate>
-          {row.address}
-        </Text>
-        <Text size="xs" c="dimmed" truncate>
+        <RowTitle truncate>{row.address}</RowTitle>
+        <Caption truncate>
           {row.name !== '' && `${row.name} · `}
           {row.smime + row.openpgp === 0
             ? t('people.noKeys')
             : t('people.keys', { smime: row.smime, openpgp: row.openpgp })}
-        </Text>
+        </Caption>
       </div>
       <Group gap="xs" wrap="nowrap">
         <Mark tone={row.enrolled ? 'good' : 'none'}>

@@ -1,5 +1,5 @@
 /** One account: whose it is, its state in words, and a menu of what can be done. */
-import { ActionIcon, Group, Menu, Text } from '@mantine/core';
+import { ActionIcon, Group, Menu } from '@mantine/core';
 import {
   IconDeviceMobileOff,
   IconDots,
@@ -14,6 +14,7 @@ import { useTranslation } from 'react-i18next';
 import type { WebmailAccountRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
 import { Mark, type Tone } from '../../components/mark.tsx';
+import { Caption, RowTitle } from '../../components/text.tsx';
 import { dayOf } from '../../components/time.tsx';
 
 export type AccountAction = 'reset' | 'secondStep' | 'reopen' | 'close' | 'history';
@@ -44,12 +45,8 @@ export function AccountLine({
   return (
     <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
       <div style={{ minWidth: 0 }}>
-        <Text size="sm" fw={600} className="sg-long">
-          {row.address}
-        </Text>
-        <Text size="xs" c="dimmed" className="sg-long">
-          {details.join(' · ')}
-        </Text>
+        <RowTitle long>{row.address}</RowTitle>
+        <Caption long>{details.join(' · ')}</Caption>
       </div>
       <Group gap="xs" wrap="nowrap">
         <Mark tone={TONES[row.state]} wraps>

@@ -1,10 +1,10 @@
 /** What happened to one account, from the log: newest first. */
-import { Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { Waiting } from '../../components/query-result.tsx';
+import { Caption, LongText, RowTitle } from '../../components/text.tsx';
 import { fullTime } from '../../components/time.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
@@ -23,17 +23,11 @@ export function HistoryDialog({ address, onClose }: { address: string | null; on
           <div>
             {events.map(({ version, atMs, kind, actor, reason }) => (
               <div key={version} className="sg-row">
-                <Text size="sm" fw={600}>
-                  {t(`event.${kind}`, kind)}
-                </Text>
-                <Text size="xs" c="dimmed" className="sg-long">
+                <RowTitle>{t(`event.${kind}`, kind)}</RowTitle>
+                <Caption long>
                   {fullTime(atMs, i18n.language)} · {actor.replace(/^(?:operator|partner|node)\//, '')}
-                </Text>
-                {reason !== '' && (
-                  <Text size="sm" className="sg-long">
-                    {reason}
-                  </Text>
-                )}
+                </Caption>
+                {reason !== '' && <LongText>{reason}</LongText>}
               </div>
             ))}
           </div>

@@ -1,8 +1,8 @@
 /** How a webmail server is, as this gateway finds it: in one word, then in figures. */
-import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { WebmailServerRow } from '../../api/types.ts';
 import { Mark } from '../../components/mark.tsx';
+import { Caption } from '../../components/text.tsx';
 import { Ago, bytesText } from '../../components/time.tsx';
 
 export function ServerHealth({ server: { health } }: { server: WebmailServerRow }) {
@@ -30,7 +30,7 @@ export function ServerHealth({ server: { health } }: { server: WebmailServerRow 
         </Mark>
       )}
       {problem !== null && (
-        <Text size="xs" c="dimmed">
+        <Caption>
           {seenAtMs === null ? (
             t('webmail.health.never')
           ) : (
@@ -38,13 +38,9 @@ export function ServerHealth({ server: { health } }: { server: WebmailServerRow 
               {t('webmail.health.seen')} <Ago atMs={seenAtMs} />
             </>
           )}
-        </Text>
+        </Caption>
       )}
-      {facts.length > 0 && (
-        <Text size="xs" c="dimmed">
-          {facts.join(' · ')}
-        </Text>
-      )}
+      {facts.length > 0 && <Caption>{facts.join(' · ')}</Caption>}
     </>
   );
 }

@@ -1,18 +1,20 @@
 /** The webmail servers: how each of them is, one more, one less. */
 
-import { Button, Group, Stack, Text } from '@mantine/core';
-import { IconPlus, IconServer2, IconTrash } from '@tabler/icons-react';
+import { Group, Stack, Text } from '@mantine/core';
+import { IconServer2, IconTrash } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { AT } from '../../api/past.ts';
 import type { WebmailServerRow } from '../../api/types.ts';
 import { useMay } from '../../auth/use-session.ts';
+import { AddButton, SecondaryButton } from '../../components/buttons.tsx';
 import { Teaching } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { Waiting } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { Caption } from '../../components/text.tsx';
 import { toast } from '../../components/toast.tsx';
 import { ServerDialog } from './server-dialog.tsx';
 import { ServerHealth } from './server-health.tsx';
@@ -25,9 +27,7 @@ export function ServersTab() {
   const [adding, setAdding] = useState(false);
   const [leaving, setLeaving] = useState<WebmailServerRow | null>(null);
   const add = may('webmail.addServer') && (
-    <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setAdding(true)}>
-      {t('webmail.server.add')}
-    </Button>
+    <AddButton onClick={() => setAdding(true)}>{t('webmail.server.add')}</AddButton>
   );
   const remove = async (reason: string): Promise<void> => {
     if (!leaving) return;
@@ -50,21 +50,20 @@ export function ServersTab() {
                   <Text fw={600} className="sg-long">
                     {server.name}
                   </Text>
-                  <Text size="xs" c="dimmed" className="sg-long">
+                  <Caption long>
                     {server.host}:{server.port}
-                  </Text>
+                  </Caption>
                   {AT === null && <ServerHealth server={server} />}
                 </Stack>
                 {may('webmail.removeServer') && (
-                  <Button
-                    variant="default"
+                  <SecondaryButton
                     size="xs"
                     leftSection={<IconTrash size={14} aria-hidden />}
                     aria-label={t('webmail.server.removeNamed', { name: server.name })}
                     onClick={() => setLeaving(server)}
                   >
                     {t('webmail.server.remove')}
-                  </Button>
+                  </SecondaryButton>
                 )}
               </Group>
             ))}

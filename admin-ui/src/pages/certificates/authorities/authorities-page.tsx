@@ -1,12 +1,12 @@
 /** Our own certification authorities: the root, what issues below it, and their revocation lists. */
 
-import { Button, Stack } from '@mantine/core';
-import { IconPlus } from '@tabler/icons-react';
+import { Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { AddButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
@@ -35,9 +35,7 @@ export function AuthoritiesPage() {
         lead={t('authorities.lead')}
         actions={
           may('authorities.createIssuing') && (
-            <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setIsMaking(true)}>
-              {t('authorities.make.action')}
-            </Button>
+            <AddButton onClick={() => setIsMaking(true)}>{t('authorities.make.action')}</AddButton>
           )
         }
       />

@@ -1,9 +1,10 @@
 /** One authority of our own: what it issues now, until when, and how its revocation list is. */
-import { Group, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { AuthorityRow } from '../../../api/types.ts';
 import { Mark } from '../../../components/mark.tsx';
+import { Caption, RowTitle } from '../../../components/text.tsx';
 import { dayOf } from '../../../components/time.tsx';
 
 export function AuthorityLine({ row }: { row: AuthorityRow }) {
@@ -25,14 +26,10 @@ export function AuthorityLine({ row }: { row: AuthorityRow }) {
       className="sg-row-link"
     >
       <Group justify="space-between" gap="xs">
-        <Text size="sm" fw={600} className="sg-long">
-          {row.name}
-        </Text>
+        <RowTitle long>{row.name}</RowTitle>
         <AuthorityState row={row} />
       </Group>
-      <Text size="xs" c="dimmed" className="sg-long">
-        {facts.join(' · ')}
-      </Text>
+      <Caption long>{facts.join(' · ')}</Caption>
     </Link>
   );
 }

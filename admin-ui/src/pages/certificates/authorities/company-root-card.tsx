@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
@@ -32,17 +33,17 @@ export function CompanyRootCard() {
         {waiting ? (
           <>
             <Button onClick={() => setStep('install')}>{t('authorities.company.install.action')}</Button>
-            <Button variant="default" onClick={() => download(waiting.pem)}>
+            <SecondaryButton onClick={() => download(waiting.pem)}>
               {t('authorities.company.download')}
-            </Button>
+            </SecondaryButton>
             <Button variant="subtle" onClick={() => setStep('drop')}>
               {t('authorities.company.drop.action')}
             </Button>
           </>
         ) : (
-          <Button variant="default" onClick={() => setStep('ask')}>
+          <SecondaryButton onClick={() => setStep('ask')}>
             {t('authorities.company.ask.action')}
-          </Button>
+          </SecondaryButton>
         )}
       </Group>
       <ReasonDialog

@@ -7,10 +7,12 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { SharedKeys } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint, RowTitle } from '../../../components/text.tsx';
 import { dayOf } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
@@ -38,26 +40,15 @@ export function DomainKeysCard() {
       <Stack gap="md">
         {domains.map(({ domain, keys }) => (
           <div key={domain}>
-            <Text size="sm" fw={600}>
-              {domain}
-            </Text>
-            {keys.length === 0 && (
-              <Text size="sm" c="dimmed">
-                {t('domainKeys.none')}
-              </Text>
-            )}
+            <RowTitle>{domain}</RowTitle>
+            {keys.length === 0 && <Hint>{t('domainKeys.none')}</Hint>}
             {keys.map((one) => (
               <KeyLine key={one.id} shared={one} owner={domain} />
             ))}
             {mayChange && (
               <Group gap="xs" mt="xs">
                 {TECHNOLOGIES.map((does) => (
-                  <Button
-                    key={does}
-                    variant="default"
-                    size="compact-sm"
-                    onClick={() => setStep({ domain, does })}
-                  >
+                  <RowButton key={does} onClick={() => setStep({ domain, does })}>
                     {t(
                       keys.some(({ technology }) => technology === does)
                         ? 'domainKeys.anew'
@@ -66,7 +57,7 @@ export function DomainKeysCard() {
                         technology: t(`technology.${does}`),
                       },
                     )}
-                  </Button>
+                  </RowButton>
                 ))}
                 {keys.length > 0 && (
                   <Button
@@ -83,9 +74,7 @@ export function DomainKeysCard() {
         ))}
         {company && (
           <div>
-            <Text size="sm" fw={600}>
-              {t('domainKeys.company')}
-            </Text>
+            <RowTitle>{t('domainKeys.company')}</RowTitle>
             <KeyLine shared={company} owner={t('domainKeys.company')} />
           </div>
         )}

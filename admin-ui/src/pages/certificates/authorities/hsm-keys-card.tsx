@@ -6,9 +6,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ResidentKeys } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
@@ -58,9 +60,7 @@ function Choice({ found: { residence, keys } }: { found: ResidentKeys }) {
           onChange={({ currentTarget: { checked } }) => setWanted({ ...shown, [kind]: checked })}
         />
       ))}
-      <Text size="sm" c="dimmed">
-        {t('residentKeys.there', { count: keys.length })}
-      </Text>
+      <Hint>{t('residentKeys.there', { count: keys.length })}</Hint>
       {alone.length > 0 && <Notice tone="calm">{t('residentKeys.alone', { count: alone.length })}</Notice>}
       {unreached.length > 0 && (
         <Notice tone="calm">{t('residentKeys.unreached', { count: unreached.length })}</Notice>
@@ -68,9 +68,7 @@ function Choice({ found: { residence, keys } }: { found: ResidentKeys }) {
       {isChanged && (
         <Group>
           <Button onClick={() => setSaving(true)}>{t('residentKeys.save')}</Button>
-          <Button variant="default" onClick={() => setWanted(null)}>
-            {t('cancel')}
-          </Button>
+          <SecondaryButton onClick={() => setWanted(null)}>{t('cancel')}</SecondaryButton>
         </Group>
       )}
       <ReasonDialog
@@ -96,9 +94,9 @@ function Find() {
   return (
     <Stack gap="sm" mt="sm">
       <Group>
-        <Button variant="default" loading={find.isPending} onClick={() => find.mutate()}>
+        <SecondaryButton loading={find.isPending} onClick={() => find.mutate()}>
           {t('residentKeys.find')}
-        </Button>
+        </SecondaryButton>
       </Group>
       {data && (
         <Notice tone={data.withdrawn > 0 ? 'warn' : 'calm'}>{t('residentKeys.found', { ...data })}</Notice>

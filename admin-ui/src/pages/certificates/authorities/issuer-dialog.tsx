@@ -52,7 +52,6 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
     >
       <Select
         label={t('profiles.for')}
-        allowDeselect={false}
         {...form.field('domain')}
         disabled={row !== null}
         data={[
@@ -62,7 +61,6 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
       />
       <Select
         label={t('issuers.field.protocol')}
-        allowDeselect={false}
         {...form.field('protocol')}
         data={[
           { value: 'est', label: 'EST' },

@@ -1,15 +1,17 @@
 /** Authorities of others that issue our people's certificates by themselves. */
-import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
+import { Group, Stack, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { IssuerOutcome, IssuerRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
 import { dayOf, fullTime } from '../../../components/time.tsx';
 import { RequestFile } from '../signing-request.tsx';
 import { IssuerDialog } from './issuer-dialog.tsx';
@@ -44,12 +46,8 @@ export function IssuersCard() {
             <IssuerLine key={row.domain} row={row}>
               {mayChange && (
                 <>
-                  <Button variant="default" size="compact-sm" onClick={() => setEdited(row)}>
-                    {t('issuers.change')}
-                  </Button>
-                  <Button variant="default" size="compact-sm" onClick={() => setRemoved(row.domain)}>
-                    {t('issuers.remove.action')}
-                  </Button>
+                  <RowButton onClick={() => setEdited(row)}>{t('issuers.change')}</RowButton>
+                  <RowButton onClick={() => setRemoved(row.domain)}>{t('issuers.remove.action')}</RowButton>
                 </>
               )}
             </IssuerLine>
@@ -59,13 +57,9 @@ export function IssuersCard() {
         {mayChange && (
           <Group>
             <RequestFile />
-            <Button variant="default" onClick={() => setEdited('new')}>
-              {t('issuers.connect')}
-            </Button>
+            <SecondaryButton onClick={() => setEdited('new')}>{t('issuers.connect')}</SecondaryButton>
             {(query.data?.length ?? 0) > 0 && (
-              <Button variant="default" onClick={() => setAsked('')}>
-                {t('issuers.try.action')}
-              </Button>
+              <SecondaryButton onClick={() => setAsked('')}>{t('issuers.try.action')}</SecondaryButton>
             )}
           </Group>
         )}
@@ -109,24 +103,14 @@ function IssuerLine({ row, children }: { readonly row: IssuerRow; readonly child
   const { domain, url, issued, waiting, problems, identityUntilMs } = row;
   return (
     <div>
-      <Text size="sm" fw={600}>
-        {domain === '*' ? t('profiles.all') : domain}
-      </Text>
-      <Text size="sm" className="sg-long">
-        {url}
-      </Text>
-      <Text size="xs" c="dimmed">
-        {t('issuers.counts', { issued, waiting })}
-      </Text>
+      <RowTitle>{domain === '*' ? t('profiles.all') : domain}</RowTitle>
+      <LongText>{url}</LongText>
+      <Caption>{t('issuers.counts', { issued, waiting })}</Caption>
       {identityUntilMs !== null && (
-        <Text size="xs" c="dimmed">
-          {t('issuers.identityUntil', { day: dayOf(identityUntilMs, i18n.language) })}
-        </Text>
+        <Caption>{t('issuers.identityUntil', { day: dayOf(identityUntilMs, i18n.language) })}</Caption>
       )}
       {problems.map(({ address, why }) => (
-        <Text key={address} size="sm" className="sg-long">
-          {t('issuers.problem', { address, why })}
-        </Text>
+        <LongText key={address}>{t('issuers.problem', { address, why })}</LongText>
       ))}
       {row.moreProblems && <Text size="sm">{t('directory.more', { count: row.moreProblems })}</Text>}
       <Group gap="xs" mt="xs">

@@ -1,5 +1,5 @@
 /** How new certificates of people look, by mail domain. */
-import { ActionIcon, Button, Group, Select, Stack, Text, TextInput } from '@mantine/core';
+import { ActionIcon, Group, Select, Stack, Text, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -7,10 +7,12 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ProfileRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, RowTitle } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
 const KEYS = ['rsa-2048', 'rsa-3072', 'rsa-4096', 'p-256', 'p-384', 'p-521'] as const;
@@ -54,18 +56,12 @@ export function ProfilesCard() {
           line={(row) => (
             <Group key={row.domain} justify="space-between" wrap="nowrap">
               <div>
-                <Text size="sm" fw={600}>
-                  {nameOf(row.domain)}
-                </Text>
-                <Text size="xs" c="dimmed" className="sg-long">
-                  {factsOf(row, t).join(' · ')}
-                </Text>
+                <RowTitle>{nameOf(row.domain)}</RowTitle>
+                <Caption long>{factsOf(row, t).join(' · ')}</Caption>
               </div>
               {mayChange && (
                 <Group gap="xs" wrap="nowrap">
-                  <Button variant="default" size="compact-sm" onClick={() => setEdited(row)}>
-                    {t('profiles.change')}
-                  </Button>
+                  <RowButton onClick={() => setEdited(row)}>{t('profiles.change')}</RowButton>
                   <ActionIcon
                     variant="subtle"
                     aria-label={t('profiles.remove', { name: nameOf(row.domain) })}
@@ -80,9 +76,7 @@ export function ProfilesCard() {
         />
         {mayChange && (
           <Group>
-            <Button variant="default" onClick={() => setEdited(DEFAULT)}>
-              {t('profiles.add')}
-            </Button>
+            <SecondaryButton onClick={() => setEdited(DEFAULT)}>{t('profiles.add')}</SecondaryButton>
           </Group>
         )}
       </Stack>
@@ -140,7 +134,6 @@ function ProfileDialog({ row, onClose }: ProfileDialogProps) {
     >
       <Select
         label={t('profiles.for')}
-        allowDeselect={false}
         {...form.field('domain')}
         data={[
           { value: '*', label: t('profiles.all') },
@@ -156,13 +149,11 @@ function ProfileDialog({ row, onClose }: ProfileDialogProps) {
       <Select
         label={t('profiles.key')}
         description={t('profiles.keyHelp')}
-        allowDeselect={false}
         {...form.field('profile.key')}
         data={KEYS.map((value) => ({ value, label: value.toUpperCase().replace('RSA-', 'RSA ') }))}
       />
       <Select
         label={t('profiles.number')}
-        allowDeselect={false}
         {...form.field('profile.certificates')}
         data={(['two', 'one'] as const).map((value) => ({
           value,
@@ -172,7 +163,6 @@ function ProfileDialog({ row, onClose }: ProfileDialogProps) {
       <Select
         label={t('profiles.postQuantum')}
         description={t('profiles.postQuantumHelp')}
-        allowDeselect={false}
         value={profile.postQuantum ?? NONE}
         onChange={(value) => {
           const postQuantum = POST_QUANTUM.find((one) => one === value && one !== NONE);

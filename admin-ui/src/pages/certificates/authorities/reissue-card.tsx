@@ -6,9 +6,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { AuthorityRow, ReissueProgress } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { RowTitle } from '../../../components/text.tsx';
 import { ReissueDialog } from './reissue-dialog.tsx';
 
 const FOLLOWED_MS = 2_000;
@@ -40,20 +42,15 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
           <Group>
             {isOpen ? (
               <>
-                <Button
-                  variant="default"
-                  onClick={() => setStep(progress.state === 'running' ? 'pause' : 'resume')}
-                >
+                <SecondaryButton onClick={() => setStep(progress.state === 'running' ? 'pause' : 'resume')}>
                   {t(progress.state === 'running' ? 'reissue.pause' : 'reissue.resume')}
-                </Button>
+                </SecondaryButton>
                 <Button variant="subtle" onClick={() => setStep('cancel')}>
                   {t('reissue.cancel')}
                 </Button>
               </>
             ) : (
-              <Button variant="default" onClick={() => setIsBeginning(true)}>
-                {t('reissue.begin')}
-              </Button>
+              <SecondaryButton onClick={() => setIsBeginning(true)}>{t('reissue.begin')}</SecondaryButton>
             )}
           </Group>
         )}
@@ -78,9 +75,7 @@ function Report({ progress }: { progress: ReissueProgress }) {
   return (
     <>
       <div>
-        <Text size="sm" fw={600} mb={4}>
-          {t(`reissue.state.${cancelled ? 'cancelled' : state}`, { done, people })}
-        </Text>
+        <RowTitle mb={4}>{t(`reissue.state.${cancelled ? 'cancelled' : state}`, { done, people })}</RowTitle>
         <Progress value={people === 0 ? 100 : (100 * done) / people} aria-label={t('reissue.title')} />
       </div>
       {afterFirst && <Notice tone="calm">{t('reissue.afterFirst')}</Notice>}

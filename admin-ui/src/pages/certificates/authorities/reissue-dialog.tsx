@@ -73,7 +73,6 @@ export function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
     >
       <Select
         label={t('reissue.whom')}
-        allowDeselect={false}
         {...form.field('whom')}
         data={[
           { value: 'all', label: t('reissue.everybody') },
@@ -92,14 +91,12 @@ export function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
       />
       <Select
         label={t('reissue.revoke')}
-        allowDeselect={false}
         {...form.field('revoke')}
         data={REVOKE.map((value) => ({ value, label: t(`reissue.revokeWhen.${value}`) }))}
       />
       {revoke !== 'never' && (
         <Select
           label={t('revocation.label')}
-          allowDeselect={false}
           {...form.field('why')}
           data={WHY.map((value) => ({ value, label: t(`revocation.${value}`) }))}
         />

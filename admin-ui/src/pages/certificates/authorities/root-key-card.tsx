@@ -1,10 +1,11 @@
 /** Where the root's private key is: on the gateways, or in a safe and here for an hour. */
-import { Button, Group, PasswordInput, Text } from '@mantine/core';
+import { Group, PasswordInput, Text } from '@mantine/core';
 import { useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../../api/client.ts';
 import { invalidate } from '../../../api/query-client.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
@@ -42,17 +43,17 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
       <Group>
         {place === 'here' ? (
           <>
-            <Button variant="default" onClick={() => setStep('save')}>
+            <SecondaryButton onClick={() => setStep('save')}>
               {t('authorities.key.save.action')}
-            </Button>
-            <Button variant="default" onClick={() => setStep('remove')}>
+            </SecondaryButton>
+            <SecondaryButton onClick={() => setStep('remove')}>
               {t('authorities.key.remove.action')}
-            </Button>
+            </SecondaryButton>
           </>
         ) : (
-          <Button variant="default" onClick={() => setStep('lend')}>
+          <SecondaryButton onClick={() => setStep('lend')}>
             {t('authorities.key.lend.action')}
-          </Button>
+          </SecondaryButton>
         )}
       </Group>
       <ReasonDialog

@@ -7,9 +7,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { UndecidedAuthority } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
 import { Ago, dayOf } from '../../../components/time.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { shortName } from '../short-name.ts';
@@ -36,9 +38,9 @@ export function UndecidedCard() {
   const shown = deciding?.trust ?? 'trusted';
   return (
     <Surface title={t('undecided.title')} flush>
-      <Text size="sm" c="dimmed" px="md" pb="sm">
+      <Hint px="md" pb="sm">
         {t('undecided.text')}
-      </Text>
+      </Hint>
       <RowList
         name={t('undecided.title')}
         rows={query.data}
@@ -69,31 +71,27 @@ function Line({ row, onDecide }: { row: UndecidedAuthority; onDecide(one: Decidi
   const day = (atMs: number): string => dayOf(atMs, i18n.language);
   return (
     <section className="sg-row" aria-label={shortName(row.name)}>
-      <Text size="sm" fw={600} className="sg-long">
-        {row.name}
-      </Text>
+      <RowTitle long>{row.name}</RowTitle>
       <Text size="sm">
         {t('undecided.used', { count: row.mails, since: day(row.firstAtMs) })} <Ago atMs={row.lastAtMs} />
       </Text>
-      <Text size="sm" className="sg-long">
-        {t('undecided.by', { addresses: row.addresses.join(', ') })}
-      </Text>
-      <Text size="sm" className="sg-long">
+      <LongText>{t('undecided.by', { addresses: row.addresses.join(', ') })}</LongText>
+      <LongText>
         {row.issuer === row.name
           ? t('authorities.root')
           : t('authorities.below', { name: shortName(row.issuer) })}
         {' · '}
         {t('import.valid', { from: day(row.notBeforeMs), until: day(row.notAfterMs) })}
-      </Text>
+      </LongText>
       <Fingerprint id={row.id} />
       {may('authorities.decide') && (
         <Group gap="xs" mt="xs">
           <Button size="compact-sm" onClick={() => onDecide({ row, trust: 'trusted' })}>
             {t('undecided.trusted.action')}
           </Button>
-          <Button size="compact-sm" variant="default" onClick={() => onDecide({ row, trust: 'distrusted' })}>
+          <RowButton onClick={() => onDecide({ row, trust: 'distrusted' })}>
             {t('undecided.distrusted.action')}
-          </Button>
+          </RowButton>
         </Group>
       )}
     </section>

@@ -17,9 +17,11 @@ import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ImportJob } from '../../../api/types.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { LongText } from '../../../components/text.tsx';
 import { fullTime } from '../../../components/time.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { ImportReportRows, SHOWN } from './import-report-rows.tsx';
@@ -114,9 +116,9 @@ function Unfinished() {
   return (
     <Notice tone="warn" title={t('importMany.unfinished')}>
       {query.data.map(({ fileName, startedAtMs, files }) => (
-        <Text key={startedAtMs} size="sm" className="sg-long">
+        <LongText key={startedAtMs}>
           {t('importMany.goOn', { fileName, count: files, at: fullTime(startedAtMs, i18n.language) })}
-        </Text>
+        </LongText>
       ))}
     </Notice>
   );
@@ -153,14 +155,9 @@ function Report({ job, fileName, children, onSave }: ReportProps) {
       }
       aside={
         isDone && (
-          <Button
-            variant="default"
-            size="compact-sm"
-            leftSection={<IconDownload size={16} aria-hidden />}
-            onClick={onSave}
-          >
+          <RowButton leftSection={<IconDownload size={16} aria-hidden />} onClick={onSave}>
             {t('importMany.save')}
-          </Button>
+          </RowButton>
         )
       }
       flush

@@ -1,8 +1,9 @@
 /** Entries of a mass import, those that were refused first; the whole list is in the file that can be saved. */
-import { Group, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ImportJob } from '../../../api/types.ts';
 import { Mark, type Tone } from '../../../components/mark.tsx';
+import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
 import { About } from '../report-list.tsx';
 
 type Entry = ImportJob['entries'][number];
@@ -26,20 +27,12 @@ export function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
     // biome-ignore lint/suspicious/noArrayIndexKey: entries of a file have no name but their place in it.
     <div className="sg-row" key={index}>
       <Group justify="space-between" gap="xs">
-        <Text size="sm" fw={600} className="sg-long">
-          {entry.name}
-        </Text>
+        <RowTitle long>{entry.name}</RowTitle>
         <Mark tone={TONES[entry.outcome]}>{t(`importOutcome.${entry.outcome}`)}</Mark>
       </Group>
-      <Text size="xs" c="dimmed" className="sg-long">
-        {entry.file}
-      </Text>
+      <Caption long>{entry.file}</Caption>
       {entry.about && <About about={entry.about} />}
-      {entry.note !== '' && (
-        <Text size="sm" className="sg-long">
-          {entry.note}
-        </Text>
-      )}
+      {entry.note !== '' && <LongText>{entry.note}</LongText>}
     </div>
   ));
 }

@@ -3,6 +3,7 @@ import { Anchor, Text } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { CertificateRow } from '../../../api/types.ts';
+import { Caption, LongText } from '../../../components/text.tsx';
 import { dayOf } from '../../../components/time.tsx';
 import { shortName } from '../short-name.ts';
 
@@ -12,9 +13,7 @@ export function ComparedKey({ title, row }: { title: string; row: CertificateRow
   const from = row ? dayOf(row.notBeforeMs, i18n.language) : '';
   return (
     <div>
-      <Text size="xs" c="dimmed">
-        {title}
-      </Text>
+      <Caption>{title}</Caption>
       {row === null ? (
         <Text size="sm">{t('conflicts.nothing')}</Text>
       ) : (
@@ -32,11 +31,11 @@ export function ComparedKey({ title, row }: { title: string; row: CertificateRow
           >
             {shortName(row.name)}
           </Anchor>
-          <Text size="sm" className="sg-long">
+          <LongText>
             {[t(`technology.${row.technology}`), row.algorithm, shortName(row.issuer)]
               .filter((text) => text !== '')
               .join(' · ')}
-          </Text>
+          </LongText>
           <Text size="sm">
             {row.notAfterMs === null
               ? t('import.validFrom', { from })

@@ -6,6 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { Conflict } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { Teaching } from '../../../components/empty-state.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { SearchedList } from '../../../components/searched-list.tsx';
@@ -73,13 +74,9 @@ function ConflictLine({ conflict, onDecide }: { conflict: Conflict; onDecide(one
           <Button size="compact-sm" onClick={() => onDecide({ conflict, decision: 'trusted' })}>
             {t('conflicts.use')}
           </Button>
-          <Button
-            size="compact-sm"
-            variant="default"
-            onClick={() => onDecide({ conflict, decision: 'distrusted' })}
-          >
+          <RowButton onClick={() => onDecide({ conflict, decision: 'distrusted' })}>
             {t('conflicts.refuse')}
-          </Button>
+          </RowButton>
         </Group>
       )}
     </section>

@@ -7,6 +7,7 @@ import { shownNowMs } from '../../../api/past.ts';
 import type { EndingRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { Mark, type Tone } from '../../../components/mark.tsx';
+import { Caption, RowTitle } from '../../../components/text.tsx';
 import { dayOf } from '../../../components/time.tsx';
 
 const DAY_MS = 86_400_000;
@@ -39,7 +40,7 @@ export function EndingLine({ row }: { row: EndingRow }) {
   return (
     <div className="sg-row">
       <Group justify="space-between" gap="xs">
-        <Text size="sm" fw={600} className="sg-long">
+        <RowTitle long>
           {row.id === null ? (
             row.name
           ) : (
@@ -56,12 +57,10 @@ export function EndingLine({ row }: { row: EndingRow }) {
               {row.name}
             </Anchor>
           )}
-        </Text>
+        </RowTitle>
         <Mark tone={toneOf(row.endsAtMs)}>{dayOf(row.endsAtMs, i18n.language)}</Mark>
       </Group>
-      <Text size="xs" c="dimmed">
-        {t(`ending.what.${row.what}.name`)}
-      </Text>
+      <Caption>{t(`ending.what.${row.what}.name`)}</Caption>
       <Text size="sm">{t(`ending.what.${row.what}.next`)}</Text>
       <Remedy row={row} />
     </div>

@@ -1,13 +1,15 @@
 /** A search by hand: what each server has for an address, and what of it is imported. */
-import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
+import { Group, Stack, Text, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { FoundKey, SourceFindings } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
@@ -48,9 +50,9 @@ export function FindCard() {
               placeholder="partner@example.com"
               {...form.field('address')}
             />
-            <Button type="submit" variant="default" loading={find.isPending}>
+            <SecondaryButton type="submit" loading={find.isPending}>
               {t('keyServers.findNow')}
-            </Button>
+            </SecondaryButton>
           </Group>
         </form>
         <ErrorNotice error={find.error} />
@@ -84,29 +86,21 @@ function Findings({ findings, onTake }: { findings: SourceFindings; onTake(key: 
   const { source, problem, keys } = findings;
   return (
     <div>
-      <Text size="sm" fw={600}>
-        {source}
-      </Text>
+      <RowTitle>{source}</RowTitle>
       {problem !== '' && <Text size="sm">{t('keyServers.problem', { problem })}</Text>}
       {problem === '' && keys.length === 0 && <Text size="sm">{t('keyServers.knowsNone')}</Text>}
       <Stack gap="sm" mt={4}>
         {keys.map((key) => (
           <Group key={key.entry.id ?? key.base64} justify="space-between" align="flex-start" wrap="nowrap">
             <div style={{ minWidth: 0 }}>
-              <Text size="sm" className="sg-long">
+              <LongText>
                 {t(`imported.${key.entry.what}`)}: {key.entry.name}
-              </Text>
+              </LongText>
               {key.entry.about && <About about={key.entry.about} />}
-              {key.entry.note !== '' && (
-                <Text size="xs" c="dimmed">
-                  {key.entry.note}
-                </Text>
-              )}
+              {key.entry.note !== '' && <Caption>{key.entry.note}</Caption>}
             </div>
             {key.entry.outcome === 'new' && may('certificates.import') ? (
-              <Button variant="default" size="compact-sm" onClick={() => onTake(key)}>
-                {t('keyServers.import')}
-              </Button>
+              <RowButton onClick={() => onTake(key)}>{t('keyServers.import')}</RowButton>
             ) : (
               <Text size="xs">{t(`importOutcome.${key.entry.outcome}`)}</Text>
             )}

@@ -1,8 +1,9 @@
 /** One server of the list: what it is, whom it is asked about, what its word counts. */
-import { ActionIcon, Group, Text } from '@mantine/core';
+import { ActionIcon, Group } from '@mantine/core';
 import { IconArrowUp, IconPencil, IconTrash } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { KeySource } from '../../../api/types.ts';
+import { Caption, RowTitle } from '../../../components/text.tsx';
 
 interface SourceLineProps {
   readonly source: KeySource;
@@ -29,12 +30,8 @@ export function SourceLine({ source, onEdit, onUp, onRemove }: SourceLineProps) 
   return (
     <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
       <div style={{ minWidth: 0 }}>
-        <Text size="sm" fw={600} truncate>
-          {name}
-        </Text>
-        <Text size="xs" c="dimmed" className="sg-long">
-          {facts.filter((text) => text !== '' && text !== name).join(' · ')}
-        </Text>
+        <RowTitle truncate>{name}</RowTitle>
+        <Caption long>{facts.filter((text) => text !== '' && text !== name).join(' · ')}</Caption>
       </div>
       <Group gap={4} wrap="nowrap">
         {actions.map(({ act, icon: Icon, label }) =>

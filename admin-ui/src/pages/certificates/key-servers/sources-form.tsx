@@ -6,12 +6,14 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { KeySearchState, KeySource } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Teaching } from '../../../components/empty-state.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { newSource, SOURCE_KINDS, splitPatterns } from './new-source.ts';
 import { SourceDialog } from './source-dialog.tsx';
@@ -56,9 +58,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
             }
           >
             <Text size="sm">{t(`keyServers.kind.${kind}.name`)}</Text>
-            <Text size="xs" c="dimmed" maw={320}>
-              {t(`keyServers.kind.${kind}.does`)}
-            </Text>
+            <Caption maw={320}>{t(`keyServers.kind.${kind}.does`)}</Caption>
           </Menu.Item>
         ))}
       </Menu.Dropdown>
@@ -128,12 +128,11 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
       {mayChange && isChanged && (
         <Group>
           <Button onClick={() => setSaving(true)}>{t('keyServers.save')}</Button>
-          <Button
-            variant="default"
+          <SecondaryButton
             onClick={() => form.setValues({ ...state.search, never: state.search.never.join(', ') })}
           >
             {t('cancel')}
-          </Button>
+          </SecondaryButton>
         </Group>
       )}
       {editing && (

@@ -1,8 +1,9 @@
 /** All that a search has found, as one file. */
-import { Button, Group } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { useAction } from '../../../components/use-action.ts';
@@ -14,14 +15,13 @@ export function SaveMany({ kind, search }: { kind: 'own' | 'partner'; search: st
     <>
       <ErrorNotice error={saving.error} />
       <Group>
-        <Button
-          variant="default"
+        <SecondaryButton
           leftSection={<IconDownload size={16} aria-hidden />}
           loading={saving.isPending}
           onClick={() => saving.mutate()}
         >
           {t('export.many')}
-        </Button>
+        </SecondaryButton>
       </Group>
     </>
   );

@@ -1,10 +1,11 @@
 /** What a partner's mail program reads, and the algorithms that are used because of it; an operator may choose others. */
-import { Button, DataList, Select, Stack } from '@mantine/core';
+import { DataList, Select, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { fullTime } from '../../../components/time.tsx';
@@ -53,9 +54,7 @@ export function AbilitiesCard({ abilities: a }: { abilities: Abilities }) {
           {item('headers', t(`mailForm.${a.form.headers ?? BY_RULES}`))}
         </DataList>
         {may('certificates.chooseProfile') && (
-          <Button variant="default" onClick={() => setOpened(true)}>
-            {t('abilities.choose')}
-          </Button>
+          <SecondaryButton onClick={() => setOpened(true)}>{t('abilities.choose')}</SecondaryButton>
         )}
       </Stack>
       <ProfileDialog abilities={a} opened={opened} onClose={() => setOpened(false)} />
@@ -90,7 +89,6 @@ function ProfileDialog(props: { abilities: Abilities; opened: boolean; onClose()
     >
       <Select
         label={t('abilities.target')}
-        allowDeselect={false}
         {...form.field('target')}
         data={[
           { value: address, label: t('abilities.one', { address }) },
@@ -99,7 +97,6 @@ function ProfileDialog(props: { abilities: Abilities; opened: boolean; onClose()
       />
       <Select
         label={t('abilities.profile')}
-        allowDeselect={false}
         {...form.field('profile')}
         data={[...new Set([...PROFILES, props.abilities.profile])].map((value) => ({
           value,
@@ -108,13 +105,11 @@ function ProfileDialog(props: { abilities: Abilities; opened: boolean; onClose()
       />
       <Select
         label={t('abilities.signForm')}
-        allowDeselect={false}
         {...form.field('signForm')}
         data={SIGN_FORMS.map((value) => ({ value, label: t(`mailForm.${value}`) }))}
       />
       <Select
         label={t('abilities.headers')}
-        allowDeselect={false}
         {...form.field('headers')}
         data={HEADERS.map((value) => ({ value, label: t(`mailForm.${value}`) }))}
       />

@@ -5,6 +5,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
 import { PrivateFileDialog } from '../private-file-dialog.tsx';
 import { ExportMenu } from './export-menu.tsx';
@@ -29,19 +30,15 @@ export function CertificateActions({ certificate }: { certificate: CertificateDe
         <Button onClick={() => setDecision('trusted')}>{t('decision.trusted.action')}</Button>
       )}
       {decides && trust !== 'distrusted' && kind !== 'own' && (
-        <Button variant="default" onClick={() => setDecision('distrusted')}>
+        <SecondaryButton onClick={() => setDecision('distrusted')}>
           {t('decision.distrusted.action')}
-        </Button>
+        </SecondaryButton>
       )}
       {may('certificates.renewKey') && !revoked && isOwnOpenPgp && (
-        <Button variant="default" onClick={() => setDecision('renew')}>
-          {t('decision.renew.action')}
-        </Button>
+        <SecondaryButton onClick={() => setDecision('renew')}>{t('decision.renew.action')}</SecondaryButton>
       )}
       {may('certificates.revoke') && !revoked && kind !== 'authority' && (
-        <Button variant="default" onClick={() => setDecision('revoke')}>
-          {t('decision.revoke.action')}
-        </Button>
+        <SecondaryButton onClick={() => setDecision('revoke')}>{t('decision.revoke.action')}</SecondaryButton>
       )}
       <PrivateFileDialog
         opened={exporting}

@@ -12,6 +12,7 @@ import { Notice } from '../../../components/notice.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, Hint, RowTitle } from '../../../components/text.tsx';
 import { dayOf, fullTime } from '../../../components/time.tsx';
 import { RequestFile } from '../signing-request.tsx';
 import { AbilitiesCard } from './capabilities-card.tsx';
@@ -181,20 +182,14 @@ function History({ certificate }: { certificate: CertificateDetail }) {
       <Stack gap="xs">
         {certificate.history.map((event) => (
           <div key={event.position}>
-            <Text size="sm" fw={600}>
-              {t(`event.${event.kind}`, event.kind)}
-            </Text>
-            <Text size="xs" c="dimmed" className="sg-long">
+            <RowTitle>{t(`event.${event.kind}`, event.kind)}</RowTitle>
+            <Caption long>
               {fullTime(event.atMs, i18n.language)} · {event.actor}
               {event.reason !== '' && ` · ${event.reason}`}
-            </Text>
+            </Caption>
           </div>
         ))}
-        {certificate.history.length === 0 && (
-          <Text size="sm" c="dimmed">
-            {t('certificate.noHistory')}
-          </Text>
-        )}
+        {certificate.history.length === 0 && <Hint>{t('certificate.noHistory')}</Hint>}
       </Stack>
     </Surface>
   );

@@ -19,6 +19,7 @@ import { Pager } from '../../../components/pager.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { SearchField } from '../../../components/search-field.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, RowTitle } from '../../../components/text.tsx';
 import { dayOf } from '../../../components/time.tsx';
 import { KeyPages } from '../certificate-tabs.tsx';
 import { ImportDialog } from '../import-dialog.tsx';
@@ -173,9 +174,7 @@ function CertificateLine({ row }: { row: CertificateRow }) {
       className="sg-row-link"
     >
       <Group justify="space-between" gap="xs">
-        <Text size="sm" fw={600} className="sg-long">
-          {first}
-        </Text>
+        <RowTitle long>{first}</RowTitle>
         <CertificateState row={row} />
       </Group>
       {second !== '' && (
@@ -183,9 +182,7 @@ function CertificateLine({ row }: { row: CertificateRow }) {
           {second}
         </Text>
       )}
-      <Text size="xs" c="dimmed" className="sg-long">
-        {facts.filter((text) => text !== '').join(' · ')}
-      </Text>
+      <Caption long>{facts.filter((text) => text !== '').join(' · ')}</Caption>
     </Link>
   );
 }

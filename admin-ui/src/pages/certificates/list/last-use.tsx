@@ -1,10 +1,11 @@
 /** When a key was last used for mail of an address, and the way to all of its mails. */
-import { Anchor, Text } from '@mantine/core';
+import { Anchor } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateRow, MailRow } from '../../../api/types.ts';
+import { Hint } from '../../../components/text.tsx';
 import { Ago } from '../../../components/time.tsx';
 
 const LOOKED_AT = 25; // The latest mails; who wants more looks at the list.
@@ -31,9 +32,9 @@ export function LastUse({ address, technology }: LastUseProps) {
         {t('certificate.mails', { address })}
       </Anchor>
       {last && (
-        <Text size="sm" c="dimmed">
+        <Hint>
           {t(last.zone === 'outside' ? 'certificate.lastIn' : 'certificate.lastOut')} <Ago atMs={last.atMs} />
-        </Text>
+        </Hint>
       )}
     </div>
   );

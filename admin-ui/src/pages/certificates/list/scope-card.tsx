@@ -5,6 +5,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { useForm } from '../../../components/use-form.ts';
@@ -63,9 +64,7 @@ export function ReachCard({ certificate }: { certificate: CertificateDetail }) {
           ))}
         </List>
         {mayAssign && (
-          <Button variant="default" onClick={() => setAsked({ kind: 'assign' })}>
-            {t('reach.assign')}
-          </Button>
+          <SecondaryButton onClick={() => setAsked({ kind: 'assign' })}>{t('reach.assign')}</SecondaryButton>
         )}
       </Stack>
       {asked && <ReachDialog certificate={certificate} asked={asked} onClose={() => setAsked(null)} />}
@@ -105,7 +104,6 @@ function ReachDialog({ certificate: { id, kind }, asked, onClose }: ReachDialogP
       {asked.kind === 'tags' && (
         <Select
           label={asked.domain}
-          allowDeselect={false}
           {...form.field('mark')}
           data={MARKS.map((value) => ({ value, label: t(`reach.mark.${value}`) }))}
         />

@@ -13,6 +13,7 @@ import { Mark, type Tone } from '../../../components/mark.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption } from '../../../components/text.tsx';
 import { dayOf } from '../../../components/time.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { PrivateFileDialog } from '../private-file-dialog.tsx';
@@ -166,12 +167,12 @@ function KeyLine({ row, chosen, onChoose }: KeyLineProps) {
           </Anchor>
           <Mark tone={TONES[row.state]}>{t(`recovery.state.${row.state}`)}</Mark>
         </Group>
-        <Text size="xs" c="dimmed">
+        <Caption>
           {t(`technology.${technology}`)} ·{' '}
           {row.untilMs === null
             ? t('import.validFrom', { from })
             : t('import.valid', { from, until: dayOf(row.untilMs, i18n.language) })}
-        </Text>
+        </Caption>
         {notes
           .filter((note) => note !== '')
           .map((note) => (

@@ -1,14 +1,16 @@
 /** Time stamps of the log: how often, the last one, and why there is none. */
-import { Button, Group, NativeSelect, Stack, Text } from '@mantine/core';
+import { Group, NativeSelect, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
 
 const OFF = 0;
 const HOUR = 60;
@@ -40,16 +42,12 @@ export function LogStampsCard() {
       <Waiting query={query}>
         {({ last, failure }) => (
           <Stack gap="sm">
-            <Text size="sm" c="dimmed">
-              {t('logStamps.text')}
-            </Text>
-            <Text size="sm" fw={600}>
-              {words(now)}
-            </Text>
+            <Hint>{t('logStamps.text')}</Hint>
+            <RowTitle>{words(now)}</RowTitle>
             {last && (
-              <Text size="sm" className="sg-long">
+              <LongText>
                 {t('logStamps.last', { ...last, time: new Date(last.atMs).toLocaleString(i18n.language) })}
-              </Text>
+              </LongText>
             )}
             {failure && (
               <Notice tone="warn" title={t('alarm.log-not-stamped.what')}>
@@ -58,9 +56,9 @@ export function LogStampsCard() {
             )}
             {may('checkpointStamps.choose') && (
               <Group>
-                <Button variant="default" onClick={() => setChosen(now || HOUR)}>
+                <SecondaryButton onClick={() => setChosen(now || HOUR)}>
                   {t('logStamps.change')}
-                </Button>
+                </SecondaryButton>
               </Group>
             )}
           </Stack>

@@ -1,10 +1,12 @@
 /** One time stamp server: how it is asked, whom it has to lead to, and whether it answers now. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TimeStampServerRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { LongText, RowTitle } from '../../../components/text.tsx';
 import { dayOf, fullTime } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
@@ -28,28 +30,20 @@ export function TimeStampServerLine({ server, onEdit, onRemove }: LineProps) {
   ];
   return (
     <div className="sg-row">
-      <Text size="sm" fw={600} className="sg-long">
-        {url}
-      </Text>
+      <RowTitle long>{url}</RowTitle>
       <Stack gap={2} mt={4}>
         {facts.map((fact) => (
-          <Text key={fact} size="sm" className="sg-long">
-            {fact}
-          </Text>
+          <LongText key={fact}>{fact}</LongText>
         ))}
       </Stack>
       <Group gap="xs" mt="sm">
-        <Button size="compact-sm" variant="default" loading={trial.isPending} onClick={() => trial.mutate()}>
+        <RowButton loading={trial.isPending} onClick={() => trial.mutate()}>
           {t('timeStamps.try')}
-        </Button>
+        </RowButton>
         {may('timeStamps.set') && (
           <>
-            <Button size="compact-sm" variant="default" onClick={onEdit}>
-              {t('timeStamps.edit')}
-            </Button>
-            <Button size="compact-sm" variant="default" onClick={onRemove}>
-              {t('timeStamps.remove.action')}
-            </Button>
+            <RowButton onClick={onEdit}>{t('timeStamps.edit')}</RowButton>
+            <RowButton onClick={onRemove}>{t('timeStamps.remove.action')}</RowButton>
           </>
         )}
       </Group>

@@ -1,19 +1,21 @@
 /** The servers that stamp signatures with the time: set, tried, removed. */
 
-import { Button, Stack, Text } from '@mantine/core';
-import { IconClockCheck, IconPlus } from '@tabler/icons-react';
+import { Stack } from '@mantine/core';
+import { IconClockCheck } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TimeStampServerRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { AddButton } from '../../../components/buttons.tsx';
 import { Teaching } from '../../../components/empty-state.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint } from '../../../components/text.tsx';
 import { KeyPages } from '../certificate-tabs.tsx';
 import { LogStampsCard } from './log-stamps-card.tsx';
 import { TimeStampServerDialog } from './time-stamp-server-dialog.tsx';
@@ -25,11 +27,7 @@ export function TimeStampsPage() {
   const [editing, setEditing] = useState<TimeStampServerRow | 'new' | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
   const query = useQuery({ queryKey: ['time-stamps'], queryFn: () => api.timeStamps.servers.query() });
-  const add = (
-    <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setEditing('new')}>
-      {t('timeStamps.add')}
-    </Button>
-  );
+  const add = <AddButton onClick={() => setEditing('new')}>{t('timeStamps.add')}</AddButton>;
   return (
     <>
       <PageHead
@@ -65,11 +63,7 @@ export function TimeStampsPage() {
                 </Teaching>
               )}
             </Surface>
-            {servers.length > 0 && (
-              <Text size="sm" c="dimmed">
-                {t('timeStamps.rules')}
-              </Text>
-            )}
+            {servers.length > 0 && <Hint>{t('timeStamps.rules')}</Hint>}
           </Stack>
         )}
       </Waiting>

@@ -1,8 +1,9 @@
 /** Reports of mail systems have no sender, so that they pass the way back only by who the gateway is: tried before all other mail. */
-import { Button, Group, TextInput } from '@mantine/core';
+import { Group, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
@@ -53,9 +54,9 @@ function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isRea
           maw={420}
           {...form.field('address')}
         />
-        <Button type="submit" variant="default" loading={send.isPending} disabled={!isReady}>
+        <SecondaryButton type="submit" loading={send.isPending} disabled={!isReady}>
           {t('cloud.bounce.send')}
-        </Button>
+        </SecondaryButton>
       </Group>
       <ErrorNotice error={send.error} />
       {send.data && (

@@ -1,11 +1,12 @@
 /** The certificate by which Exchange Online knows the gateway as this customer's. */
-import { Button, FileButton, Group, Text } from '@mantine/core';
+import { Button, FileButton, Group } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { invalidate } from '../../../api/query-client.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
+import { LongText } from '../../../components/text.tsx';
 import { dayOf } from '../../../components/time.tsx';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 import { CLOUD_KEY } from './use-cloud.ts';
@@ -27,12 +28,12 @@ export function CertificateStep({ number, server: { name, certificate } }: StepP
       done={certificate !== null}
     >
       {certificate && (
-        <Text size="sm" className="sg-long">
+        <LongText>
           {t('cloud.certificate.is', {
             names: certificate.names.join(', '),
             day: dayOf(certificate.notAfterMs, i18n.language),
           })}
-        </Text>
+        </LongText>
       )}
       {may('cloud.setCertificate') && (
         <Group gap="sm">

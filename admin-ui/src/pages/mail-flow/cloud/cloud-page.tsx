@@ -1,7 +1,7 @@
 /** The mail servers in clouds that are connected with the gateway, and how far each of them is. */
 
-import { Button, Group, Text } from '@mantine/core';
-import { IconCloud, IconPlus } from '@tabler/icons-react';
+import { Group, Text } from '@mantine/core';
+import { IconCloud } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { Link, useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
@@ -9,12 +9,14 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { AddButton } from '../../../components/buttons.tsx';
 import { Teaching } from '../../../components/empty-state.tsx';
 import { Mark } from '../../../components/mark.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint } from '../../../components/text.tsx';
 import { FlowPages } from '../mail-flow-tabs.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
 import { CLOUD_KEY } from './use-cloud.ts';
@@ -25,11 +27,7 @@ export function CloudPage() {
   const navigate = useNavigate();
   const [adding, setAdding] = useState(false);
   const query = useQuery({ queryKey: CLOUD_KEY, queryFn: () => api.cloud.list.query() });
-  const add = may('cloud.add') && (
-    <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setAdding(true)}>
-      {t('cloud.add')}
-    </Button>
-  );
+  const add = may('cloud.add') && <AddButton onClick={() => setAdding(true)}>{t('cloud.add')}</AddButton>;
   return (
     <>
       <PageHead
@@ -75,9 +73,9 @@ function CloudLine({ server: { name, settings, returns } }: { server: CloudServe
           <Text fw={600} className="sg-long">
             {name}
           </Text>
-          <Text size="sm" c="dimmed" className="sg-long">
+          <Hint long>
             {t(`cloud.kind.${settings.kind}`)} · {settings.domains.join(', ')}
-          </Text>
+          </Hint>
         </div>
         <Mark tone={returns ? 'good' : 'calm'}>{t(returns ? 'cloud.inUse' : 'cloud.beingSetUp')}</Mark>
       </Group>

@@ -1,5 +1,5 @@
 /** Connects one mail server in a cloud with the gateway, step by step, each with a test. All mail takes the new way only at the end. */
-import { Anchor, Button, Stack } from '@mantine/core';
+import { Anchor, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi, Link, Navigate } from '@tanstack/react-router';
 import { useState } from 'react';
@@ -7,6 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { BounceStep } from './bounce-step.tsx';
@@ -43,9 +44,7 @@ export function CloudServerPage() {
         actions={
           server &&
           may('cloud.change') && (
-            <Button variant="default" onClick={() => setChanging(true)}>
-              {t('cloud.change')}
-            </Button>
+            <SecondaryButton onClick={() => setChanging(true)}>{t('cloud.change')}</SecondaryButton>
           )
         }
       />

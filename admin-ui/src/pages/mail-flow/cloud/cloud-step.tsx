@@ -1,10 +1,11 @@
 /** A step of the guide: its number, what it is for, whether it is done, and what to do. */
-import { Stack, Text } from '@mantine/core';
+import { Stack } from '@mantine/core';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { CloudGuide, CloudServerRow } from '../../../api/types.ts';
 import { Mark } from '../../../components/mark.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { LongText } from '../../../components/text.tsx';
 
 /** What every step is given. */
 export interface StepProps {
@@ -30,9 +31,7 @@ export function CloudStep({ number, title, text, done, children }: CloudStepProp
   return (
     <Surface title={`${number}. ${title}`} aside={mark}>
       <Stack gap="sm" align="flex-start">
-        <Text size="sm" className="sg-long">
-          {text}
-        </Text>
+        <LongText>{text}</LongText>
         {children}
       </Stack>
     </Surface>

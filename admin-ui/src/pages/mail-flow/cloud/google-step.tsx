@@ -4,6 +4,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
+import { Hint } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 
@@ -36,9 +37,7 @@ function Settings({ step: { id, place, fields } }: { step: GoogleSettings }) {
         {t(`cloud.google.${id}.title`)}
       </Title>
       <Text size="sm">{t(`cloud.google.${id}.text`)}</Text>
-      <Text size="sm" c="dimmed" className="sg-long">
-        {place}
-      </Text>
+      <Hint long>{place}</Hint>
       <DataList labelWidth={230}>
         {fields.map(({ label, value, copies }) => (
           <DataList.Item key={`${label} ${value}`}>

@@ -1,5 +1,5 @@
 /** Tries the way of mail with a real one: the operator sends it, and reads here what became of it. */
-import { Anchor, Button, Code, Group, Text, TextInput } from '@mantine/core';
+import { Anchor, Code, Group, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useEffect, useState } from 'react';
@@ -7,7 +7,9 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TestFinding } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
@@ -62,9 +64,7 @@ function MailTestStep({ number, server, guide, test }: StepProps & { test: TestM
             maw={420}
             {...form.field('address')}
           />
-          <Button type="submit" variant="default">
-            {t('cloud.test.look')}
-          </Button>
+          <SecondaryButton type="submit">{t('cloud.test.look')}</SecondaryButton>
         </Group>
       </form>
       {asked && <Found name={server.name} test={test} {...asked} isRecorded={'arrival' in server.passed} />}
@@ -113,9 +113,9 @@ function FindingNotice({ finding, test }: { finding: TestFinding; test: TestMail
       {t(isByTest ? `cloud.found.${state}.${test}` : `cloud.found.${state}.text`)}
       {hint && ` ${t(`cloud.hint.${hint}`)}`}
       {answer !== '' && (
-        <Text size="sm" mt={6} className="sg-long">
+        <LongText mt={6}>
           {host}: {answer}
-        </Text>
+        </LongText>
       )}
       {spoolId && (
         <Anchor

@@ -2,6 +2,7 @@
 import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { Notice } from '../../../components/notice.tsx';
+import { LongText } from '../../../components/text.tsx';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 import { Commands } from './script-button.tsx';
 
@@ -20,9 +21,9 @@ export function StartStep({ number, server: { name, settings, returns }, guide }
         <Text size="sm">{t('cloud.start.google', { word: guide.testWord })}</Text>
       )}
       {settings.setup.mx === 'gateway' && (
-        <Text size="sm" className="sg-long">
+        <LongText>
           {t('cloud.start.mx', { host: guide.gatewayHost, domains: settings.domains.join(', ') })}
-        </Text>
+        </LongText>
       )}
     </CloudStep>
   );

@@ -1,11 +1,12 @@
 /** Changes the secret words between the gateway and the rules in the cloud, without a gap: both count until the old one is dropped. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Group, Stack, Text } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { ShownPassword } from '../../../components/shown-password.tsx';
@@ -42,20 +43,19 @@ export function WordsCard({ server: { name, settings, oldWords } }: { server: Cl
               <Text size="sm">{t(`cloud.words.${one}`)}</Text>
               {words.data && <ShownPassword password={words.data[one]} />}
             </Stack>
-            <Button variant="default" size="compact-sm" onClick={() => setUse(one)}>
+            <RowButton onClick={() => setUse(one)}>
               {t(oldWords.includes(one) ? 'cloud.words.drop' : 'cloud.words.change')}
-            </Button>
+            </RowButton>
           </Group>
         ))}
         {may('cloud.words') && (
           <Group>
-            <Button
-              variant="default"
+            <SecondaryButton
               loading={words.isPending}
               onClick={() => (words.data ? words.reset() : words.mutate())}
             >
               {t(words.data ? 'cloud.words.hide' : 'cloud.words.show')}
-            </Button>
+            </SecondaryButton>
           </Group>
         )}
         <ErrorNotice error={words.error} />

@@ -1,12 +1,14 @@
 /** Limits for all connections: which value counts, and whether the log or `sealgate.yaml` says so. */
-import { Button, Group, NativeSelect, NumberInput, Text } from '@mantine/core';
+import { Group, NativeSelect, NumberInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DoorState } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint, RowTitle } from '../../../components/text.tsx';
 
 type Limit = DoorState['limits'][number];
 type Change = Parameters<typeof api.door.setLimits.mutate>[0]['limits'];
@@ -35,22 +37,18 @@ export function DoorLimitsCard({ limits }: { limits: readonly Limit[] }) {
         <div key={limit.name} className="sg-row">
           <Group justify="space-between" gap="xs">
             <div>
-              <Text size="sm" fw={600}>
+              <RowTitle>
                 {t(`door.limit.${limit.name}`)}: {shown(limit)}
-              </Text>
-              <Text size="sm" c="dimmed">
-                {t(`door.from.${limit.from}`)}
-              </Text>
+              </RowTitle>
+              <Hint>{t(`door.from.${limit.from}`)}</Hint>
             </div>
             {may('door.setLimits') && (
-              <Button
-                size="compact-sm"
-                variant="default"
+              <RowButton
                 onClick={() => setEditing(limit)}
                 aria-label={`${t('door.change')}: ${t(`door.limit.${limit.name}`)}`}
               >
                 {t('door.change')}
-              </Button>
+              </RowButton>
             )}
           </Group>
         </div>

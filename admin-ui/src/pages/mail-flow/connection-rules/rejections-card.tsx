@@ -7,6 +7,7 @@ import { api } from '../../../api/client.ts';
 import { Waiting } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint, LongText } from '../../../components/text.tsx';
 import { Ago } from '../../../components/time.tsx';
 
 export function DoorRefusedCard() {
@@ -35,14 +36,12 @@ export function DoorRefusedCard() {
             ]}
             line={(row) => (
               <div key={Object.values(row).join(' ')} className="sg-row">
-                <Text size="sm" className="sg-long">
-                  {row.reply}
-                </Text>
-                <Text size="sm" c="dimmed" className="sg-long">
+                <LongText>{row.reply}</LongText>
+                <Hint long>
                   <Ago atMs={row.atMs} /> ·{' '}
                   {[row.peer, row.listener, row.sender, row.recipient].filter(Boolean).join(' · ')}
                   {row.rule !== null && ` · ${t('door.byRule', { rule: row.rule })}`}
-                </Text>
+                </Hint>
               </div>
             )}
           />

@@ -1,12 +1,14 @@
 /** The connection rules in their order. */
-import { Button, Group, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { IconDoor } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { DoorState } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { Teaching } from '../../../components/empty-state.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
 import { saysWords, whomWords } from './rule-text.ts';
 import { DoorRulesDialog } from './rules-dialog.tsx';
 
@@ -19,9 +21,7 @@ export function DoorRulesCard({ state }: CardProps) {
   const may = useMay();
   const [editing, setEditing] = useState(false);
   const edit = may('door.setRules') ? (
-    <Button variant="default" size="compact-sm" onClick={() => setEditing(true)}>
-      {t('door.edit')}
-    </Button>
+    <RowButton onClick={() => setEditing(true)}>{t('door.edit')}</RowButton>
   ) : undefined;
   return (
     <Surface title={t('door.rules')} aside={edit} flush>
@@ -33,20 +33,12 @@ export function DoorRulesCard({ state }: CardProps) {
       {state.rules.map((rule, place) => (
         <div key={rule.name} className="sg-row">
           <Group gap="xs" wrap="nowrap" align="baseline">
-            <Text size="sm" c="dimmed">
-              {place + 1}
-            </Text>
-            <Text size="sm" fw={600} className="sg-long">
-              {rule.name}
-            </Text>
+            <Hint>{place + 1}</Hint>
+            <RowTitle long>{rule.name}</RowTitle>
           </Group>
-          <Text size="sm" c="dimmed" className="sg-long">
-            {whomWords(rule, t)}
-          </Text>
+          <Hint long>{whomWords(rule, t)}</Hint>
           {saysWords(rule, t).map((words) => (
-            <Text key={words} size="sm" className="sg-long">
-              {words}
-            </Text>
+            <LongText key={words}>{words}</LongText>
           ))}
         </div>
       ))}

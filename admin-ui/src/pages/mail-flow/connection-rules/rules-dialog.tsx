@@ -1,9 +1,10 @@
 /** The connection rules as text: checked first, with the mails of the last days that they would have refused; then set. */
-import { Button, Checkbox, Group, Textarea } from '@mantine/core';
+import { Checkbox, Group, Textarea } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DoorChanged, DoorState } from '../../../api/types.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
@@ -58,9 +59,9 @@ export function DoorRulesDialog({ state, onClose }: DialogProps) {
         styles={{ input: { fontFamily: 'var(--mantine-font-family-monospace)' } }}
       />
       <Group>
-        <Button variant="default" loading={check.isPending} onClick={() => check.mutate()}>
+        <SecondaryButton loading={check.isPending} onClick={() => check.mutate()}>
           {t('door.checkNow')}
-        </Button>
+        </SecondaryButton>
       </Group>
       <ErrorNotice error={check.error} />
       {found && <Found found={found} />}

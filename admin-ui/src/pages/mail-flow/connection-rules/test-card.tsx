@@ -1,10 +1,12 @@
 /** What a client would be told: a dry run of the rules in force. */
-import { Button, Group, NativeSelect, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
+import { Group, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DoorAnswer } from '../../../api/types.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { LongText, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
@@ -40,9 +42,9 @@ export function DoorTryCard({ listeners }: { listeners: readonly string[] }) {
             <TextInput label={t('door.field.recipient')} {...form.field('recipient')} />
           </SimpleGrid>
           <Group>
-            <Button type="submit" variant="default" loading={trial.isPending} disabled={peer.trim() === ''}>
+            <SecondaryButton type="submit" loading={trial.isPending} disabled={peer.trim() === ''}>
               {t('door.tryNow')}
-            </Button>
+            </SecondaryButton>
           </Group>
           <ErrorNotice error={trial.error} />
           <div role="status">
@@ -60,18 +62,18 @@ function AnswerLines({ answer: { listener, rule, steps, dns } }: { answer: DoorA
   const { t } = useTranslation();
   return (
     <Stack gap={2} mb="sm">
-      <Text size="sm" fw={600} className="sg-long">
+      <RowTitle long>
         {listener}: {rule ? t('door.decides', { rule: rule.name }) : t('door.noRule')}
-      </Text>
+      </RowTitle>
       {steps.map(({ step, refusal }) => (
-        <Text key={step} size="sm" className="sg-long">
+        <LongText key={step}>
           {t(`door.step.${step}`)}: {refusal ?? t('door.taken')}
-        </Text>
+        </LongText>
       ))}
       {dns.map(({ check, then }) => (
-        <Text key={check} size="sm" className="sg-long">
+        <LongText key={check}>
           {t(`door.check.${check}`)}: {t(`door.then.${then}`)}
-        </Text>
+        </LongText>
       ))}
     </Stack>
   );

@@ -4,7 +4,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DeviceRow } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { useForm } from '../../../components/use-form.ts';
+import { splitList, useForm } from '../../../components/use-form.ts';
 
 interface DialogProps {
   /** Null: a new one. */
@@ -12,7 +12,6 @@ interface DialogProps {
   onClose(): void;
 }
 
-const listOf = (text: string): string[] => text.split(/[,;\s]+/).filter((part) => part !== '');
 const dayText = (atMs: number | null): string =>
   atMs === null ? '' : new Date(atMs).toISOString().slice(0, 10);
 
@@ -31,8 +30,8 @@ export function DeviceDialog({ device, onClose }: DialogProps) {
   const { name, senders, peers, byAddress, perHour, until, note } = form.values;
   const save = async (reason: string): Promise<void> => {
     const settings = {
-      senders: listOf(senders),
-      peers: listOf(peers),
+      senders: splitList(senders),
+      peers: splitList(peers),
       byAddress,
       mailsPerHour: perHour === '' ? null : Number(perHour),
       endsAtMs: until === '' ? null : Date.parse(`${until}T00:00Z`),

@@ -1,9 +1,11 @@
 /** One device: as whom it writes, what proves it, and what can be done about it. */
-import { Button, Group, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DeviceRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { Mark } from '../../../components/mark.tsx';
+import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
 import { Ago, dayOf, fullTime } from '../../../components/time.tsx';
 import { certificateWords } from './certificate-text.ts';
 import type { DeviceAct } from './device-action-dialog.tsx';
@@ -48,42 +50,30 @@ export function DeviceLine({ device, onEdit, onAct }: LineProps) {
   return (
     <div className="sg-row">
       <Group gap="sm">
-        <Text size="sm" fw={600} className="sg-long">
-          {name}
-        </Text>
+        <RowTitle long>{name}</RowTitle>
         <Mark tone={!isOn ? 'calm' : proofs.length > 0 ? 'good' : 'warn'}>
           {t(!isOn ? 'devices.off' : proofs.length > 0 ? 'devices.on' : 'devices.noProof')}
         </Mark>
       </Group>
-      <Text size="sm" className="sg-long">
+      <LongText>
         {t('devices.writesAs', {
           senders: settings.senders.map((one) => (one === '*' ? t('devices.anybody') : one)).join(', '),
         })}
-      </Text>
-      {proofs.length > 0 && (
-        <Text size="sm" className="sg-long">
-          {t('devices.provenBy', { proofs: proofs.join(', ') })}
-        </Text>
-      )}
-      {limits.length > 0 && (
-        <Text size="xs" c="dimmed" className="sg-long">
-          {limits.join(' · ')}
-        </Text>
-      )}
+      </LongText>
+      {proofs.length > 0 && <LongText>{t('devices.provenBy', { proofs: proofs.join(', ') })}</LongText>}
+      {limits.length > 0 && <Caption long>{limits.join(' · ')}</Caption>}
       {last && (
-        <Text size="xs" c="dimmed">
+        <Caption>
           {t('devices.last', { peer: last.peer })} <Ago atMs={last.atMs} />
-        </Text>
+        </Caption>
       )}
       {may('devices.change') && (
         <Group gap="xs" mt="sm">
-          <Button size="compact-sm" variant="default" onClick={onEdit}>
-            {t('devices.edit')}
-          </Button>
+          <RowButton onClick={onEdit}>{t('devices.edit')}</RowButton>
           {acts.map((act) => (
-            <Button key={act} size="compact-sm" variant="default" onClick={() => onAct(act)}>
+            <RowButton key={act} onClick={() => onAct(act)}>
               {t(`devices.act.${act}.action`)}
-            </Button>
+            </RowButton>
           ))}
         </Group>
       )}

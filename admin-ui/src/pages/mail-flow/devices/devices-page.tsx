@@ -1,19 +1,20 @@
 /** Devices and relays: who brings mail from inside, what proves it, and who was turned away. */
 
-import { Button, Text } from '@mantine/core';
-import { IconPlus, IconPrinter } from '@tabler/icons-react';
+import { IconPrinter } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DeviceRow, DevicesState } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { AddButton } from '../../../components/buttons.tsx';
 import { Teaching } from '../../../components/empty-state.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, Hint, LongText, RowTitle } from '../../../components/text.tsx';
 import { Ago } from '../../../components/time.tsx';
 import { FlowPages } from '../mail-flow-tabs.tsx';
 import { type DeviceAct, DeviceActDialog } from './device-action-dialog.tsx';
@@ -27,9 +28,7 @@ export function DevicesPage() {
   const [act, setAct] = useState<{ act: DeviceAct; device: DeviceRow } | null>(null);
   const query = useQuery({ queryKey: ['devices'], queryFn: () => api.devices.list.query() });
   const add = may('devices.add') ? (
-    <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setEditing('new')}>
-      {t('devices.add')}
-    </Button>
+    <AddButton onClick={() => setEditing('new')}>{t('devices.add')}</AddButton>
   ) : undefined;
   return (
     <>
@@ -68,11 +67,7 @@ export function DevicesPage() {
                 </Teaching>
               )}
             </Surface>
-            {door && (
-              <Text size="sm" c="dimmed">
-                {t('devices.door', { host: door.host, ports: portsOf(door) })}
-              </Text>
-            )}
+            {door && <Hint>{t('devices.door', { host: door.host, ports: portsOf(door) })}</Hint>}
             {refused.length > 0 && <Refused refused={refused} />}
           </>
         )}
@@ -105,17 +100,15 @@ function Refused({ refused }: Pick<DevicesState, 'refused'>) {
         ]}
         line={({ atMs, peer, device, why, detail, count }) => (
           <div className="sg-row" key={`${peer} ${device} ${why}`}>
-            <Text size="sm" fw={600} className="sg-long">
-              {device === null ? peer : `${device} (${peer})`}
-            </Text>
-            <Text size="sm" className="sg-long">
+            <RowTitle long>{device === null ? peer : `${device} (${peer})`}</RowTitle>
+            <LongText>
               {t(`devices.why.${why}`)}
               {detail !== '' && `: ${detail}`}
-            </Text>
-            <Text size="xs" c="dimmed">
+            </LongText>
+            <Caption>
               {`${count}×, `}
               <Ago atMs={atMs} />
-            </Text>
+            </Caption>
           </div>
         )}
       />

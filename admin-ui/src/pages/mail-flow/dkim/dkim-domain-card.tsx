@@ -3,6 +3,7 @@ import { Button, Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DkimState } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { DkimKeysLine, type DkimStep } from './dkim-keys-row.tsx';
 
@@ -29,9 +30,9 @@ export function DkimDomainCard({ row: { domain, keys }, onStep }: CardProps) {
       {may('dkim.make') && (
         <Group gap="xs" p="md">
           {!waits && (
-            <Button size="compact-sm" variant="default" onClick={() => onStep({ does: 'make', domain })}>
+            <RowButton onClick={() => onStep({ does: 'make', domain })}>
               {t(keys.length === 0 ? 'dkim.make.first' : 'dkim.make.next')}
-            </Button>
+            </RowButton>
           )}
           {signs && (
             <Button size="compact-sm" variant="subtle" onClick={() => onStep({ does: 'stop', domain })}>

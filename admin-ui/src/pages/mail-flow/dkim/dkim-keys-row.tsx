@@ -4,9 +4,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DkimState } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { CopyTextButton } from '../../../components/copy-text-button.tsx';
 import { Mark, type Tone } from '../../../components/mark.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
+import { Hint, RowTitle } from '../../../components/text.tsx';
 import { dayOf } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
@@ -42,16 +44,14 @@ export function DkimKeysLine({ keys, domain, onStep }: LineProps) {
   return (
     <div className="sg-row">
       <Group gap="sm">
-        <Text size="sm" fw={600}>
-          {name}
-        </Text>
+        <RowTitle>{name}</RowTitle>
         <Mark tone={TONES[status]}>{t(`dkim.status.${status}`)}</Mark>
       </Group>
-      <Text size="sm" c="dimmed">
+      <Hint>
         {recordsUntilMs === null
           ? t(`dkim.records.${status}`)
           : t('dkim.records.former', { day: dayOf(recordsUntilMs, i18n.language) })}
-      </Text>
+      </Hint>
       <Stack gap="sm" mt="sm">
         {records.map((record) => (
           <div key={record.name}>
@@ -74,9 +74,9 @@ export function DkimKeysLine({ keys, domain, onStep }: LineProps) {
       </Stack>
       <Group gap="xs" mt="sm">
         {status !== 'revoked' && (
-          <Button size="compact-sm" variant="default" loading={look.isPending} onClick={() => look.mutate()}>
+          <RowButton loading={look.isPending} onClick={() => look.mutate()}>
             {t('dkim.look')}
-          </Button>
+          </RowButton>
         )}
         {may('dkim.use') && (status === 'new' || status === 'former') && (
           <Button size="compact-sm" variant={status === 'new' ? 'filled' : 'default'} onClick={step('use')}>

@@ -1,9 +1,10 @@
 /** What an operator can do with all mail that waits for a domain, on all gateways. */
-import { Button, Group } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useForm } from '../../../components/use-form.ts';
@@ -40,9 +41,9 @@ export function DomainActions({ domain, hasStopped }: { domain: string; hasStopp
   return (
     <Group gap="xs" mt="xs">
       {ACTS.filter((one) => one !== 'resume' || hasStopped).map((one) => (
-        <Button key={one} size="compact-sm" variant="default" onClick={() => setAct(one)}>
+        <RowButton key={one} onClick={() => setAct(one)}>
           {t(`queue.act.${one}.action`)}
-        </Button>
+        </RowButton>
       ))}
       <ReasonDialog
         opened={act !== null}

@@ -1,6 +1,6 @@
 /** Mails that wait for their next server, on all gateways: for which domains, since when, and why. */
 
-import { Group, Select, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
+import { Group, Select, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconMailCheck } from '@tabler/icons-react';
 import { Link, useSearch } from '@tanstack/react-router';
@@ -25,6 +25,7 @@ import { FlowPages } from '../mail-flow-tabs.tsx';
 import { DomainActions } from './domain-actions.tsx';
 import { RouteCard } from './route-card.tsx';
 import '../../messages/messages.css';
+import { Caption, RowTitle } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
 const TYPING_MS = 250;
@@ -58,6 +59,7 @@ export function QueuePage() {
         <SearchField placeholder={t('queue.placeholder')} {...form.field('search')} />
         <TextInput label={t('queue.domain')} placeholder="example.org" {...form.field('domain')} />
         <Select
+          allowDeselect
           label={t('queue.state')}
           value={form.values.state}
           onChange={(state) => form.setValues({ state: state ?? '' })}
@@ -128,17 +130,13 @@ function DomainLine({ row }: { row: QueuedList['domains'][number] }) {
   return (
     <div className="sg-row">
       <Group justify="space-between" gap="xs">
-        <Text size="sm" fw={600} className="sg-long">
-          {row.domain}
-        </Text>
-        <Text size="xs" c="dimmed">
+        <RowTitle long>{row.domain}</RowTitle>
+        <Caption>
           {t('queue.count', { count: row.mails })}
           {stopped} · <Ago atMs={row.oldestMs} />
-        </Text>
+        </Caption>
       </Group>
-      <Text size="xs" c="dimmed" className="sg-long">
-        {row.lastAnswer}
-      </Text>
+      <Caption long>{row.lastAnswer}</Caption>
       <DomainActions domain={row.domain} hasStopped={row.stopped > 0} />
     </div>
   );
@@ -150,9 +148,7 @@ function MailLine({ row }: { row: QueuedRow }) {
   const link = (className: string) => (
     <Link to="/mails/$spoolId" params={{ spoolId: row.spoolId }} className={className}>
       <FromTo sender={row.sender} recipients={row.waiting} atMs={row.queuedAtMs} />
-      <Text size="xs" c="dimmed" className="sg-long">
-        {[state, row.lastAnswer, row.gateway].filter(Boolean).join(' · ')}
-      </Text>
+      <Caption long>{[state, row.lastAnswer, row.gateway].filter(Boolean).join(' · ')}</Caption>
     </Link>
   );
   if (!row.isUnprocessed) return link('sg-row sg-row-link');

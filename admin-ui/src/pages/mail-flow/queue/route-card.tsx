@@ -1,10 +1,12 @@
 /** Which way mail for an address takes, by the mailer table of the gateway that serves this page. */
-import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
+import { Group, Stack, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { RouteExplained } from '../../../api/types.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
@@ -19,9 +21,9 @@ export function RouteCard() {
         <form onSubmit={form.onSubmit(() => ask.mutate())}>
           <Group align="end" gap="sm">
             <TextInput label={t('route.address')} placeholder="jo@example.org" {...form.field('address')} />
-            <Button type="submit" variant="default" disabled={!address.includes('@')} loading={ask.isPending}>
+            <SecondaryButton type="submit" disabled={!address.includes('@')} loading={ask.isPending}>
               {t('route.ask')}
-            </Button>
+            </SecondaryButton>
           </Group>
         </form>
         <ErrorNotice error={ask.error} />
@@ -38,13 +40,13 @@ function Answer({ way }: { way: RouteExplained }) {
   );
   return (
     <div role="status">
-      <Text size="sm" fw={600} className="sg-long">
+      <RowTitle long>
         {way.address} → {hops.join(t(way.takeTurns ? 'route.and' : 'route.else'))}
-      </Text>
-      <Text size="sm" c="dimmed">
+      </RowTitle>
+      <Hint>
         {way.row === null ? t('route.dns') : t('route.row', { row: way.row, pattern: way.pattern })} TLS:{' '}
         {way.tls}.
-      </Text>
+      </Hint>
     </div>
   );
 }

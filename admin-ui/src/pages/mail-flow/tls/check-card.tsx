@@ -1,11 +1,13 @@
 /** A look at one domain: which servers take its mail, and what protects the way to each. */
-import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
+import { Group, Stack, Text, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { HostWay, WayCheck } from '../../../api/types.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Mark, type Tone } from '../../../components/mark.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, Hint, LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
@@ -38,9 +40,9 @@ export function CheckCard() {
               placeholder="example.com"
               {...form.field('domain')}
             />
-            <Button type="submit" variant="default" loading={check.isPending}>
+            <SecondaryButton type="submit" loading={check.isPending}>
               {t('tlsOut.checkNow')}
-            </Button>
+            </SecondaryButton>
           </Group>
         </form>
         <ErrorNotice error={check.error} />
@@ -63,21 +65,21 @@ function Way({ way }: { way: WayCheck }) {
       </Mark>
       {problem !== '' && <Text size="sm">{problem}</Text>}
       {route && (
-        <Text size="sm" className="sg-long">
+        <LongText>
           {t('tlsOut.route', { server: `${route.host}:${route.port}`, level: route.level })}
-        </Text>
+        </LongText>
       )}
       {hosts.map((host) => (
         <Host key={host.host} way={host} />
       ))}
       {route === null && (
-        <Text size="sm" c="dimmed" className="sg-long">
+        <Hint long>
           {t(`tlsOut.dane.${isSigned === null ? 'off' : isSigned ? 'signed' : 'unsigned'}`)}{' '}
           {mtaSts
             ? t('tlsOut.mtaSts', { mode: mtaSts.mode, mx: mtaSts.mx.join(', ') })
             : t('tlsOut.noMtaSts')}{' '}
           {reports.length > 0 && t('tlsOut.wantsReports', { where: reports.join(', ') })}
-        </Text>
+        </Hint>
       )}
     </Stack>
   );
@@ -87,18 +89,16 @@ function Host({ way: { host, safety, by, tlsa, problem } }: { way: HostWay }) {
   const { t } = useTranslation();
   return (
     <div>
-      <Text size="sm" className="sg-long">
-        {host}
-      </Text>
+      <LongText>{host}</LongText>
       <Mark tone={TONES[safety]} wraps>
         {t(`tlsOut.safety.${safety}`)}
         {by !== '' && ` (${t(`tlsOut.by.${by}`)})`}
       </Mark>
       {problem !== '' && <Text size="xs">{problem}</Text>}
       {tlsa.map((record) => (
-        <Text key={record} size="xs" c="dimmed" ff="monospace" className="sg-long">
+        <Caption key={record} ff="monospace" long>
           {record}
-        </Text>
+        </Caption>
       ))}
     </div>
   );

@@ -1,16 +1,16 @@
 /** What went wrong with TLS, in words, each with its server and how often. */
-import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { WayResults } from '../../../api/types.ts';
+import { LongText } from '../../../components/text.tsx';
 
 export function Faults({ faults }: Pick<WayResults, 'faults'>) {
   const { t, i18n } = useTranslation();
   const number = new Intl.NumberFormat(i18n.language);
   return faults.map(({ type, host, code, sessions }) => (
-    <Text key={`${type} ${host} ${code}`} size="sm" className="sg-long">
+    <LongText key={`${type} ${host} ${code}`}>
       {t(`tlsOut.fault.${type}`, { defaultValue: type })}
       {host !== '' && ` · ${host}`}
       {` · ${number.format(sessions)}×`}
-    </Text>
+    </LongText>
   ));
 }

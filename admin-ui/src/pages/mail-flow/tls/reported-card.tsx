@@ -8,6 +8,7 @@ import { Mark } from '../../../components/mark.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, RowTitle } from '../../../components/text.tsx';
 import { Faults } from './faults.tsx';
 
 const DAYS = 30;
@@ -38,16 +39,14 @@ export function ReportedCard() {
               ]}
               line={({ domain, succeeded, failed, faults, by, isUnproven }) => (
                 <div key={domain} className="sg-row">
-                  <Text size="sm" fw={600} className="sg-long">
-                    {domain}
-                  </Text>
+                  <RowTitle long>{domain}</RowTitle>
                   <Mark tone={failed > 0 ? 'bad' : 'good'}>
                     {t('tlsOut.counts', { good: number.format(succeeded), bad: number.format(failed) })}
                   </Mark>
                   <Faults faults={faults} />
-                  <Text size="xs" c="dimmed" className="sg-long">
+                  <Caption long>
                     {t('tlsOut.reportedBy', { names: by.join(', ') })} {isUnproven && t('tlsOut.unproven')}
-                  </Text>
+                  </Caption>
                 </div>
               )}
             />

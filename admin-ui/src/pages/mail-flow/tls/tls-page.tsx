@@ -12,6 +12,7 @@ import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, RowTitle } from '../../../components/text.tsx';
 import { FlowPages } from '../mail-flow-tabs.tsx';
 import { CheckCard } from './check-card.tsx';
 import { Faults } from './faults.tsx';
@@ -56,9 +57,7 @@ export function TlsPage() {
                 />
               </>
             )}
-            <Text size="xs" c="dimmed" p="md">
-              {t(reports ? 'tlsOut.reportsOn' : 'tlsOut.reportsOff')}
-            </Text>
+            <Caption p="md">{t(reports ? 'tlsOut.reportsOn' : 'tlsOut.reportsOff')}</Caption>
           </Surface>
         )}
       </Waiting>
@@ -72,17 +71,15 @@ function DomainRow({ row, number }: { row: WayResults; number: Intl.NumberFormat
   const { domain, succeeded, failed, policies, faults } = row;
   return (
     <div className="sg-row">
-      <Text size="sm" fw={600} className="sg-long">
-        {domain}
-      </Text>
+      <RowTitle long>{domain}</RowTitle>
       <Mark tone={failed > 0 ? 'bad' : 'good'}>
         {t('tlsOut.counts', { good: number.format(succeeded), bad: number.format(failed) })}
       </Mark>
-      <Text size="xs" c="dimmed">
+      <Caption>
         {policies.length === 0
           ? t('tlsOut.policy.none')
           : policies.map((policy) => t(`tlsOut.policy.${policy}`)).join(', ')}
-      </Text>
+      </Caption>
       <Faults faults={faults} />
     </div>
   );

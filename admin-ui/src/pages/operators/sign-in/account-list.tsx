@@ -1,5 +1,5 @@
 /** How each operator signs in; removing a lost factor, and linking an operator to a person of the identity provider. */
-import { Button, Group, NativeSelect, Text, TextInput } from '@mantine/core';
+import { Button, Group, NativeSelect, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -9,6 +9,7 @@ import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Mark } from '../../../components/mark.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, RowTitle } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import type { SignInState } from './sign-in-state.ts';
 
@@ -56,12 +57,8 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
         line={(one) => (
           <Group key={one.id} className="sg-row" justify="space-between" gap="sm">
             <div className="sg-long">
-              <Text size="sm" fw={600}>
-                {one.id}
-              </Text>
-              <Text size="xs" c="dimmed">
-                {detailsOf(one)}
-              </Text>
+              <RowTitle>{one.id}</RowTitle>
+              <Caption>{detailsOf(one)}</Caption>
             </div>
             <Group gap="xs">
               <Mark tone={wayOf(one) === 'password' ? 'warn' : 'calm'}>

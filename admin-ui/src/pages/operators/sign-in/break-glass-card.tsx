@@ -5,6 +5,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
 import { useMay, useSession } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Mark } from '../../../components/mark.tsx';
@@ -45,9 +46,7 @@ export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: 
             {uses.length > 0 && (
               <Button onClick={() => setAct('acknowledge')}>{t('breakGlass.acknowledge')}</Button>
             )}
-            <Button variant="default" onClick={() => setAct(making)}>
-              {t(`breakGlass.${making}`)}
-            </Button>
+            <SecondaryButton onClick={() => setAct(making)}>{t(`breakGlass.${making}`)}</SecondaryButton>
           </Group>
         )}
       </Stack>

@@ -1,13 +1,15 @@
 /** The company's identity provider: which one, and its settings. */
-import { Button, Group, NativeSelect, PasswordInput, Stack, Text, Textarea, TextInput } from '@mantine/core';
+import { Group, NativeSelect, PasswordInput, Stack, Text, Textarea, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { ROLES, rolesQuery } from '../own-roles.ts';
 import type { SignInState } from './sign-in-state.ts';
@@ -27,19 +29,17 @@ export function ProviderCard({ provider }: Pick<SignInState, 'provider'>) {
           {provider ? `${provider.name} · ${provider.issuer} · ${provider.clientId}` : t('provider.lead')}
         </Text>
         {provider?.roles.map(({ value, role }) => (
-          <Text key={`${value} ${role}`} size="xs" c="dimmed">
+          <Caption key={`${value} ${role}`}>
             {provider.rolesClaim} = {value}: {t(`role.${role}`, role)}
-          </Text>
+          </Caption>
         ))}
         {may('signIn.setProvider') && (
           <Group gap="sm">
-            <Button variant="default" onClick={() => setAct('set')}>
+            <SecondaryButton onClick={() => setAct('set')}>
               {t(provider ? 'provider.change' : 'provider.add')}
-            </Button>
+            </SecondaryButton>
             {provider && (
-              <Button variant="default" onClick={() => setAct('remove')}>
-                {t('provider.remove')}
-              </Button>
+              <SecondaryButton onClick={() => setAct('remove')}>{t('provider.remove')}</SecondaryButton>
             )}
           </Group>
         )}

@@ -1,5 +1,5 @@
 /** The tokens with which programs call the gateway: whose they are, what they may do, and until when. */
-import { Anchor, Button, Group, Text } from '@mantine/core';
+import { Anchor, Button, Group } from '@mantine/core';
 import { IconApi } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -7,6 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TokenRow } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { Teaching } from '../../../components/empty-state.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import type { Column } from '../../../components/list-view.ts';
@@ -15,6 +16,7 @@ import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, RowTitle } from '../../../components/text.tsx';
 import { dayOf } from '../../../components/time.tsx';
 import { OperatorTabs } from '../operator-tabs.tsx';
 import { MakeTokenDialog } from './create-token-dialog.tsx';
@@ -82,29 +84,22 @@ function TokenLine({ row, onRevoke }: { row: TokenRow; onRevoke: ((id: string) =
   return (
     <Group className="sg-row" justify="space-between" gap="sm">
       <div style={{ minWidth: 0, flex: '1 1 200px' }}>
-        <Text size="sm" fw={600} className="sg-long">
-          {row.id}
-        </Text>
-        <Text size="xs" c="dimmed" className="sg-long">
+        <RowTitle long>{row.id}</RowTitle>
+        <Caption long>
           {t('tokens.line', {
             maker: makerOf(row),
             day: dayOf(row.untilMs, i18n.language),
             scope: row.scope.join(', '),
           })}
           {row.organisation !== null && ` · ${t('organisation.only', { name: row.organisation })}`}
-        </Text>
+        </Caption>
       </div>
       <Group gap="xs" wrap="nowrap">
         <Mark tone={isValid ? 'good' : 'none'}>{t(`tokens.state.${row.state}`)}</Mark>
         {isValid && onRevoke && (
-          <Button
-            variant="default"
-            size="compact-sm"
-            aria-label={`${t('tokens.revoke')}: ${row.id}`}
-            onClick={() => onRevoke(row.id)}
-          >
+          <RowButton aria-label={`${t('tokens.revoke')}: ${row.id}`} onClick={() => onRevoke(row.id)}>
             {t('tokens.revoke')}
-          </Button>
+          </RowButton>
         )}
       </Group>
     </Group>

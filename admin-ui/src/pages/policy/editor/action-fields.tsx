@@ -2,7 +2,7 @@
 import { Group, NativeSelect, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Action } from '../../../api/types.ts';
-import { AddressesField, KeyKinds, LinkFilesFields, VerifyFields } from './small-fields.tsx';
+import { AddressesField, KeyKinds, LinkFilesFields, OptionSelect, VerifyFields } from './small-fields.tsx';
 
 interface ActionFieldsProps {
   readonly action: Action;
@@ -51,13 +51,12 @@ export function ActionFields({ action, onChange }: ActionFieldsProps) {
     case 'makeKeys':
       return (
         <Group gap="xs">
-          <NativeSelect
-            aria-label={t('action.field.for')}
+          <OptionSelect
+            name="for"
+            texts="keysFor"
+            options={['sender', 'recipient']}
             value={action.for}
-            onChange={(event) =>
-              onChange({ ...action, for: event.currentTarget.value === 'sender' ? 'sender' : 'recipient' })
-            }
-            data={['sender', 'recipient'].map((value) => ({ value, label: t(`keysFor.${value}`) }))}
+            onChange={(value) => onChange({ ...action, for: value })}
           />
           <KeyKinds kinds={action.kinds} onChange={(kinds) => onChange({ ...action, kinds })} />
         </Group>
@@ -68,11 +67,12 @@ export function ActionFields({ action, onChange }: ActionFieldsProps) {
       return (
         <Group gap="xs">
           <AddressesField addresses={action.to} onChange={(to) => onChange({ ...action, to })} />
-          <NativeSelect
-            aria-label={t('action.field.instead')}
+          <OptionSelect
+            name="instead"
+            texts="forwardTo"
+            options={['beside', 'instead']}
             value={action.instead ? 'instead' : 'beside'}
-            onChange={(event) => onChange({ ...action, instead: event.currentTarget.value === 'instead' })}
-            data={['beside', 'instead'].map((value) => ({ value, label: t(`forwardTo.${value}`) }))}
+            onChange={(value) => onChange({ ...action, instead: value === 'instead' })}
           />
         </Group>
       );
@@ -119,11 +119,12 @@ function SignFields({ action, onChange }: { action: SignAction; onChange(action:
           { value: 'openpgp', label: t('technology.openpgp') },
         ]}
       />
-      <NativeSelect
-        aria-label={t('action.field.form')}
+      <OptionSelect
+        name="form"
+        texts="signForm"
+        options={['clear', 'opaque']}
         value={action.form}
-        onChange={(event) => onChange({ ...action, form: event.currentTarget.value as SignAction['form'] })}
-        data={(['clear', 'opaque'] as const).map((form) => ({ value: form, label: t(`signForm.${form}`) }))}
+        onChange={(form) => onChange({ ...action, form })}
       />
       <NativeSelect
         aria-label={t('action.field.as')}
@@ -176,16 +177,12 @@ function EncryptFields({ action, onChange }: { action: EncryptAction; onChange(a
         }
         data={ordersWith(action.methods).map((methods) => ({ value: methods.join(), label: named(methods) }))}
       />
-      <NativeSelect
-        aria-label={t('action.field.otherwise')}
+      <OptionSelect
+        name="otherwise"
+        texts="otherwise"
+        options={['back-to-sender', 'hold', 'clear']}
         value={action.otherwise}
-        onChange={(event) =>
-          onChange({ ...action, otherwise: event.currentTarget.value as EncryptAction['otherwise'] })
-        }
-        data={(['back-to-sender', 'hold', 'clear'] as const).map((word) => ({
-          value: word,
-          label: t(`otherwise.${word}`),
-        }))}
+        onChange={(otherwise) => onChange({ ...action, otherwise })}
       />
       <NativeSelect
         aria-label={t('action.field.encryptTo')}
@@ -199,16 +196,12 @@ function EncryptFields({ action, onChange }: { action: EncryptAction; onChange(a
           label: t(`encryptTo.${word || 'any'}`),
         }))}
       />
-      <NativeSelect
-        aria-label={t('action.field.headers')}
+      <OptionSelect
+        name="headers"
+        texts="headersWords"
+        options={['copied', 'hidden']}
         value={action.headers}
-        onChange={(event) =>
-          onChange({ ...action, headers: event.currentTarget.value as EncryptAction['headers'] })
-        }
-        data={(['copied', 'hidden'] as const).map((word) => ({
-          value: word,
-          label: t(`headersWords.${word}`),
-        }))}
+        onChange={(headers) => onChange({ ...action, headers })}
       />
     </Group>
   );

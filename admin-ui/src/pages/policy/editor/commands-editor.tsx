@@ -1,9 +1,11 @@
 /** Subject commands: the word that rules use, and what a sender writes for it. */
-import { ActionIcon, Button, Group, Stack, Text, TextInput } from '@mantine/core';
+import { ActionIcon, Group, Stack, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { RuleBook } from '../../../api/types.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint, RowTitle } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { CommandWords } from './command-words.tsx';
 import { OwnCommands, useOwnCommands } from './own-commands.tsx';
@@ -32,15 +34,15 @@ export function CommandsEditor({
   return (
     <Surface title={t('commands.title')}>
       <Stack gap="sm">
-        <Text size="sm" c="dimmed">
+        <Hint>
           {t('commands.text')} {t('commands.several')}
-        </Text>
+        </Hint>
         <OwnCommands commands={commands} onChange={onChange} />
         {added.map(([name, written]) => (
           <Group key={name} gap="sm">
-            <Text size="sm" fw={600} w={140} truncate>
+            <RowTitle w={140} truncate>
               {name}
-            </Text>
+            </RowTitle>
             <CommandWords
               label={t('commands.written', { name })}
               words={written}
@@ -66,9 +68,9 @@ export function CommandsEditor({
               placeholder="encrypt"
               {...form.parsed('word', (text) => text.trim())}
             />
-            <Button type="submit" variant="default" disabled={!valid}>
+            <SecondaryButton type="submit" disabled={!valid}>
               {t('add')}
-            </Button>
+            </SecondaryButton>
           </Group>
         </form>
       </Stack>

@@ -2,6 +2,7 @@
 import { Group, NativeSelect, TagsInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { NumberField } from '../../../components/number-field.tsx';
+import { splitList } from '../../../components/use-form.ts';
 import { type ConditionField, conditionText, type SingleKind } from './condition-kinds.ts';
 import { type AskedAttribute, type AskedGroup, AttributeValue, GroupValue } from './directory-value.tsx';
 import { useListNames } from './rule-set-names.ts';
@@ -19,7 +20,7 @@ const MEGABYTE = 1024 * 1024;
 
 /** `a@x, b@x` as two entries. What holds names, quotes or expressions stays whole: the gateway reads it as a list, too. */
 function separated(text: string): string[] {
-  const parts = text.split(/[,;\s]+/).filter((part) => part !== '');
+  const parts = splitList(text);
   return !/["<(/]/.test(text) && parts.every((part) => /[@.*]/.test(part)) ? parts : [text.trim()];
 }
 

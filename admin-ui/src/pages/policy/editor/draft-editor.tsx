@@ -1,8 +1,10 @@
 /** Editing a draft: as cards or as source, both the same book; saved as a whole. */
-import { Button, Group, SegmentedControl, Stack, Text } from '@mantine/core';
+import { Button, Group, SegmentedControl, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { RuleBook } from '../../../api/types.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { Hint } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { BookCards } from './rule-set-cards.tsx';
 import { SourceEditor } from './source-editor.tsx';
@@ -33,9 +35,7 @@ export function DraftEditor({ book, version, onClose }: DraftEditorProps) {
           ]}
         />
         <Group gap="sm">
-          <Button variant="default" onClick={onClose}>
-            {t('cancel')}
-          </Button>
+          <SecondaryButton onClick={onClose}>{t('cancel')}</SecondaryButton>
           <Button
             onClick={() => draft.save.mutate()}
             loading={draft.save.isPending}
@@ -45,9 +45,7 @@ export function DraftEditor({ book, version, onClose }: DraftEditorProps) {
           </Button>
         </Group>
       </div>
-      <Text size="sm" c="dimmed">
-        {t('rules.editHelp')}
-      </Text>
+      <Hint>{t('rules.editHelp')}</Hint>
       <ErrorNotice error={draft.save.error ?? draft.show.error} />
       {draft.problems.length > 0 && (
         <Notice tone="bad" title={t('rules.problems', { count: draft.problems.length })} />

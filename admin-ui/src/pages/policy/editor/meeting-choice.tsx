@@ -1,8 +1,9 @@
 /** What is left of the rules' protection for meeting requests: one choice for all rules. */
-import { NativeSelect, Stack, Text } from '@mantine/core';
+import { NativeSelect, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { RuleBook } from '../../../api/types.ts';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint } from '../../../components/text.tsx';
 
 type MeetingForm = NonNullable<RuleBook['meetingRequests']>;
 const FORMS: readonly MeetingForm[] = ['encrypted', 'signed', 'untouched'];
@@ -17,9 +18,7 @@ export function MeetingChoice({ form, onChange }: MeetingChoiceProps) {
   return (
     <Surface title={t('meetingRequests.title')}>
       <Stack gap="sm">
-        <Text size="sm" c="dimmed">
-          {t('meetingRequests.text')}
-        </Text>
+        <Hint>{t('meetingRequests.text')}</Hint>
         <NativeSelect
           label={t('meetingRequests.label')}
           value={form}

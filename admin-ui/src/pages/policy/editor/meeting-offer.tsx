@@ -1,7 +1,8 @@
 /** Offers the rule that lets meeting requests leave as they are, with the reason, while no rule asks for them. */
-import { Button, Stack, Text } from '@mantine/core';
+import { Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Rule, RuleBook } from '../../../api/types.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Notice } from '../../../components/notice.tsx';
 
 const exception = (name: string): Rule => ({
@@ -24,9 +25,9 @@ export function MeetingOffer({ book, onAdd }: { book: RuleBook; onAdd(rule: Rule
     <Notice tone="calm" title={t('rules.meetings.title')}>
       <Stack gap="xs" align="flex-start">
         <Text size="sm">{t('rules.meetings.text')}</Text>
-        <Button variant="default" onClick={() => onAdd(exception(t('rules.meetings.name')))}>
+        <SecondaryButton onClick={() => onAdd(exception(t('rules.meetings.name')))}>
           {t('rules.meetings.add')}
-        </Button>
+        </SecondaryButton>
       </Stack>
     </Notice>
   );

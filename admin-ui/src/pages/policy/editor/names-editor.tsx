@@ -1,9 +1,11 @@
 /** Texts under names that conditions use, one in a line: lists, and days. */
-import { ActionIcon, Button, Group, Stack, Text, Textarea, TextInput } from '@mantine/core';
+import { ActionIcon, Group, Stack, Text, Textarea, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
 type Named = Readonly<Record<string, readonly string[]>>;
@@ -32,9 +34,7 @@ export function NamesEditor({ texts, named, problems, onChange }: NamesEditorPro
   return (
     <Surface title={t(`${texts}.title`)}>
       <Stack gap="sm">
-        <Text size="sm" c="dimmed">
-          {t(`${texts}.text`)}
-        </Text>
+        <Hint>{t(`${texts}.text`)}</Hint>
         {Object.entries(all).map(([one, entries]) => (
           <Group key={one} gap="sm" align="flex-start" wrap="nowrap">
             <Entries
@@ -68,9 +68,9 @@ export function NamesEditor({ texts, named, problems, onChange }: NamesEditorPro
               placeholder={t(`${texts}.placeholder`)}
               {...form.parsed('name', (text) => text.trim())}
             />
-            <Button type="submit" variant="default" disabled={!valid}>
+            <SecondaryButton type="submit" disabled={!valid}>
               {t('add')}
-            </Button>
+            </SecondaryButton>
           </Group>
         </form>
       </Stack>

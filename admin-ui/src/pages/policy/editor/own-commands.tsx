@@ -1,7 +1,8 @@
 /** Subject commands that the gateway has by itself: what each does, and what senders write for it. */
-import { Group, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { RuleBook } from '../../../api/types.ts';
+import { Hint, RowTitle } from '../../../components/text.tsx';
 import { CommandWords } from './command-words.tsx';
 import { useConditionKinds } from './condition-kinds.ts';
 
@@ -22,9 +23,9 @@ export function OwnCommands({
   const { t } = useTranslation();
   return useOwnCommands().map((name) => (
     <Group key={name} gap="sm">
-      <Text size="sm" fw={600} w={140} truncate>
+      <RowTitle w={140} truncate>
         {name}
-      </Text>
+      </RowTitle>
       <CommandWords
         label={t('commands.written', { name })}
         words={commands[name] ?? name}
@@ -33,9 +34,7 @@ export function OwnCommands({
           onChange(written === name ? others : { ...commands, [name]: written });
         }}
       />
-      <Text size="sm" c="dimmed">
-        {t(`commands.own.${name}`)}
-      </Text>
+      <Hint>{t(`commands.own.${name}`)}</Hint>
     </Group>
   ));
 }

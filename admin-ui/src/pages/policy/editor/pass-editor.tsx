@@ -1,8 +1,9 @@
 /** One pass of a rule under edit: its actions in order, and where its copy goes. */
-import { ActionIcon, Button, Group, NativeSelect, Stack, Text, TextInput } from '@mantine/core';
+import { ActionIcon, Button, Group, NativeSelect, Stack, TextInput } from '@mantine/core';
 import { IconPlus, IconTrash, IconX } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { Action, Pass } from '../../../api/types.ts';
+import { RowTitle } from '../../../components/text.tsx';
 import { ActionFields } from './action-fields.tsx';
 
 interface PassEditorProps {
@@ -39,9 +40,7 @@ export function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps)
   return (
     <fieldset className="sg-fieldset" aria-label={title}>
       <Group justify="space-between" mb={6}>
-        <Text fw={600} size="sm">
-          {title}
-        </Text>
+        <RowTitle>{title}</RowTitle>
         {onRemove && (
           <ActionIcon variant="subtle" color="gray.7" aria-label={t('rules.removePass')} onClick={onRemove}>
             <IconTrash size={17} />

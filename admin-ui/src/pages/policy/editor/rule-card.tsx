@@ -3,6 +3,7 @@ import { Group, List, Text } from '@mantine/core';
 import { type ReactNode, useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { Rule } from '../../../api/types.ts';
+import { LongText } from '../../../components/text.tsx';
 import { useConditionKinds } from './condition-kinds.ts';
 import { conditionWords, passWords } from './rule-words.ts';
 
@@ -28,9 +29,9 @@ export function RuleCard({ rule, number, aside, problems = [] }: RuleCardProps) 
           </Text>
           {aside}
         </Group>
-        <Text size="sm" mt={4} className="sg-long">
+        <LongText mt={4}>
           <strong>{t('rules.when')}</strong> {conditionWords(rule.when, kinds, t)}
-        </Text>
+        </LongText>
         {rule.passes.map((pass, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: passes have no name but their place in the rule.
           <div key={index}>

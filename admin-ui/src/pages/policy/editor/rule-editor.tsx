@@ -1,8 +1,9 @@
 /** One rule under edit: its name, when it holds, and its passes. */
-import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
-import { IconPlus } from '@tabler/icons-react';
+import { Group, Stack, Text, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Rule } from '../../../api/types.ts';
+import { AddButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { RowTitle } from '../../../components/text.tsx';
 import { ConditionEditor } from './condition-editor.tsx';
 import { PassEditor } from './pass-editor.tsx';
 
@@ -28,9 +29,7 @@ export function RuleEditor({ rule, commands, problems, onChange, onDone }: RuleE
         autoFocus
       />
       <fieldset className="sg-fieldset" aria-label={t('rules.when')}>
-        <Text fw={600} size="sm" mb={6}>
-          {t('rules.when')}
-        </Text>
+        <RowTitle mb={6}>{t('rules.when')}</RowTitle>
         <ConditionEditor
           condition={rule.when}
           commands={commands}
@@ -57,17 +56,14 @@ export function RuleEditor({ rule, commands, problems, onChange, onDone }: RuleE
         </Text>
       ))}
       <Group justify="space-between">
-        <Button
+        <AddButton
           variant="subtle"
-          leftSection={<IconPlus size={16} aria-hidden />}
           disabled={rule.passes.length >= PASSES_MAX}
           onClick={() => onChange({ ...rule, passes: [...rule.passes, { actions: [{ do: 'nothing' }] }] })}
         >
           {t('rules.addPass')}
-        </Button>
-        <Button variant="default" onClick={onDone}>
-          {t('rules.done')}
-        </Button>
+        </AddButton>
+        <SecondaryButton onClick={onDone}>{t('rules.done')}</SecondaryButton>
       </Group>
     </Stack>
   );

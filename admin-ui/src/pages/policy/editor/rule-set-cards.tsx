@@ -1,10 +1,10 @@
 /** The rules of a draft in their order: moved, added, copied, removed, and one of them opened for editing. */
-import { Button, Group, Stack } from '@mantine/core';
-import { IconPlus } from '@tabler/icons-react';
+import { Group, Stack } from '@mantine/core';
 import { useCallback, useMemo, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { useTranslation } from 'react-i18next';
 import type { Rule, RuleBook, SourceProblem } from '../../../api/types.ts';
+import { AddButton } from '../../../components/buttons.tsx';
 import { CommandsEditor } from './commands-editor.tsx';
 import { MeetingChoice } from './meeting-choice.tsx';
 import { MeetingOffer } from './meeting-offer.tsx';
@@ -97,9 +97,8 @@ export function BookCards({ book, problems, onChange }: BookCardsProps) {
     [onChange],
   );
   const addAt = (index: number, text: string) => (
-    <Button
+    <AddButton
       variant="default"
-      leftSection={<IconPlus size={16} aria-hidden />}
       onClick={() => {
         const rule = newRule(freeName(book, t('rules.newName')));
         onChange((now) => ({ ...now, rules: now.rules.toSpliced(index, 0, rule) }));
@@ -107,7 +106,7 @@ export function BookCards({ book, problems, onChange }: BookCardsProps) {
       }}
     >
       {text}
-    </Button>
+    </AddButton>
   );
   const card = (rule: Rule, index: number) =>
     open === index ? (

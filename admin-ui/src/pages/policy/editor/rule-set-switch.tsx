@@ -1,7 +1,8 @@
 /** A switch that the rule book has for all mails, with what it does. */
-import { Stack, Switch, Text } from '@mantine/core';
+import { Stack, Switch } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint } from '../../../components/text.tsx';
 
 interface BookSwitchProps {
   readonly texts: 'autocrypt' | 'detachKeys' | 'commandsMayUnprotect';
@@ -14,9 +15,7 @@ export function BookSwitch({ texts, isOn, onChange }: BookSwitchProps) {
   return (
     <Surface title={t(`${texts}.title`)}>
       <Stack gap="sm">
-        <Text size="sm" c="dimmed">
-          {t(`${texts}.text`)}
-        </Text>
+        <Hint>{t(`${texts}.text`)}</Hint>
         <Switch
           label={t(`${texts}.on`)}
           checked={isOn}

@@ -4,6 +4,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { Action } from '../../../api/types.ts';
 import { NumberField } from '../../../components/number-field.tsx';
+import { splitList } from '../../../components/use-form.ts';
 
 type KeyKind = 'smime' | 'openpgp';
 const KEY_KINDS: readonly (readonly KeyKind[])[] = [['smime', 'openpgp'], ['smime'], ['openpgp']];
@@ -33,8 +34,6 @@ interface AddressesFieldProps {
   onChange(addresses: string[]): void;
 }
 
-const addressesIn = (text: string): string[] => text.split(/[\s,;]+/).filter((address) => address !== '');
-
 /** What is typed stays as it is typed: a comma at the end is no address yet. */
 export function AddressesField({ addresses, onChange }: AddressesFieldProps) {
   const { t } = useTranslation();
@@ -45,10 +44,10 @@ export function AddressesField({ addresses, onChange }: AddressesFieldProps) {
       placeholder={t('action.field.to')}
       miw={260}
       // Of another action that has moved up into this place.
-      value={addressesIn(typed).join() === addresses.join() ? typed : addresses.join(', ')}
+      value={splitList(typed).join() === addresses.join() ? typed : addresses.join(', ')}
       onChange={(event) => {
         setTyped(event.currentTarget.value);
-        onChange(addressesIn(event.currentTarget.value));
+        onChange(splitList(event.currentTarget.value));
       }}
     />
   );
@@ -76,16 +75,12 @@ export function LinkFilesFields({ action, onChange }: LinkFilesProps) {
         value={action.above}
         onChange={(above) => onChange({ ...action, above })}
       />
-      <NativeSelect
-        aria-label={t('action.field.otherwise')}
+      <OptionSelect
+        name="otherwise"
+        texts="filesOtherwise"
+        options={['in-the-mail', 'back-to-sender', 'hold']}
         value={action.otherwise}
-        onChange={(event) =>
-          onChange({ ...action, otherwise: event.currentTarget.value as LinkFilesAction['otherwise'] })
-        }
-        data={(['in-the-mail', 'back-to-sender', 'hold'] as const).map((word) => ({
-          value: word,
-          label: t(`filesOtherwise.${word}`),
-        }))}
+        onChange={(otherwise) => onChange({ ...action, otherwise })}
       />
     </Group>
   );
@@ -122,5 +117,33 @@ export function VerifyFields({ action, onChange }: { action: VerifyAction; onCha
         data={['none', 'top', 'bottom'].map((value) => ({ value, label: t(`inBody.${value}`) }))}
       />
     </Group>
+  );
+}
+
+interface OptionSelectProps<Value> {
+  /** Key of the label, below `action.field`. */
+  readonly name: string;
+  /** Prefix of the keys of the option labels. */
+  readonly texts: string;
+  readonly options: readonly Value[];
+  readonly value: Value;
+  onChange(value: Value): void;
+}
+
+export function OptionSelect<Value extends string>({
+  name,
+  texts,
+  options,
+  value,
+  onChange,
+}: OptionSelectProps<Value>) {
+  const { t } = useTranslation();
+  return (
+    <NativeSelect
+      aria-label={t(`action.field.${name}`)}
+      value={value}
+      onChange={(event) => onChange(event.currentTarget.value as Value)}
+      data={options.map((option: string) => ({ value: option, label: t(`${texts}.${option}`) }))}
+    />
   );
 }

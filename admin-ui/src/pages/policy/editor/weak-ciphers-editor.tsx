@@ -1,8 +1,9 @@
 /** The switch for S/MIME mail in ciphers that protect nobody any more: which of them are opened. */
-import { Checkbox, Group, Stack, Text } from '@mantine/core';
+import { Checkbox, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { RuleBook } from '../../../api/types.ts';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint } from '../../../components/text.tsx';
 
 type WeakCiphers = NonNullable<RuleBook['weakCiphers']>;
 
@@ -18,9 +19,7 @@ export function WeakCiphersEditor({ ciphers, onChange }: WeakCiphersEditorProps)
   return (
     <Surface title={t('weakCiphers.title')}>
       <Stack gap="sm">
-        <Text size="sm" c="dimmed">
-          {t('weakCiphers.text')}
-        </Text>
+        <Hint>{t('weakCiphers.text')}</Hint>
         <Checkbox.Group
           aria-label={t('weakCiphers.title')}
           value={[...ciphers]}

@@ -1,8 +1,9 @@
 /** What becomes of Outlook's `winmail.dat`, for all mails. */
-import { Radio, Stack, Text } from '@mantine/core';
+import { Radio, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { RuleBook } from '../../../api/types.ts';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint } from '../../../components/text.tsx';
 
 type Chosen = RuleBook['unpackWinmail'];
 
@@ -21,9 +22,7 @@ export function WinmailChoice({ chosen, onChange }: WinmailChoiceProps) {
         onChange={(value) => onChange(value === 'always' || value === 'never' ? value : undefined)}
       >
         <Stack gap="sm">
-          <Text size="sm" c="dimmed">
-            {t('unpackWinmail.text')}
-          </Text>
+          <Hint>{t('unpackWinmail.text')}</Hint>
           {(['unlessSigned', 'always', 'never'] as const).map((value) => (
             <Radio key={value} value={value} label={t(`unpackWinmail.${value}`)} />
           ))}

@@ -1,11 +1,13 @@
 /** Subject and text of one notice in one language, with what people will read beside it; an empty field is the built-in text. */
-import { Button, Group, NativeSelect, SimpleGrid, Stack, Text, Textarea, TextInput } from '@mantine/core';
+import { Button, Group, NativeSelect, SimpleGrid, Stack, Textarea, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { NoticeKind, NoticeTemplate, NoticeWords } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
+import { Hint } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { NoticePreview } from './notice-preview.tsx';
 
@@ -73,9 +75,7 @@ export function NoticeForm(props: NoticeFormProps) {
             value={text}
             onChange={(event) => put({ text: event.currentTarget.value })}
           />
-          <Text size="sm" c="dimmed">
-            {t('notices.words')}
-          </Text>
+          <Hint>{t('notices.words')}</Hint>
           <ul className="sg-words">
             {words[kind].map((word, index) => (
               <li key={word}>
@@ -91,9 +91,9 @@ export function NoticeForm(props: NoticeFormProps) {
                 {t('notices.save')}
               </Button>
               {own !== null && (
-                <Button variant="default" onClick={() => remove.mutate()} loading={remove.isPending}>
+                <SecondaryButton onClick={() => remove.mutate()} loading={remove.isPending}>
                   {t('notices.remove')}
-                </Button>
+                </SecondaryButton>
               )}
             </Group>
           )}

@@ -8,6 +8,7 @@ import { api } from '../../../api/client.ts';
 import type { NoticeKind, NoticeTemplate } from '../../../api/types.ts';
 import { Notice } from '../../../components/notice.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
+import { Hint, LongText } from '../../../components/text.tsx';
 
 const TYPING_MS = 400;
 
@@ -52,17 +53,13 @@ export function NoticePreview({ domain, template, language, kind }: NoticePrevie
             <div className="sg-sheet sg-sheet-text">
               {subject !== '' && (
                 <>
-                  <Text size="sm" c="dimmed">
-                    {t('pdf.template.preview.subject')}
-                  </Text>
+                  <Hint>{t('pdf.template.preview.subject')}</Hint>
                   <Text fw={600} mb="sm" className="sg-long">
                     {subject}
                   </Text>
                 </>
               )}
-              <Text size="sm" className="sg-long" style={{ whiteSpace: 'pre-wrap' }}>
-                {text}
-              </Text>
+              <LongText style={{ whiteSpace: 'pre-wrap' }}>{text}</LongText>
             </div>
           </Stack>
         )}

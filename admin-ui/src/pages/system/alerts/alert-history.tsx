@@ -7,6 +7,7 @@ import { Mark } from '../../../components/mark.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
 import { fullTime } from '../../../components/time.tsx';
 import { AlarmLink, alarmWords } from './alert-words.tsx';
 
@@ -38,20 +39,18 @@ export function AlarmHistory() {
     return (
       <div className="sg-row" key={`${row.sinceMs} ${row.code} ${row.sentence}`}>
         <Group justify="space-between" gap="xs">
-          <Text size="sm" fw={600} className="sg-long">
-            {what}
-          </Text>
+          <RowTitle long>{what}</RowTitle>
           <Mark tone={row.endedAtMs !== null ? 'none' : row.severity === 'red' ? 'bad' : 'warn'}>
             {stateOf(row)}
           </Mark>
         </Group>
-        <Text size="xs" c="dimmed">
+        <Caption>
           {times.join(' – ')} · {row.code}
-        </Text>
+        </Caption>
         {row.endedAtMs === null && (
-          <Text size="sm" className="sg-long">
+          <LongText>
             {todo} <AlarmLink page={row.page} />
-          </Text>
+          </LongText>
         )}
       </div>
     );

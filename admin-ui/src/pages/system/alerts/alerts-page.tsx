@@ -1,11 +1,12 @@
 /** Who is told of alarms, and the alarms that this gateway has had. */
-import { Button, Stack } from '@mantine/core';
-import { IconBell, IconPlus } from '@tabler/icons-react';
+import { Stack } from '@mantine/core';
+import { IconBell } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { AddButton } from '../../../components/buttons.tsx';
 import { Teaching } from '../../../components/empty-state.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
@@ -30,9 +31,7 @@ export function AlarmsPage() {
     refetchInterval: REFRESH_MS,
   });
   const add = may('alarms.setChannel') ? (
-    <Button leftSection={<IconPlus size={16} aria-hidden />} onClick={() => setEditing('new')}>
-      {t('alarms.add')}
-    </Button>
+    <AddButton onClick={() => setEditing('new')}>{t('alarms.add')}</AddButton>
   ) : undefined;
   const columns = [
     { label: t('alarms.field.name'), value: ({ name }: Channel) => name },

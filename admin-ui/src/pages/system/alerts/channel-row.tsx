@@ -1,10 +1,11 @@
 /** One channel of alarms: where it leads, whether it works, and a test. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Button, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { Mark } from '../../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { LongText, RowTitle } from '../../../components/text.tsx';
 import { fullTime } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
@@ -29,12 +30,8 @@ export function ChannelLine({ channel, onEdit, onRemove }: LineProps) {
     );
   return (
     <Stack className="sg-row" gap={4}>
-      <Text size="sm" fw={600}>
-        {name}
-      </Text>
-      <Text size="sm" className="sg-long">
-        {[t(`alarms.kind.${kind}`), target, t(`alarms.least.${least}`)].join(' · ')}
-      </Text>
+      <RowTitle>{name}</RowTitle>
+      <LongText>{[t(`alarms.kind.${kind}`), target, t(`alarms.least.${least}`)].join(' · ')}</LongText>
       {failure !== null && (
         <Mark tone="bad" wraps>
           {t('alarms.fails', { time: fullTime(failure.sinceMs, i18n.language), problem: failure.problem })}

@@ -1,12 +1,14 @@
 /** The last backups as the log tells them, and the files that lie at the target now. */
-import { Button, Group, Text } from '@mantine/core';
+import { Group, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { Mark, type Tone } from '../../../components/mark.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint, RowTitle } from '../../../components/text.tsx';
 import { bytesText, fullTime } from '../../../components/time.tsx';
 import { detailOf } from './backup-status.tsx';
 import type { BackupRun } from './use-backups.ts';
@@ -32,14 +34,10 @@ export function RunList({ runs }: { runs: readonly BackupRun[] }) {
     return (
       <div key={run.name} className="sg-row">
         <Group justify="space-between" gap="xs">
-          <Text size="sm" fw={600}>
-            {facts.filter(Boolean).join(' · ')}
-          </Text>
+          <RowTitle>{facts.filter(Boolean).join(' · ')}</RowTitle>
           <Mark tone={TONES[outcomeOf(run)]}>{wordOf(run)}</Mark>
         </Group>
-        <Text size="sm" c="dimmed" className="sg-long">
-          {detailOf(run, t)}
-        </Text>
+        <Hint long>{detailOf(run, t)}</Hint>
       </div>
     );
   };
@@ -72,14 +70,14 @@ export function StoredList() {
     gcTime: 0,
   });
   const look = (
-    <Button size="compact-sm" variant="default" loading={query.isFetching} onClick={() => query.refetch()}>
+    <RowButton loading={query.isFetching} onClick={() => query.refetch()}>
       {t('backup.stored.look')}
-    </Button>
+    </RowButton>
   );
   const note = (text: string) => (
-    <Text size="sm" c="dimmed" px="md" pb="md">
+    <Hint px="md" pb="md">
       {text}
-    </Text>
+    </Hint>
   );
   return (
     <Surface title={t('backup.stored.title')} aside={look} flush>

@@ -5,6 +5,7 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { CopyTextButton } from '../../../components/copy-text-button.tsx';
 import { Teaching } from '../../../components/empty-state.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
@@ -13,6 +14,7 @@ import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
+import { LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { SystemTabs } from '../system-tabs.tsx';
 import { RunList, StoredList } from './backup-lists.tsx';
@@ -96,9 +98,9 @@ function PlanCard({ plan, edit }: { plan: BackupPlan; edit: ReactNode }) {
     <Surface title={t('backup.plan')} aside={edit}>
       <Stack gap={4}>
         {facts.map(([name, value]) => (
-          <Text key={name} size="sm" className="sg-long">
+          <LongText key={name}>
             <b>{t(`backup.field.${name}`)}:</b> {value}
-          </Text>
+          </LongText>
         ))}
       </Stack>
     </Surface>
@@ -144,9 +146,9 @@ function SupportCard() {
       <Stack gap="sm">
         <Text size="sm">{t('backup.support.text')}</Text>
         <Group>
-          <Button variant="default" loading={bundle.isPending} onClick={() => bundle.mutate()}>
+          <SecondaryButton loading={bundle.isPending} onClick={() => bundle.mutate()}>
             {t('backup.support.save')}
-          </Button>
+          </SecondaryButton>
         </Group>
         <ErrorNotice error={bundle.error} />
       </Stack>

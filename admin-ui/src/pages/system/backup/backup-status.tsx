@@ -3,6 +3,7 @@ import { Progress, Stack, Text } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { Mark } from '../../../components/mark.tsx';
+import { Hint } from '../../../components/text.tsx';
 import { Ago, bytesText, fullTime } from '../../../components/time.tsx';
 import type { BackupRun, BackupState } from './use-backups.ts';
 
@@ -45,11 +46,11 @@ export function BackupStanding({ state }: { state: BackupState }) {
         </div>
       )}
       {plan && !running && (
-        <Text size="sm" c="dimmed">
+        <Hint>
           {nextAtMs === null
             ? t('backup.every.0')
             : t('backup.next', { at: fullTime(nextAtMs, i18n.language) })}
-        </Text>
+        </Hint>
       )}
     </Stack>
   );

@@ -1,9 +1,10 @@
 /** Sets up backups, or changes their plan. */
-import { Button, Group, NativeSelect, PasswordInput, Textarea, TextInput } from '@mantine/core';
+import { Group, NativeSelect, PasswordInput, Textarea, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { TextError } from '../../../api/error-text.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
@@ -120,9 +121,7 @@ function KeyFields({ form }: FieldsProps) {
         required
       />
       <Group>
-        <Button variant="default" size="compact-sm" onClick={() => made.mutate()}>
-          {t('backup.makeKey')}
-        </Button>
+        <RowButton onClick={() => made.mutate()}>{t('backup.makeKey')}</RowButton>
       </Group>
       {made.isSuccess && <Notice tone="warn">{t('backup.keyMade')}</Notice>}
       {made.isError && <Notice tone="bad">{t('backup.noKeyHere')}</Notice>}

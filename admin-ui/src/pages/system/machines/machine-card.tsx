@@ -4,9 +4,11 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { Mark } from '../../../components/mark.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, Hint, LongText, RowTitle } from '../../../components/text.tsx';
 import { Ago, bytesText, fullTime } from '../../../components/time.tsx';
 import { type MachineAct, MachineDialog } from './machine-dialog.tsx';
 
@@ -45,9 +47,7 @@ export function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): 
               </Button>
             ))}
           {may('system.setLogLevel') && (
-            <Button variant="default" onClick={() => setAct('log')}>
-              {t('machines.log.action')}
-            </Button>
+            <SecondaryButton onClick={() => setAct('log')}>{t('machines.log.action')}</SecondaryButton>
           )}
         </Group>
         <Processes state={state} onRestart={state.isSupervised && may('system.restart') ? setAct : null} />
@@ -102,9 +102,7 @@ function Facts({ state }: { state: MachineState }) {
         </Notice>
       )}
       {lines.map((line) => (
-        <Text key={line} size="sm" className="sg-long">
-          {line}
-        </Text>
+        <LongText key={line}>{line}</LongText>
       ))}
     </Stack>
   );
@@ -124,10 +122,8 @@ function Processes({
         {state.processes.map(({ name, isUp, sinceMs }) => (
           <Group key={name} gap="sm" wrap="nowrap">
             <Stack gap={0} flex={1} miw={0}>
-              <Text size="sm" fw={600}>
-                {t(`process.${name}`)}
-              </Text>
-              <Text size="xs" c="dimmed">
+              <RowTitle>{t(`process.${name}`)}</RowTitle>
+              <Caption>
                 {name}
                 {sinceMs !== null && (
                   <>
@@ -135,27 +131,21 @@ function Processes({
                     <Ago atMs={sinceMs} />
                   </>
                 )}
-              </Text>
+              </Caption>
             </Stack>
             <Mark tone={isUp ? 'good' : 'bad'}>{t(isUp ? 'processState.ready' : 'processState.down')}</Mark>
             {onRestart && (
-              <Button
-                size="compact-sm"
-                variant="default"
+              <RowButton
                 aria-label={`${t('machines.restart.action')}: ${name}`}
                 onClick={() => onRestart({ process: name })}
               >
                 {t('machines.restart.action')}
-              </Button>
+              </RowButton>
             )}
           </Group>
         ))}
       </SimpleGrid>
-      {!state.isSupervised && (
-        <Text size="sm" c="dimmed">
-          {t('machines.units')}
-        </Text>
-      )}
+      {!state.isSupervised && <Hint>{t('machines.units')}</Hint>}
     </>
   );
 }

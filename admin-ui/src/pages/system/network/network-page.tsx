@@ -5,11 +5,13 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Mark } from '../../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { LongText } from '../../../components/text.tsx';
 import { fullTime } from '../../../components/time.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
 import { type LinkState, NetworkDialog, type NetworkView } from './network-dialog.tsx';
@@ -31,15 +33,14 @@ export function NetworkPage() {
     may('network.try') &&
     readOnly === null &&
     !trial && (
-      <Button
-        variant="default"
+      <SecondaryButton
         mt="xs"
         w="fit-content"
         aria-label={`${t('network.change')}: ${name}`}
         onClick={() => setEditing(what)}
       >
         {t('network.change')}
-      </Button>
+      </SecondaryButton>
     );
   return (
     <>
@@ -106,12 +107,12 @@ export function NetworkPage() {
 function Line({ name, values }: { name: string; values: readonly string[] }) {
   const { t } = useTranslation();
   return (
-    <Text size="sm" className="sg-long">
+    <LongText>
       <Text span inherit c="dimmed">
         {t(`network.field.${name}`)}:
       </Text>{' '}
       {values.join(', ') || '–'}
-    </Text>
+    </LongText>
   );
 }
 
@@ -139,9 +140,9 @@ function TrialNotice({ trial: { id, stage, change }, untilMs, onEnded }: TrialPr
             <Button disabled={stage !== 'waits'} loading={keep.isPending} onClick={() => keep.mutate()}>
               {t('network.keep')}
             </Button>
-            <Button variant="default" loading={undo.isPending} onClick={() => undo.mutate()}>
+            <SecondaryButton loading={undo.isPending} onClick={() => undo.mutate()}>
               {t('network.undo')}
-            </Button>
+            </SecondaryButton>
           </Group>
         )}
       </Notice>

@@ -1,15 +1,17 @@
 /** The certificates that this machine's pages and STARTTLS show: where each comes from, and the ways to replace it. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Group, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Mark } from '../../../components/mark.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { LongText } from '../../../components/text.tsx';
 import { dayOf, fullTime } from '../../../components/time.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
 import { ServerCertificateDialog, type ServerRow, type Way } from './server-certificate-dialog.tsx';
@@ -79,13 +81,13 @@ function ServerCard({ row, onWay }: { row: ServerRow; onWay(way: Way): void }) {
       <Stack gap="xs">
         <Text size="sm">{t(`servers.source.${source}`)}</Text>
         {certificate && (
-          <Text size="sm" className="sg-long">
+          <LongText>
             {t('servers.facts', {
               names: certificate.names.join(', ') || '–',
               issuer: certificate.issuer,
               intermediates: certificate.intermediates,
             })}
-          </Text>
+          </LongText>
         )}
         {order && (
           <Notice tone="calm">{t(acme.isUnderWay ? 'servers.ordering' : 'servers.due', order)}</Notice>
@@ -98,9 +100,9 @@ function ServerCard({ row, onWay }: { row: ServerRow; onWay(way: Way): void }) {
         <Group gap="xs">
           {ways.flatMap(([way, isOpen]) =>
             isOpen ? (
-              <Button key={way} variant="default" onClick={() => onWay(way)}>
+              <SecondaryButton key={way} onClick={() => onWay(way)}>
                 {t(`servers.${way}.action`)}
-              </Button>
+              </SecondaryButton>
             ) : (
               []
             ),

@@ -1,7 +1,8 @@
 /** Changes one entry: the new value, its difference to the present one, and why. */
-import { Button, Group, Text, Textarea } from '@mantine/core';
+import { Group, Text, Textarea } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
@@ -50,9 +51,9 @@ export function EntryDialog({ entry, onClose }: { entry: SettingsEntry; onClose(
         data-autofocus
       />
       <Group>
-        <Button variant="default" loading={preview.isPending} onClick={() => preview.mutate()}>
+        <SecondaryButton loading={preview.isPending} onClick={() => preview.mutate()}>
           {t('settings.preview')}
-        </Button>
+        </SecondaryButton>
       </Group>
       <ErrorNotice error={preview.error} />
       {difference?.length === 0 && <Notice tone="calm">{t('settings.same')}</Notice>}

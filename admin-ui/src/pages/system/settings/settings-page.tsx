@@ -1,14 +1,16 @@
 /** What is this machine's own: the entries of `sealgate.yaml`, and the way to change those that an operator may. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Mark } from '../../../components/mark.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { PageHead } from '../../../components/page-head.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
 import { EntryDialog } from './entry-dialog.tsx';
 import { RestartNotice } from './restart-notice.tsx';
@@ -53,26 +55,21 @@ function Entries({ state }: { state: SettingsState }) {
   const line = (entry: SettingsEntry) => (
     <Group key={entry.name} className="sg-row" justify="space-between" align="flex-start" gap="xs">
       <div style={{ minWidth: 0, flex: '1 1 14rem' }}>
-        <Text fw={600} size="sm" className="sg-long">
-          {entry.name}
-        </Text>
+        <RowTitle long>{entry.name}</RowTitle>
         <pre className="sg-source" style={{ padding: 0 }}>
           {entry.value || t('settings.none')}
         </pre>
-        <Text size="xs" c="dimmed">
-          {[who(entry), ...(entry.isWritten ? [] : [t('settings.default')])].join(' · ')}
-        </Text>
+        <Caption>{[who(entry), ...(entry.isWritten ? [] : [t('settings.default')])].join(' · ')}</Caption>
       </div>
       {pending.includes(entry.name) && <Mark tone="warn">{t('settings.waits')}</Mark>}
       {isWritable && entry.keeper !== null && may(PROCEDURES[entry.keeper]) && (
-        <Button
-          variant="default"
+        <SecondaryButton
           size="xs"
           aria-label={t('settings.changeOf', { name: entry.name })}
           onClick={() => setChosen(entry)}
         >
           {t('settings.change')}
-        </Button>
+        </SecondaryButton>
       )}
     </Group>
   );
@@ -83,9 +80,7 @@ function Entries({ state }: { state: SettingsState }) {
       {pending.length > 0 && (
         <Notice tone="warn">{t('settings.pending', { names: pending.join(', ') })}</Notice>
       )}
-      <Text size="sm" className="sg-long">
-        {t('settings.whose', { node, file })}
-      </Text>
+      <LongText>{t('settings.whose', { node, file })}</LongText>
       <Surface flush>
         <RowList name={t('settings.title')} rows={state.entries} columns={columns} line={line} />
       </Surface>

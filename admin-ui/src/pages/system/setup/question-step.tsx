@@ -5,6 +5,7 @@ import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { invalidate } from '../../../api/query-client.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { RadioChoice } from '../../../components/radio-choice.tsx';
 import { useAction } from '../../../components/use-action.ts';
@@ -80,8 +81,7 @@ export function QuestionStep({ name, state, onNext }: StepProps & { name: Asked 
             {t('setup.next')}
           </Button>
           {isTestable(answers) && (
-            <Button
-              variant="default"
+            <SecondaryButton
               loading={check.isPending}
               onClick={({ currentTarget }) => {
                 keep.reset();
@@ -89,7 +89,7 @@ export function QuestionStep({ name, state, onNext }: StepProps & { name: Asked 
               }}
             >
               {t('setup.check')}
-            </Button>
+            </SecondaryButton>
           )}
           <Button variant="subtle" onClick={() => keep.mutate({ [name]: null })}>
             {t('setup.skip')}

@@ -7,6 +7,7 @@ import type { ClientCertificatesPreview, PublishedPreview, SeatsPreview } from '
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
+import { RowTitle } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { haltWords } from './directory-row.tsx';
 import { ImportPreviewView, Some } from './import-preview.tsx';
@@ -48,9 +49,7 @@ export function DifferenceDialog({ name, onClose }: { name: string; onClose(): v
                   <div key={`${reason.what} ${reason.name}`}>{haltWords(reason, t)}</div>
                 ))}
                 {halts.some(({ what }) => what === 'rule') && (
-                  <Text size="sm" fw={600}>
-                    {t('directories.ruleFirst')}
-                  </Text>
+                  <RowTitle>{t('directories.ruleFirst')}</RowTitle>
                 )}
               </Notice>
             )}

@@ -1,5 +1,5 @@
 /** Directories of the company that the gateway reads by itself: how each of them is, and what can be done. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { IconPlugConnected } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -7,10 +7,12 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DirectoryRow, DirectorySettings } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Waiting } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { Hint } from '../../../components/text.tsx';
 import { DifferenceDialog } from './difference-dialog.tsx';
 import { DirectoryDialog } from './directory-dialog.tsx';
 import { DirectoryLine, stateOf } from './directory-row.tsx';
@@ -29,9 +31,7 @@ export function DirectoriesCard() {
   return (
     <Surface title={t('directories.title')}>
       <Stack gap="sm">
-        <Text size="sm" c="dimmed">
-          {t('directories.lead')}
-        </Text>
+        <Hint>{t('directories.lead')}</Hint>
         <Waiting query={query}>
           {(all) => (
             <RowList
@@ -61,18 +61,15 @@ export function DirectoriesCard() {
         </Waiting>
         <Group>
           {may('directories.set') && (
-            <Button
-              variant="default"
+            <SecondaryButton
               leftSection={<IconPlugConnected size={16} aria-hidden />}
               onClick={() => setEditing(newDirectory(rows.map(({ settings }) => settings)))}
             >
               {t('directories.connect')}
-            </Button>
+            </SecondaryButton>
           )}
           {may('directory.read') && (
-            <Button variant="default" onClick={() => setOnce(true)}>
-              {t('once.title')}
-            </Button>
+            <SecondaryButton onClick={() => setOnce(true)}>{t('once.title')}</SecondaryButton>
           )}
         </Group>
       </Stack>

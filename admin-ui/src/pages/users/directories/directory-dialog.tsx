@@ -4,9 +4,11 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DirectorySettings } from '../../../api/types.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
+import { RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import type { Form } from '../../../components/use-form.ts';
 import { useForm } from '../../../components/use-form.ts';
@@ -60,12 +62,8 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
         onDone={() => onDone(draft.name.trim())}
       >
         <Group justify="space-between">
-          <Text size="sm" fw={600}>
-            {t('directories.step', { at: at + 1, of: STEPS.length + 1 })}
-          </Text>
-          <Button variant="default" onClick={() => setAt(at - 1)}>
-            {t('directories.back')}
-          </Button>
+          <RowTitle>{t('directories.step', { at: at + 1, of: STEPS.length + 1 })}</RowTitle>
+          <SecondaryButton onClick={() => setAt(at - 1)}>{t('directories.back')}</SecondaryButton>
         </Group>
       </ReasonDialog>
     );
@@ -84,28 +82,23 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
           {TESTED.includes(step) && (
             <>
               <Group>
-                <Button
-                  variant="default"
-                  disabled={!isReady}
-                  loading={test.isPending}
-                  onClick={() => test.mutate()}
-                >
+                <SecondaryButton disabled={!isReady} loading={test.isPending} onClick={() => test.mutate()}>
                   {t('directories.test')}
-                </Button>
+                </SecondaryButton>
               </Group>
               <ErrorNotice error={test.error} />
               {test.data && <TestResult test={test.data} hasUser={draft.user !== null} />}
             </>
           )}
           <Group justify="space-between">
-            <Button variant="default" onClick={() => (at === 0 ? onClose() : setAt(at - 1))}>
+            <SecondaryButton onClick={() => (at === 0 ? onClose() : setAt(at - 1))}>
               {t(at === 0 ? 'cancel' : 'directories.back')}
-            </Button>
+            </SecondaryButton>
             <Group gap="xs">
               {!isNew && at < STEPS.length - 1 && (
-                <Button variant="default" disabled={!isReady} onClick={() => setAt(STEPS.length)}>
+                <SecondaryButton disabled={!isReady} onClick={() => setAt(STEPS.length)}>
                   {t('directories.finish')}
-                </Button>
+                </SecondaryButton>
               )}
               <Button type="submit" disabled={!isReady}>
                 {t('directories.next')}

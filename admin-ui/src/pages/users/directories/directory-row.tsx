@@ -5,6 +5,7 @@ import { useTranslation } from 'react-i18next';
 import type { DirectoryRow, HaltReason } from '../../../api/types.ts';
 import { useMay } from '../../../auth/use-session.ts';
 import { Mark, type Tone } from '../../../components/mark.tsx';
+import { Caption, RowTitle } from '../../../components/text.tsx';
 import { Ago } from '../../../components/time.tsx';
 
 interface DirectoryLineProps {
@@ -33,12 +34,10 @@ export function DirectoryLine({ row, onLook, onChange, onRemove }: DirectoryLine
     <section aria-label={name} className="sg-long">
       <Stack gap={4}>
         <Group justify="space-between" gap="xs">
-          <Text size="sm" fw={600}>
-            {name}
-          </Text>
+          <RowTitle>{name}</RowTitle>
           <Mark tone={TONES[state]}>{t(`directories.state.${state}`)}</Mark>
         </Group>
-        <Text size="xs" c="dimmed">
+        <Caption>
           {settings.servers.join(', ')}
           {settings.seats && ` · ${t('directories.seats', { count: seats })}`}
           {settings.lookup && ` · ${t('directories.isAsked')}`}
@@ -48,7 +47,7 @@ export function DirectoryLine({ row, onLook, onChange, onRemove }: DirectoryLine
               <Ago atMs={readAtMs} />
             </>
           )}
-        </Text>
+        </Caption>
         {condition.kind === 'silent' && (
           <Text size="sm">
             {t('directories.silentSince')} <Ago atMs={condition.since} />: {condition.why}

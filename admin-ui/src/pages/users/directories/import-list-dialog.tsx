@@ -120,7 +120,6 @@ function ImportOptions({ preview, options, onChange }: ImportOptionsProps) {
         <Select
           label={t('directory.encoding')}
           description={preview.sample && t('directory.sample', { sample: preview.sample })}
-          allowDeselect={false}
           value={preview.encoding}
           onChange={(value) => onChange({ encoding: value as Options['encoding'] })}
           data={ENCODINGS.map((value) => ({ value, label: t(`directory.encodings.${value}`) }))}

@@ -3,6 +3,7 @@ import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ImportPreview } from '../../../api/types.ts';
 import { Notice } from '../../../components/notice.tsx';
+import { RowTitle } from '../../../components/text.tsx';
 import { Circles } from './group-cycles.tsx';
 
 export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
@@ -11,9 +12,9 @@ export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
   return (
     <>
       <Notice tone={preview.mustConfirm ? 'warn' : 'calm'}>
-        <Text size="sm" fw={600}>
+        <RowTitle>
           {t('directory.counts', { added: added.count, changed: changed.count, gone: gone.count })}
-        </Text>
+        </RowTitle>
         {preview.kind === 'people' && (
           <div>{t('directory.attributes', { names: attributes.join(', ') || '–' })}</div>
         )}

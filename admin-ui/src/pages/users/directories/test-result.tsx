@@ -1,8 +1,9 @@
 /** What a test of a directory has found: how far each server was reached, in words, and some of the people. */
-import { Stack, Text } from '@mantine/core';
+import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DirectoryTest } from '../../../api/types.ts';
 import { Notice } from '../../../components/notice.tsx';
+import { LongText } from '../../../components/text.tsx';
 
 const EXAMPLES = 5;
 
@@ -30,9 +31,9 @@ export function TestResult({ test, hasUser }: { test: DirectoryTest; hasUser: bo
       })}
       <NotAsked hosts={test.notAsked} />
       {people.length > 0 && (
-        <Text size="sm" className="sg-long">
+        <LongText>
           {t('directories.examples')} {people.map(({ address }) => address).join(', ')}
-        </Text>
+        </LongText>
       )}
     </Stack>
   );
