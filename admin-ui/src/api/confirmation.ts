@@ -4,10 +4,10 @@ import { observable } from '@trpc/server/observable';
 import type { AdminRouter } from '../../../node/admin/server/admin-router.ts';
 
 /** Resolves with whether they have. */
-let ask = (): Promise<boolean> => Promise.resolve(false);
+let prompt = (): Promise<boolean> => Promise.resolve(false);
 
-export function askForConfirmationBy(asker: typeof ask): void {
-  ask = asker;
+export function setConfirmationPrompt(handler: typeof prompt): void {
+  prompt = handler;
 }
 
 export const confirmationLink: TRPCLink<AdminRouter> =
@@ -15,10 +15,10 @@ export const confirmationLink: TRPCLink<AdminRouter> =
   ({ op, next }) =>
     observable((observer) => {
       let call = next(op).subscribe({
-        next: (answer) => observer.next(answer),
+        next: (response) => observer.next(response),
         complete: () => observer.complete(),
         async error(error) {
-          const isConfirmed = error.data?.refusal === 'needs-confirmation' && (await ask());
+          const isConfirmed = error.data?.refusal === 'needs-confirmation' && (await prompt());
           if (isConfirmed) call = next(op).subscribe(observer);
           else observer.error(error);
         },

@@ -3,11 +3,11 @@ import { MutationCache, QueryCache, QueryClient, type QueryKey } from '@tanstack
 import { isApiError, isSignedOut } from '../api/client.ts';
 
 export const SESSION_KEY = ['session'];
-const FRESH_MS = 5_000;
+const STALE_MS = 5_000;
 const RETRIES = 2;
-const AGAIN_MS = 5_000; // The gateway starts anew, or the way to it is cut.
+const RETRY_MS = 5_000; // The gateway starts anew, or the way to it is cut.
 
-const isLost = (error: unknown): boolean => isApiError(error) && !error.data;
+const isNetworkError = (error: unknown): boolean => isApiError(error) && !error.data;
 
 function onError(error: unknown): void {
   if (isSignedOut(error)) queryClient.setQueryData(SESSION_KEY, null);
@@ -18,10 +18,10 @@ export const queryClient: QueryClient = new QueryClient({
   mutationCache: new MutationCache({ onError }),
   defaultOptions: {
     queries: {
-      staleTime: FRESH_MS,
+      staleTime: STALE_MS,
       // What the gateway answered is an answer; only a lost connection is tried again, at last until it is there.
-      retry: (count, error) => count < RETRIES && isLost(error),
-      refetchInterval: ({ state }) => (isLost(state.error) ? AGAIN_MS : false),
+      retry: (count, error) => count < RETRIES && isNetworkError(error),
+      refetchInterval: ({ state }) => (isNetworkError(state.error) ? RETRY_MS : false),
     },
   },
 });

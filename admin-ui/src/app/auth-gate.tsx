@@ -17,7 +17,7 @@ const PastPages = lazy(() => import('./past-pages.tsx'));
 const ProviderReturnPage = lazy(() => import('../auth/provider-return-page.tsx'));
 const SetUpFactorPage = lazy(() => import('../auth/set-up-factor-page.tsx'));
 
-export function Gate() {
+export function AuthGate() {
   const { t } = useTranslation();
   const session = useSessionQuery();
   if (RETURNED !== null) {

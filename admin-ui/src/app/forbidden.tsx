@@ -1,13 +1,13 @@
 /** In place of a page that the menu does not offer to this operator. */
 import { useTranslation } from 'react-i18next';
 import { Notice } from '../components/notice.tsx';
-import { PageHead } from '../components/page-head.tsx';
+import { PageHeader } from '../components/page-head.tsx';
 
-export function NotYours({ title }: { title: string }) {
+export function Forbidden({ title }: { title: string }) {
   const { t } = useTranslation();
   return (
     <>
-      <PageHead title={title} />
+      <PageHeader title={title} />
       <Notice tone="calm" title={t('error.forbidden')} />
     </>
   );

@@ -2,7 +2,7 @@
 import { IconHistory } from '@tabler/icons-react';
 import { lazy, Suspense, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { useMay } from '../auth/use-session.ts';
+import { useCan } from '../auth/use-session.ts';
 import { RowButton } from '../components/buttons.tsx';
 
 const MomentDialog = lazy(() => import('./moment-dialog.tsx'));
@@ -10,7 +10,7 @@ const MomentDialog = lazy(() => import('./moment-dialog.tsx'));
 export function PastButton() {
   const { t } = useTranslation();
   const [opened, setOpened] = useState(false);
-  if (!useMay()('audit.moment')) return null;
+  if (!useCan()('audit.moment')) return null;
   return (
     <>
       <RowButton leftSection={<IconHistory size={16} aria-hidden />} onClick={() => setOpened(true)}>

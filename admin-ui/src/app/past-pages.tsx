@@ -13,7 +13,7 @@ import { Shell } from './shell.tsx';
 import './past.css';
 import { Caption, RowTitle } from '../components/text.tsx';
 
-const AGAIN_MS = 100; // The gateway itself waits a second before it says that it is still reading.
+const RETRY_MS = 100; // The gateway itself waits a second before it says that it is still reading.
 
 export default function PastPages({ at }: { at: string }) {
   const { t, i18n } = useTranslation();
@@ -27,7 +27,7 @@ export default function PastPages({ at }: { at: string }) {
       return found;
     },
     staleTime: Infinity,
-    refetchInterval: ({ state }) => state.data?.state === 'reading' && !state.error && AGAIN_MS,
+    refetchInterval: ({ state }) => state.data?.state === 'reading' && !state.error && RETRY_MS,
   });
   const back = (
     <Anchor href={addressAt(null, page)} size="sm" fw={600} c="inherit" underline="always">

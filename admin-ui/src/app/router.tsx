@@ -9,17 +9,17 @@ import {
 } from '@tanstack/react-router';
 import { AT } from '../api/past.ts';
 import { FirstSystemPage } from '../pages/system/system-tabs.tsx';
-import { Gate } from './auth-gate.tsx';
+import { AuthGate } from './auth-gate.tsx';
 import { NotFound } from './not-found.tsx';
-import { Unexpected } from './unexpected.tsx';
+import { UnexpectedError } from './unexpected.tsx';
 
 const text = (value: unknown): string => (typeof value === 'string' ? value.slice(0, 320) : '');
 
 const FILTERS = ['from', 'to', 'rule', 'server', 'left', 'since', 'until'] as const;
-type MailFilters = Partial<Record<(typeof FILTERS)[number], string>>;
+type MessageFilters = Partial<Record<(typeof FILTERS)[number], string>>;
 
 /** Of the search in mails; only those that are set stand in the address. */
-const mailFilters = (search: Record<string, unknown>): MailFilters =>
+const messageFilters = (search: Record<string, unknown>): MessageFilters =>
   Object.fromEntries(FILTERS.flatMap((name) => (text(search[name]) ? [[name, text(search[name])]] : [])));
 
 /** Of these names, those that are set. The router reads digits as a number. */
@@ -33,7 +33,7 @@ const given =
 type SetupSearch = { [Name in 'step' | 'from' | 'to']?: string | undefined } & { since?: number | undefined };
 
 const root = createRootRoute({
-  component: Gate,
+  component: AuthGate,
   notFoundComponent: NotFound,
   // Every link keeps the past moment that is shown. As a text, a position would get quotes.
   search: {
@@ -50,9 +50,9 @@ const mails = createRoute({
     search: text(search.search) || undefined,
     state: text(search.state) || undefined,
     ...given('order')(search),
-    ...mailFilters(search),
+    ...messageFilters(search),
   }),
-  component: lazy(() => import('../pages/messages/messages-page.tsx'), 'MailsPage'),
+  component: lazy(() => import('../pages/messages/messages-page.tsx'), 'MessagesPage'),
 });
 const certificates = createRoute({
   getParentRoute: () => root,
@@ -84,13 +84,13 @@ const log = createRoute({
   getParentRoute: () => root,
   path: '/log',
   validateSearch: given('search', 'actor', 'kind', 'from', 'to'),
-  component: lazy(() => import('../pages/audit-log/audit-log-page.tsx'), 'LogPage'),
+  component: lazy(() => import('../pages/audit-log/audit-log-page.tsx'), 'AuditLogPage'),
 });
 const logDifference = createRoute({
   getParentRoute: () => root,
   path: '/log/difference',
   validateSearch: given('from', 'to'),
-  component: lazy(() => import('../pages/audit-log/changes-page.tsx'), 'DifferencePage'),
+  component: lazy(() => import('../pages/audit-log/changes-page.tsx'), 'ChangesPage'),
 });
 const logHistory = createRoute({
   getParentRoute: () => root,
@@ -104,6 +104,7 @@ const queue = createRoute({
   validateSearch: given('search', 'state'),
   component: lazy(() => import('../pages/mail-flow/queue/queue-page.tsx'), 'QueuePage'),
 });
+const system = createRoute({ getParentRoute: () => root, path: '/system', component: FirstSystemPage });
 
 /** A lazily loaded page without search parameters. */
 const page = <Path extends string, Name extends string>(
@@ -116,8 +117,8 @@ export const router = createRouter({
   routeTree: root.addChildren([
     page('/', () => import('../pages/overview/overview-page.tsx'), 'OverviewPage'),
     mails,
-    page('/mails/held', () => import('../pages/messages/quarantine-page.tsx'), 'HeldPage'),
-    page('/mails/$spoolId', () => import('../pages/messages/message-page.tsx'), 'MailPage'),
+    page('/mails/held', () => import('../pages/messages/quarantine-page.tsx'), 'QuarantinePage'),
+    page('/mails/$spoolId', () => import('../pages/messages/message-page.tsx'), 'MessagePage'),
     certificates,
     page(
       '/certificates/$technology/$fingerprint',
@@ -144,12 +145,12 @@ export const router = createRouter({
     page(
       '/certificates/import',
       () => import('../pages/certificates/bulk-import/bulk-import-page.tsx'),
-      'ImportManyPage',
+      'BulkImportPage',
     ),
     page(
       '/certificates/ending',
       () => import('../pages/certificates/expiring/expiring-page.tsx'),
-      'EndingPage',
+      'ExpiringPage',
     ),
     page(
       '/certificates/time-stamps',
@@ -161,7 +162,7 @@ export const router = createRouter({
     page(
       '/mail-flow/door',
       () => import('../pages/mail-flow/connection-rules/connection-rules-page.tsx'),
-      'DoorPage',
+      'ConnectionRulesPage',
     ),
     page('/mail-flow/devices', () => import('../pages/mail-flow/devices/devices-page.tsx'), 'DevicesPage'),
     page('/mail-flow/dkim', () => import('../pages/mail-flow/dkim/dkim-page.tsx'), 'DkimPage'),
@@ -172,12 +173,12 @@ export const router = createRouter({
       'ServerCertificatesPage',
     ),
     page('/system/network', () => import('../pages/system/network/network-page.tsx'), 'NetworkPage'),
-    page('/system/alarms', () => import('../pages/system/alerts/alerts-page.tsx'), 'AlarmsPage'),
-    page('/people', () => import('../pages/users/users-page.tsx'), 'PeoplePage'),
-    page('/rules', () => import('../pages/policy/policy-page.tsx'), 'RulesPage'),
+    page('/system/alarms', () => import('../pages/system/alerts/alerts-page.tsx'), 'AlertsPage'),
+    page('/people', () => import('../pages/users/users-page.tsx'), 'UsersPage'),
+    page('/rules', () => import('../pages/policy/policy-page.tsx'), 'PolicyPage'),
     page('/pdf', () => import('../pages/pdf/pdf-page.tsx'), 'PdfPage'),
     page('/webmail', () => import('../pages/webmail/webmail-page.tsx'), 'WebmailPage'),
-    page('/mail-flow', () => import('../pages/mail-flow/mail-flow-tabs.tsx'), 'FirstFlowPage'),
+    page('/mail-flow', () => import('../pages/mail-flow/mail-flow-tabs.tsx'), 'FirstMailFlowPage'),
     queue,
     page('/system/settings', () => import('../pages/system/settings/settings-page.tsx'), 'SettingsPage'),
     systemSetup,
@@ -199,7 +200,7 @@ export const router = createRouter({
       'OrganisationsPage',
     ),
     page('/cluster', () => import('../pages/cluster/cluster-page.tsx'), 'ClusterPage'),
-    createRoute({ getParentRoute: () => root, path: '/system', component: FirstSystemPage }),
+    system,
     page('/mailbox', () => import('../pages/mailbox/mailbox-page.tsx'), 'MailboxPage'),
     page(
       '/operators/sign-in',
@@ -209,7 +210,7 @@ export const router = createRouter({
     page('/password', () => import('../auth/account-page.tsx'), 'AccountPage'),
   ]),
   defaultPreload: 'intent',
-  defaultErrorComponent: Unexpected,
+  defaultErrorComponent: UnexpectedError,
   scrollRestoration: true,
 });
 

@@ -27,7 +27,7 @@ import { Logo } from '../components/logo.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
 import { Caption } from '../components/text.tsx';
 import { SYSTEM_TABS } from '../pages/system/system-tabs.tsx';
-import { NotYours } from './forbidden.tsx';
+import { Forbidden } from './forbidden.tsx';
 import { PastButton } from './past-button.tsx';
 import { usePhoneMenu } from './use-phone-menu.ts';
 
@@ -71,7 +71,7 @@ export function Shell({ children }: { children: ReactNode }) {
   const path = useLocation({ select: ({ pathname }) => pathname });
   // In the past a page is also closed when it has nothing of the log: that is said there.
   const closed = AT === null && PLACES.find((place) => isAt(place.to, path) && !isOffered(place));
-  const shown = closed ? <NotYours title={t(`${closed.name}.nav`)} /> : children;
+  const shown = closed ? <Forbidden title={t(`${closed.name}.nav`)} /> : children;
   return (
     <AppShell
       layout="alt"

@@ -3,7 +3,7 @@ import { Button, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { Notice } from '../components/notice.tsx';
 
-export function Unexpected({ error }: { error: unknown }) {
+export function UnexpectedError({ error }: { error: unknown }) {
   const { t } = useTranslation();
   return (
     <Stack p="md" align="flex-start">

@@ -2,10 +2,10 @@
 import { useMediaQuery, useWindowEvent } from '@mantine/hooks';
 import { useRef, useState } from 'react';
 
-const DESK = '(min-width: 48em)'; // The library's `sm`.
+const DESKTOP_QUERY = '(min-width: 48em)'; // The library's `sm`.
 
 export function usePhoneMenu() {
-  const isPhone = !useMediaQuery(DESK, true, { getInitialValueInEffect: false });
+  const isPhone = !useMediaQuery(DESKTOP_QUERY, true, { getInitialValueInEffect: false });
   const [isWanted, setWanted] = useState(false);
   const burger = useRef<HTMLButtonElement>(null);
   const opened = isPhone && isWanted;

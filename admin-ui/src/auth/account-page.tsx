@@ -5,8 +5,8 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { invalidate } from '../api/query-client.ts';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
-import { PageHead } from '../components/page-head.tsx';
-import { Waiting } from '../components/query-result.tsx';
+import { PageHeader } from '../components/page-head.tsx';
+import { QueryResult } from '../components/query-result.tsx';
 import { Surface } from '../components/surface.tsx';
 import { toast } from '../components/toast.tsx';
 import { OwnFactors } from './own-factors.tsx';
@@ -33,16 +33,16 @@ export function AccountPage() {
   const isOwn = method !== 'provider' && method !== 'break-glass';
   return (
     <>
-      <PageHead title={t('account.title')} lead={t('account.lead')} />
+      <PageHeader title={t('account.title')} lead={t('account.lead')} />
       {isOwn ? <OwnFactors /> : <Notice tone="calm">{t(`account.${method}`)}</Notice>}
       <ErrorNotice error={end.error} />
-      <Waiting query={sessions}>
+      <QueryResult query={sessions}>
         {(rows) => (
           <Surface title={t('sessions.title')} flush>
             <SessionList rows={rows} onEnd={end.mutate} />
           </Surface>
         )}
-      </Waiting>
+      </QueryResult>
       {isOwn && (
         <Stack maw={420} gap="xs">
           <Title order={2}>{t('password.title')}</Title>

@@ -6,8 +6,8 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
-import { ProofForm } from './proof-form.tsx';
-import { beginTrip } from './provider-redirect.ts';
+import { CredentialsForm } from './proof-form.tsx';
+import { beginProviderRedirect } from './provider-redirect.ts';
 import { useFactors } from './use-factors.ts';
 import { useSession } from './use-session.ts';
 
@@ -17,15 +17,19 @@ export default function ConfirmDialog({ onAnswer }: { onAnswer(isConfirmed: bool
   const { t } = useTranslation();
   const { method } = useSession();
   const factors = useFactors().data;
-  const onProven = () => onAnswer(true);
+  const onAuthenticated = () => onAnswer(true);
   return (
     <Dialog opened title={t('confirm.title')} onClose={() => onAnswer(false)}>
       <Stack>
         <Text size="sm">{t('confirm.lead')}</Text>
         {method === 'provider' ? (
-          <AtProvider onProven={onProven} />
+          <ConfirmAtProvider onAuthenticated={onAuthenticated} />
         ) : (
-          <ProofForm signsIn={false} offersPasskey={Boolean(factors?.passkeys.length)} onProven={onProven} />
+          <CredentialsForm
+            signsIn={false}
+            offersPasskey={Boolean(factors?.passkeys.length)}
+            onAuthenticated={onAuthenticated}
+          />
         )}
       </Stack>
     </Dialog>
@@ -33,12 +37,12 @@ export default function ConfirmDialog({ onAnswer }: { onAnswer(isConfirmed: bool
 }
 
 /** In another tab: this one keeps what was typed, and the call that waits. */
-function AtProvider({ onProven }: { onProven(): void }) {
+function ConfirmAtProvider({ onAuthenticated }: { onAuthenticated(): void }) {
   const { t } = useTranslation();
   const [isAway, setAway] = useState(false);
   const trip = useQuery({
     queryKey: ['trip'],
-    queryFn: () => beginTrip(true),
+    queryFn: () => beginProviderRedirect(true),
     staleTime: 'static',
     gcTime: 0,
   });
@@ -51,8 +55,8 @@ function AtProvider({ onProven }: { onProven(): void }) {
     refetchIntervalInBackground: true,
   });
   useEffect(() => {
-    if (isRecent) onProven();
-  }, [isRecent, onProven]);
+    if (isRecent) onAuthenticated();
+  }, [isRecent, onAuthenticated]);
   return (
     <>
       <ErrorNotice error={trip.error} />

@@ -7,7 +7,7 @@ import { api } from '../api/client.ts';
 import { CopyTextButton } from '../components/copy-text-button.tsx';
 import { Dialog } from '../components/dialog.tsx';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
-import { ShownPassword } from '../components/shown-password.tsx';
+import { RevealedSecret } from '../components/shown-password.tsx';
 import { useForm } from '../components/use-form.ts';
 import { createPasskey } from './passkeys.ts';
 import { useSession } from './use-session.ts';
@@ -66,7 +66,7 @@ export function AppDialog({ begun, ...props }: AddingProps & { begun: Begun }) {
     <AddDialog title={t('factors.addApp')} label={t('factors.firstCode')} add={add} {...props}>
       <Text size="sm">{t('factors.scan')}</Text>
       <img src={begun.picture} alt={t('factors.picture')} width={QR_PX} height={QR_PX} />
-      <ShownPassword password={begun.secret} />
+      <RevealedSecret password={begun.secret} />
     </AddDialog>
   );
 }

@@ -4,13 +4,18 @@ import { IconHistory } from '@tabler/icons-react';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { api } from '../api/client.ts';
-import { useMay } from './use-session.ts';
+import { useCan } from './use-session.ts';
 
-export type Thing = Parameters<typeof api.audit.history.query>[0];
+export type HistorySubject = Parameters<typeof api.audit.history.query>[0];
 
-export function HistoryLink({ of, id, organisation, name = id }: Thing & { readonly name?: string }) {
+export function HistoryLink({
+  of,
+  id,
+  organisation,
+  name = id,
+}: HistorySubject & { readonly name?: string }) {
   const { t } = useTranslation();
-  if (!useMay()('audit.history')) return null;
+  if (!useCan()('audit.history')) return null;
   const label = t('past.history.of', { name });
   return (
     <ActionIcon

@@ -2,7 +2,7 @@
 import { Center, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { invalidate, SESSION_KEY } from '../api/query-client.ts';
-import { PageHead } from '../components/page-head.tsx';
+import { PageHeader } from '../components/page-head.tsx';
 import { PasswordForm } from './password-form.tsx';
 
 export function NewPasswordPage() {
@@ -10,7 +10,7 @@ export function NewPasswordPage() {
   return (
     <Center mih="100vh" p="md" component="main">
       <Stack w="100%" maw={420}>
-        <PageHead title={t('newPassword.title')} lead={t('newPassword.lead')} />
+        <PageHeader title={t('newPassword.title')} lead={t('newPassword.lead')} />
         <PasswordForm onChanged={() => void invalidate(SESSION_KEY)} />
       </Stack>
     </Center>

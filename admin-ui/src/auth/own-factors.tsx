@@ -8,10 +8,10 @@ import { invalidate, SESSION_KEY } from '../api/query-client.ts';
 import { SecondaryButton } from '../components/buttons.tsx';
 import { Dialog } from '../components/dialog.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
-import { Waiting } from '../components/query-result.tsx';
+import { QueryResult } from '../components/query-result.tsx';
 import { Surface } from '../components/surface.tsx';
 import { Caption, Hint, RowTitle } from '../components/text.tsx';
-import { dayOf } from '../components/time.tsx';
+import { formatDate } from '../components/time.tsx';
 import { AppDialog, PasskeyDialog, RecoveryCodes } from './factor-dialogs.tsx';
 import { supportsPasskeys } from './passkeys.ts';
 import { ACCOUNT_KEY, useFactors } from './use-factors.ts';
@@ -22,13 +22,13 @@ type Factors = NonNullable<ReturnType<typeof useFactors>['data']>;
 export function OwnFactors({ onSetUp }: { onSetUp?(): void }) {
   const { t } = useTranslation();
   return (
-    <Waiting query={useFactors()}>
+    <QueryResult query={useFactors()}>
       {(factors) => (
         <Surface title={t('factors.title')} flush>
           <FactorList factors={factors} onSetUp={onSetUp ?? (() => {})} />
         </Surface>
       )}
-    </Waiting>
+    </QueryResult>
   );
 }
 
@@ -56,7 +56,7 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
     onSetUp();
   };
   const { appSinceMs, passkeys, recoveryCodes: count } = factors;
-  const since = (atMs: number): string => t('factors.since', { day: dayOf(atMs, i18n.language) });
+  const since = (atMs: number): string => t('factors.since', { day: formatDate(atMs, i18n.language) });
   const remove = (factor: string) => () => api.session.removeFactor.mutate({ factor }).then(refresh);
   const renew = () => api.session.renewRecoveryCodes.mutate().then(onAdded);
   return (
@@ -108,8 +108,8 @@ interface LineProps {
 
 function Line({ name, about, does, act }: LineProps) {
   const { t } = useTranslation();
-  const [asks, setAsks] = useState(false);
-  const acting = useMutation({ mutationFn: act, onSuccess: () => setAsks(false) });
+  const [confirming, setConfirming] = useState(false);
+  const acting = useMutation({ mutationFn: act, onSuccess: () => setConfirming(false) });
   const title = `${name}: ${t(`factors.${does}`)}`;
   return (
     <Group className="sg-row" justify="space-between" gap="sm">
@@ -117,10 +117,10 @@ function Line({ name, about, does, act }: LineProps) {
         <RowTitle>{name}</RowTitle>
         <Caption>{about}</Caption>
       </div>
-      <Button variant="subtle" size="compact-sm" aria-label={title} onClick={() => setAsks(true)}>
+      <Button variant="subtle" size="compact-sm" aria-label={title} onClick={() => setConfirming(true)}>
         {t(`factors.${does}`)}
       </Button>
-      <Dialog opened={asks} title={title} onClose={() => setAsks(false)}>
+      <Dialog opened={confirming} title={title} onClose={() => setConfirming(false)}>
         <Stack>
           <Text size="sm">{t(`factors.${does}Text`)}</Text>
           <ErrorNotice error={acting.error} />

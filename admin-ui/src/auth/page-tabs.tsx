@@ -1,7 +1,7 @@
 /** Pages that belong together, as tabs above each of them: those that this operator may see. */
 import { Link, type LinkProps, Navigate } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { useMay } from './use-session.ts';
+import { useCan } from './use-session.ts';
 
 export interface PageTab {
   readonly to: NonNullable<LinkProps['to']>;
@@ -13,8 +13,8 @@ export interface PageTab {
 
 export function PageTabs({ topic, tabs }: { topic: string; tabs: readonly PageTab[] }) {
   const { t } = useTranslation();
-  const may = useMay();
-  const shown = tabs.filter(({ needs }) => may(needs));
+  const can = useCan();
+  const shown = tabs.filter(({ needs }) => can(needs));
   if (shown.length < 2) return null;
   const hasOthersBelow = (to: string): boolean => tabs.some((tab) => tab.to.startsWith(`${to}/`));
   return (
@@ -35,6 +35,6 @@ export function PageTabs({ topic, tabs }: { topic: string; tabs: readonly PageTa
 
 /** Where the menu leads: the first page that this operator may see. */
 export function FirstTab({ tabs }: { tabs: readonly PageTab[] }) {
-  const may = useMay();
-  return <Navigate to={tabs.find(({ needs }) => may(needs))?.to ?? '/'} replace />;
+  const can = useCan();
+  return <Navigate to={tabs.find(({ needs }) => can(needs))?.to ?? '/'} replace />;
 }

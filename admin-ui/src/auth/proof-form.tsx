@@ -9,22 +9,22 @@ import { ErrorNotice, Notice } from '../components/notice.tsx';
 import { useForm } from '../components/use-form.ts';
 import { signWithPasskey, supportsPasskeys } from './passkeys.ts';
 
-type Answer = Awaited<ReturnType<typeof api.session.signIn.mutate | typeof api.session.confirm.mutate>>;
-type SecondStep = Extract<Answer, { kind: 'second-step' }>;
+type SignInResult = Awaited<ReturnType<typeof api.session.signIn.mutate | typeof api.session.confirm.mutate>>;
+type SecondStep = Extract<SignInResult, { kind: 'second-step' }>;
 
-interface ProofFormProps {
+interface CredentialsFormProps {
   /** False: the operator is signed in already. */
   readonly signsIn: boolean;
   readonly offersPasskey: boolean;
-  onProven(): unknown;
+  onAuthenticated(): unknown;
 }
 
-function useProof({ signsIn, onProven }: ProofFormProps) {
+function useCredentials({ signsIn, onAuthenticated }: CredentialsFormProps) {
   const form = useForm({ name: '', password: '', code: '' });
   const typed = form.values;
   const [step, setStep] = useState<SecondStep | null>(null);
   const send = useMutation({
-    async mutationFn(by: 'typed' | 'passkey'): Promise<Answer> {
+    async mutationFn(by: 'typed' | 'passkey'): Promise<SignInResult> {
       const passkey = by === 'passkey' ? await signWithPasskey(step?.passkeys ?? null) : null;
       const isAlone = passkey !== null && step === null;
       const proof = {
@@ -34,21 +34,21 @@ function useProof({ signsIn, onProven }: ProofFormProps) {
       if (!signsIn) return api.session.confirm.mutate(proof);
       return api.session.signIn.mutate({ ...proof, ...(!isAlone && { name: typed.name }) });
     },
-    async onSuccess(answer) {
-      if (answer.kind === 'second-step') setStep(answer);
-      else if (answer.kind === 'wrong') setStep(null);
-      const staysAtSecond = answer.kind === 'second-step' || (step !== null && answer.kind !== 'wrong');
+    async onSuccess(result) {
+      if (result.kind === 'second-step') setStep(result);
+      else if (result.kind === 'wrong') setStep(null);
+      const staysAtSecond = result.kind === 'second-step' || (step !== null && result.kind !== 'wrong');
       form.setValues({ code: '', password: staysAtSecond ? typed.password : '' });
-      if (answer.kind === 'signed-in' || answer.kind === 'confirmed') await onProven();
+      if (result.kind === 'signed-in' || result.kind === 'confirmed') await onAuthenticated();
     },
   });
   return { step, send, form, back: () => setStep(null) };
 }
 
-export function ProofForm(props: ProofFormProps) {
+export function CredentialsForm(props: CredentialsFormProps) {
   const { t } = useTranslation();
   const { signsIn, offersPasskey } = props;
-  const { step, send, form, back } = useProof(props);
+  const { step, send, form, back } = useCredentials(props);
   const isBy = (by: string): boolean => send.isPending && send.variables === by;
   return (
     <form onSubmit={form.onSubmit(() => send.mutate('typed'))}>
@@ -85,7 +85,7 @@ export function ProofForm(props: ProofFormProps) {
           </>
         )}
         {send.data && (
-          <Refused answer={send.data} isPasskey={send.variables === 'passkey'} signsIn={signsIn} />
+          <Rejection result={send.data} isPasskey={send.variables === 'passkey'} signsIn={signsIn} />
         )}
         <ErrorNotice error={send.error} />
         <Button type="submit" loading={isBy('typed')}>
@@ -106,19 +106,27 @@ export function ProofForm(props: ProofFormProps) {
   );
 }
 
-function Refused({ answer, isPasskey, signsIn }: { answer: Answer; isPasskey: boolean; signsIn: boolean }) {
+function Rejection({
+  result,
+  isPasskey,
+  signsIn,
+}: {
+  result: SignInResult;
+  isPasskey: boolean;
+  signsIn: boolean;
+}) {
   const { t } = useTranslation();
-  switch (answer.kind) {
+  switch (result.kind) {
     case 'wait':
-      return <Notice tone="warn">{t('signIn.wait', { count: Math.ceil(answer.waitMs / 1000) })}</Notice>;
+      return <Notice tone="warn">{t('signIn.wait', { count: Math.ceil(result.waitMs / 1000) })}</Notice>;
     case 'wrong':
     case 'wrong-second-step': {
-      const typed = answer.kind !== 'wrong' ? 'secondStep.wrong' : signsIn ? 'signIn.wrong' : 'confirm.wrong';
+      const typed = result.kind !== 'wrong' ? 'secondStep.wrong' : signsIn ? 'signIn.wrong' : 'confirm.wrong';
       return <Notice tone="bad">{t(isPasskey ? 'secondStep.wrongPasskey' : typed)}</Notice>;
     }
     case 'use-provider':
     case 'no-codes-now':
-      return <Notice tone="warn">{t(`secondStep.${answer.kind}`)}</Notice>;
+      return <Notice tone="warn">{t(`secondStep.${result.kind}`)}</Notice>;
     default:
       return null;
   }

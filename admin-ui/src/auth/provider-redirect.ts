@@ -8,7 +8,7 @@ const KEY = 'sealgate-provider';
 export const RETURNED: string | null = location.pathname === '/sign-in/return' ? location.search : null;
 
 /** Where the browser has to go. */
-export async function beginTrip(confirms: boolean): Promise<string> {
+export async function beginProviderRedirect(confirms: boolean): Promise<string> {
   const begun = await api.session.beginAtProvider.mutate({ page: location.origin, confirms });
   if (begun.kind !== 'go') throw new TextError(`provider.${begun.kind}`);
   const from = RETURNED === null ? location.pathname + location.search : '/';
@@ -16,7 +16,7 @@ export async function beginTrip(confirms: boolean): Promise<string> {
   return begun.url;
 }
 
-export async function endTrip(query: string) {
+export async function finishProviderRedirect(query: string) {
   const { ticket = '', from = '/' } = JSON.parse(localStorage.getItem(KEY) ?? '{}') as Record<string, string>;
   localStorage.removeItem(KEY);
   const result = await api.session.finishAtProvider.mutate({ ticket, query });

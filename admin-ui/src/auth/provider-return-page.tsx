@@ -3,15 +3,15 @@ import { Anchor, Center, Loader, Stack, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
-import { ShownPassword } from '../components/shown-password.tsx';
-import { endTrip } from './provider-redirect.ts';
+import { RevealedSecret } from '../components/shown-password.tsx';
+import { finishProviderRedirect } from './provider-redirect.ts';
 
 export default function ProviderReturnPage({ query }: { query: string }) {
   const { t } = useTranslation();
   // The answer of the provider is good once.
   const trip = useQuery({
     queryKey: ['trip'],
-    queryFn: () => endTrip(query),
+    queryFn: () => finishProviderRedirect(query),
     staleTime: 'static',
     retry: false,
   });
@@ -30,7 +30,7 @@ export default function ProviderReturnPage({ query }: { query: string }) {
               : t(`provider.${result.kind}`)}
           </Notice>
         )}
-        {result?.kind === 'not-bound' && <ShownPassword password={result.subject} />}
+        {result?.kind === 'not-bound' && <RevealedSecret password={result.subject} />}
         {!goesOn && result?.kind !== 'confirmed' && <Anchor href="/">{t('provider.back')}</Anchor>}
       </Stack>
     </Center>

@@ -2,17 +2,17 @@
 import { Button, Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { api } from '../api/client.ts';
-import { Mark } from '../components/mark.tsx';
+import { StatusBadge } from '../components/mark.tsx';
 import { RowList } from '../components/row-list.tsx';
 import { Caption, RowTitle } from '../components/text.tsx';
-import { fullTime } from '../components/time.tsx';
+import { formatDateTime } from '../components/time.tsx';
 
 type Row = Awaited<ReturnType<typeof api.signIn.sessions.query>>[number] & { readonly isThis?: boolean };
 
 export function SessionList({ rows, onEnd }: { rows: readonly Row[]; onEnd: ((row: Row) => void) | null }) {
   const { t, i18n } = useTranslation();
   const methodOf = (row: Row): string => t(`sessions.method.${row.method}`);
-  const time = (atMs: number): string => fullTime(atMs, i18n.language);
+  const time = (atMs: number): string => formatDateTime(atMs, i18n.language);
   return (
     <RowList
       name={t('sessions.title')}
@@ -35,7 +35,7 @@ export function SessionList({ rows, onEnd }: { rows: readonly Row[]; onEnd: ((ro
               {t('sessions.opened')}: {time(row.openedAtMs)} · {t('sessions.used')}: {time(row.usedAtMs)}
             </Caption>
           </div>
-          {row.isThis && <Mark tone="good">{t('sessions.this')}</Mark>}
+          {row.isThis && <StatusBadge tone="good">{t('sessions.this')}</StatusBadge>}
           {!row.isThis && onEnd && (
             <Button variant="subtle" size="compact-sm" onClick={() => onEnd(row)}>
               {t('sessions.end')}

@@ -1,7 +1,7 @@
 /** The policy demands a second factor, and this operator has none: nothing else comes first. */
 import { Button, Center, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { PageHead } from '../components/page-head.tsx';
+import { PageHeader } from '../components/page-head.tsx';
 import { OwnFactors } from './own-factors.tsx';
 import { useSignOut } from './use-session.ts';
 
@@ -11,7 +11,7 @@ export default function SetUpFactorPage({ onSetUp }: { onSetUp(): void }) {
   return (
     <Center mih="100vh" p="md" component="main">
       <Stack w="100%" maw={560}>
-        <PageHead title={t('factors.demanded')} lead={t('factors.demandedLead')} />
+        <PageHeader title={t('factors.demanded')} lead={t('factors.demandedLead')} />
         <OwnFactors onSetUp={onSetUp} />
         <Button variant="subtle" onClick={() => void signOut()}>
           {t('signOut')}

@@ -11,13 +11,13 @@ import { ErrorNotice } from '../components/notice.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
 import { Hint } from '../components/text.tsx';
 import { useAction } from '../components/use-action.ts';
-import { ProofForm } from './proof-form.tsx';
-import { beginTrip } from './provider-redirect.ts';
+import { CredentialsForm } from './proof-form.tsx';
+import { beginProviderRedirect } from './provider-redirect.ts';
 
 export function SignInPage() {
   const { t } = useTranslation();
   const ways = useQuery({ queryKey: ['ways'], queryFn: () => api.session.ways.query(), staleTime: 0 }).data;
-  const trip = useAction(async () => location.assign(await beginTrip(false)));
+  const trip = useAction(async () => location.assign(await beginProviderRedirect(false)));
   useEffect(() => {
     document.title = `${t('signIn.action')} · Sealgate`;
   }, [t]);
@@ -38,10 +38,10 @@ export function SignInPage() {
         )}
         <ErrorNotice error={trip.error} />
         <div className="sg-surface" style={{ padding: 'var(--mantine-spacing-lg)' }}>
-          <ProofForm
+          <CredentialsForm
             signsIn
             offersPasskey={ways?.passkeys ?? false}
-            onProven={() => invalidate(SESSION_KEY)}
+            onAuthenticated={() => invalidate(SESSION_KEY)}
           />
         </div>
         <Hint ta="center">{t('signIn.first')}</Hint>

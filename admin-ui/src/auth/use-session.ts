@@ -22,7 +22,7 @@ export function useSession(): SessionState {
 }
 
 /** Whether the server would take this call from this operator: what would fail is not offered. */
-export function useMay(): (procedure: string) => boolean {
+export function useCan(): (procedure: string) => boolean {
   const { allowed } = useSession();
   return (procedure) => allowed.includes(procedure);
 }

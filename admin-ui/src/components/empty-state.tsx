@@ -1,18 +1,25 @@
 /** An empty list that says what will stand here and how to begin. */
-import { EmptyState } from '@mantine/core';
+import { EmptyState as MantineEmptyState } from '@mantine/core';
 import type { ReactNode } from 'react';
 
-interface TeachingProps {
+interface EmptyStateProps {
   readonly icon: ReactNode;
   readonly title: string;
   readonly children: ReactNode;
   readonly action?: ReactNode;
 }
 
-export function Teaching({ icon, title, children, action }: TeachingProps) {
+export function EmptyState({ icon, title, children, action }: EmptyStateProps) {
   return (
-    <EmptyState icon={icon} title={title} description={children} py="xl" px="md" withIndicatorBackground>
-      {action !== undefined && <EmptyState.Actions>{action}</EmptyState.Actions>}
-    </EmptyState>
+    <MantineEmptyState
+      icon={icon}
+      title={title}
+      description={children}
+      py="xl"
+      px="md"
+      withIndicatorBackground
+    >
+      {action !== undefined && <MantineEmptyState.Actions>{action}</MantineEmptyState.Actions>}
+    </MantineEmptyState>
   );
 }

@@ -9,7 +9,7 @@ import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from './buttons.tsx';
-import { type Column, csvOf, type SomeRows } from './list-view.ts';
+import { type Column, type PartialRows, toCsv } from './list-view.ts';
 import { ErrorNotice, Notice } from './notice.tsx';
 import { saveBlob } from './save-file.ts';
 
@@ -17,7 +17,7 @@ interface ExportButtonProps<Row> {
   /** Of the list, and of the file. */
   readonly name: string;
   readonly columns: readonly Column<Row>[];
-  rows(): readonly Row[] | SomeRows<Row> | Promise<readonly Row[] | SomeRows<Row>>;
+  rows(): readonly Row[] | PartialRows<Row> | Promise<readonly Row[] | PartialRows<Row>>;
 }
 
 /** The last file. It is kept while the next is asked for, which may fail and be tried again. */
@@ -25,7 +25,7 @@ interface Saved<Row> {
   readonly part: number;
   readonly count: number;
   readonly gaps: readonly string[];
-  readonly rest: SomeRows<Row>['rest'];
+  readonly rest: PartialRows<Row>['rest'];
 }
 
 export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row>) {
@@ -34,13 +34,13 @@ export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row
   const save = useMutation({
     async mutationFn({ part, get }: { part: number; get: typeof rows }) {
       const given = await get();
-      const { rows: all, gaps = [], rest }: SomeRows<Row> = 'rows' in given ? given : { rows: given };
+      const { rows: all, gaps = [], rest }: PartialRows<Row> = 'rows' in given ? given : { rows: given };
       const words = [
         name,
         ...(rest || part > 1 ? [t('list.part', { part })] : []),
         ...(gaps.length > 0 ? [t('list.incomplete')] : []),
       ];
-      saveBlob(`${words.join(', ')}.csv`, new Blob([csvOf(all, columns)], { type: 'text/csv' }));
+      saveBlob(`${words.join(', ')}.csv`, new Blob([toCsv(all, columns)], { type: 'text/csv' }));
       setSaved({ count: all.length, gaps, rest, part });
     },
   });

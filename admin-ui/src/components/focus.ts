@@ -11,7 +11,7 @@ interface Place {
   readonly element: HTMLElement;
   readonly layer: Element | null;
   /** From the element upwards: once it is removed, it no longer knows where it was. */
-  readonly way: readonly { readonly parent: Element; readonly before: Element | null }[];
+  readonly ancestors: readonly { readonly parent: Element; readonly before: Element | null }[];
 }
 
 /** The last place in the page, and in each layer over it. */
@@ -19,11 +19,11 @@ let places: Place[] = [];
 let isDropped = false;
 let isByKey = false;
 
-const canHold = (one: Element | null | undefined): one is HTMLElement =>
+const isFocusable = (one: Element | null | undefined): one is HTMLElement =>
   one instanceof HTMLElement && one.getClientRects().length > 0 && !one.matches(':disabled');
 
 /** Also to what is no control: Tab goes on from there. */
-function give(element: HTMLElement): void {
+function moveFocus(element: HTMLElement): void {
   if (element.tabIndex < 0 && !element.hasAttribute('tabindex')) {
     element.tabIndex = -1;
     element.addEventListener('blur', () => document.hasFocus() && element.removeAttribute('tabindex'));
@@ -36,25 +36,25 @@ function reveal(element: HTMLElement): void {
   if (isByKey && element.offsetHeight < innerHeight) element.scrollIntoView({ block: 'nearest' });
 }
 
-function note({ target: element }: FocusEvent): void {
+function rememberFocus({ target: element }: FocusEvent): void {
   if (!(element instanceof HTMLElement)) return;
-  const way = [];
+  const ancestors = [];
   for (let one: Element = element; one.parentElement; one = one.parentElement)
-    way.push({ parent: one.parentElement, before: one.previousElementSibling });
+    ancestors.push({ parent: one.parentElement, before: one.previousElementSibling });
   const layer = element.closest(LAYERS);
-  places = [...places.filter((one) => layer !== null && one.layer !== layer), { element, layer, way }];
+  places = [...places.filter((one) => layer !== null && one.layer !== layer), { element, layer, ancestors }];
   isDropped = false;
   if (layer?.role === 'dialog') reveal(element); // A long one may begin with a field at its end.
 }
 
-function heirOf({ element, way }: Place): HTMLElement | undefined {
+function findFocusTarget({ element, ancestors }: Place): HTMLElement | undefined {
   const twin = `[aria-label="${CSS.escape(element.ariaLabel ?? '')}"]:not(button)`;
-  if (canHold(element)) return element;
-  const { parent, before } = way.find((one) => canHold(one.parent)) ?? {};
+  if (isFocusable(element)) return element;
+  const { parent, before } = ancestors.find((one) => isFocusable(one.parent)) ?? {};
   const successor = before ? before.nextElementSibling : parent?.firstElementChild;
   // Not another control: a key that is pressed twice would set it off.
-  const area = [successor, parent].filter(canHold).find((one) => one === parent || one.tabIndex < 0);
-  return [area?.querySelector(`[data-autofocus], ${twin}`), area].find(canHold);
+  const area = [successor, parent].filter(isFocusable).find((one) => one === parent || one.tabIndex < 0);
+  return [area?.querySelector(`[data-autofocus], ${twin}`), area].find(isFocusable);
 }
 
 function restore(): void {
@@ -62,19 +62,19 @@ function restore(): void {
   if (focused !== document.body && !focused?.matches(':disabled')) return;
   const last = places.at(-1);
   // The operator has left it: by a click beside it, or for the browser's own bar.
-  if (!isDropped && canHold(last?.element)) return;
+  if (!isDropped && isFocusable(last?.element)) return;
   isDropped = true;
-  const place = places.findLast(({ layer }) => layer === null || canHold(layer));
+  const place = places.findLast(({ layer }) => layer === null || isFocusable(layer));
   if (!place || (place.element.isConnected && place.element.matches('[data-loading]'))) return;
-  const heir = heirOf(place);
-  if (!heir) return;
-  give(heir);
-  reveal(heir);
+  const target = findFocusTarget(place);
+  if (!target) return;
+  moveFocus(target);
+  reveal(target);
 }
 
 /** Once, at the start. */
 export function keepFocus(): void {
-  document.addEventListener('focusin', note);
+  document.addEventListener('focusin', rememberFocus);
   for (const type of ['keydown', 'pointerdown'])
     addEventListener(
       type,
@@ -91,6 +91,6 @@ export function keepFocus(): void {
 }
 
 /** The `ref` of a page's heading, so that it is read out. A page that was just loaded begins at its top, with the skip link. */
-export function beginAt(heading: HTMLElement | null): void {
-  if (heading && places.length > 0) give(heading);
+export function focusHeading(heading: HTMLElement | null): void {
+  if (heading && places.length > 0) moveFocus(heading);
 }

@@ -2,7 +2,7 @@
 import { Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { RowTitle } from './text.tsx';
-import { Ago } from './time.tsx';
+import { RelativeTime } from './time.tsx';
 
 interface FromToProps {
   /** Empty or null: a mail without one. */
@@ -18,7 +18,7 @@ export function FromTo({ sender, recipients: [first = '', ...others], atMs }: Fr
       <Group justify="space-between" wrap="nowrap" gap="sm">
         <RowTitle truncate>{sender || t('mails.nullSender')}</RowTitle>
         <Text size="xs" c="dimmed" style={{ whiteSpace: 'nowrap' }} component="span">
-          <Ago atMs={atMs} />
+          <RelativeTime atMs={atMs} />
         </Text>
       </Group>
       <Text size="sm" truncate>

@@ -16,12 +16,12 @@ export interface Column<Row> {
 }
 
 /** What goes into one file. */
-export interface SomeRows<Row> {
+export interface PartialRows<Row> {
   readonly rows: readonly Row[];
   /** Sentences that say what is missing among them. */
   readonly gaps?: readonly string[];
   /** Those behind them; absent: there are none. */
-  readonly rest?: () => Promise<SomeRows<Row>>;
+  readonly rest?: () => Promise<PartialRows<Row>>;
 }
 
 export interface ListView {
@@ -38,7 +38,7 @@ export function textOf<Row>(column: Column<Row>, row: Row): string {
 }
 
 /** Each word of the search stands in one of the columns. Empty cells come last in both directions. */
-export function viewed<Row>(
+export function applyView<Row>(
   rows: readonly Row[],
   columns: readonly Column<Row>[],
   { search, filters, order }: ListView,
@@ -63,7 +63,7 @@ export function viewed<Row>(
 }
 
 /** RFC 4180, with the mark by which Excel knows UTF-8. A text that a spreadsheet would run as a formula gets a `'` before it. */
-export function csvOf<Row>(rows: readonly Row[], columns: readonly Column<Row>[]): string {
+export function toCsv<Row>(rows: readonly Row[], columns: readonly Column<Row>[]): string {
   const quoted = (text: string): string =>
     `"${text.replace(/^(?=\s*[=+\-@]|[\t\r])/, "'").replaceAll('"', '""')}"`;
   const cell = (column: Column<Row>, row: Row): string =>

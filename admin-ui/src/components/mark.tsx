@@ -3,14 +3,14 @@ import type { ReactNode } from 'react';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'calm' | 'none';
 
-interface MarkProps {
+interface StatusBadgeProps {
   readonly tone: Tone;
   /** A whole sentence, which may take several lines. */
   readonly wraps?: boolean;
   readonly children: ReactNode;
 }
 
-export function Mark({ tone, wraps = false, children }: MarkProps) {
+export function StatusBadge({ tone, wraps = false, children }: StatusBadgeProps) {
   return (
     <span className="sg-mark" data-tone={tone} data-wraps={wraps || undefined}>
       {children}

@@ -2,14 +2,14 @@
 import { NativeSelect } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 
-interface OrderChoiceProps {
+interface SortSelectProps {
   readonly columns: readonly { readonly label: string; readonly order?: string }[];
   /** The `order` of a column, with `-` before it for downwards; empty: the list's own. */
   readonly value: string;
   onChange(order: string): void;
 }
 
-export function OrderChoice({ columns, value, onChange }: OrderChoiceProps) {
+export function SortSelect({ columns, value, onChange }: SortSelectProps) {
   const { t } = useTranslation();
   const orders = columns.flatMap(({ label, order }) =>
     order === undefined

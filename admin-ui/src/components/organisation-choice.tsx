@@ -4,7 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 
-interface OrganisationChoiceProps {
+interface OrganisationSelectProps {
   readonly label: string;
   /** What is chosen where none is: all of them, or what they have in common. */
   readonly none: string;
@@ -13,7 +13,7 @@ interface OrganisationChoiceProps {
   onChange(value: string): void;
 }
 
-export function OrganisationChoice({ label, none, value, onChange }: OrganisationChoiceProps) {
+export function OrganisationSelect({ label, none, value, onChange }: OrganisationSelectProps) {
   const { t } = useTranslation();
   const { data = [] } = useQuery({
     queryKey: ['organisations'],

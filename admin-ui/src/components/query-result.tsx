@@ -5,14 +5,15 @@ import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { ErrorNotice } from './notice.tsx';
 
-interface WaitingProps<T> {
+interface QueryResultProps<T> {
   readonly query: UseQueryResult<T>;
   readonly children: (data: T) => ReactNode;
 }
 
 /** What was known is still shown when asking again has failed, and it is said that it has. */
-export function Waiting<T>({ query, children }: WaitingProps<T>) {
-  if (query.data === undefined) return query.error ? <ErrorNotice error={query.error} /> : <WaitingLines />;
+export function QueryResult<T>({ query, children }: QueryResultProps<T>) {
+  if (query.data === undefined)
+    return query.error ? <ErrorNotice error={query.error} /> : <LoadingSkeleton />;
   return (
     <>
       <ErrorNotice error={query.error} />
@@ -22,7 +23,7 @@ export function Waiting<T>({ query, children }: WaitingProps<T>) {
 }
 
 /** In the place of what is not there yet. */
-export function WaitingLines() {
+export function LoadingSkeleton() {
   const { t } = useTranslation();
   return (
     <Stack p="md" role="status" aria-label={t('loading')}>

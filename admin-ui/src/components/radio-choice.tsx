@@ -1,7 +1,7 @@
 /** One of a few ways, each with its words. */
 import { Radio, Stack } from '@mantine/core';
 
-interface RadioChoiceProps<V extends string> {
+interface RadioGroupFieldProps<V extends string> {
   readonly label: string;
   readonly description?: string;
   readonly value: V;
@@ -10,7 +10,7 @@ interface RadioChoiceProps<V extends string> {
   onChange(value: V): void;
 }
 
-export function RadioChoice<V extends string>({ choices, onChange, ...group }: RadioChoiceProps<V>) {
+export function RadioGroupField<V extends string>({ choices, onChange, ...group }: RadioGroupFieldProps<V>) {
   return (
     <Radio.Group {...group} onChange={(value) => onChange(value as V)}>
       <Stack gap="xs" mt="xs">

@@ -7,16 +7,16 @@ import { Box, Group, NativeSelect } from '@mantine/core';
 import { IconSearchOff } from '@tabler/icons-react';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { Teaching } from './empty-state.tsx';
+import { EmptyState } from './empty-state.tsx';
 import { ExportButton } from './export-button.tsx';
-import { type Column, type ListView, textOf, viewed } from './list-view.ts';
-import { OrderChoice } from './order-choice.tsx';
+import { applyView, type Column, type ListView, textOf } from './list-view.ts';
+import { SortSelect } from './order-choice.tsx';
 import { Pager } from './pager.tsx';
 import { SearchField } from './search-field.tsx';
 import { Caption } from './text.tsx';
 
 const PAGE_ROWS = 25;
-const GLANCE_ROWS_MAX = 7; // So many fit on a phone.
+const SHORT_LIST_ROWS_MAX = 7; // So many fit on a phone.
 const ALL: ListView = { search: '', filters: {}, order: '' };
 
 interface RowListProps<Row> {
@@ -38,9 +38,9 @@ export function RowList<Row>({ name, rows, columns, line, empty, cut }: RowListP
   const [wanted, setPage] = useState(0);
   if (rows.length === 0) return empty;
   if (rows.length === 1) return rows.map(line);
-  const isLong = rows.length > GLANCE_ROWS_MAX;
+  const isLong = rows.length > SHORT_LIST_ROWS_MAX;
   const view = isLong ? chosen : ALL;
-  const fitting = viewed(rows, columns, view);
+  const fitting = applyView(rows, columns, view);
   const page = Math.max(0, Math.min(wanted, Math.ceil(fitting.length / PAGE_ROWS) - 1));
   const onView = (change: Partial<ListView>): void => {
     setChosen({ ...view, ...change });
@@ -51,9 +51,9 @@ export function RowList<Row>({ name, rows, columns, line, empty, cut }: RowListP
       {isLong && <ListFields {...{ rows, columns, view, onView }} />}
       {fitting.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS).map(line)}
       {fitting.length === 0 && (
-        <Teaching icon={<IconSearchOff />} title={t('nothingFound.title')}>
+        <EmptyState icon={<IconSearchOff />} title={t('nothingFound.title')}>
           {t('list.nothingFits')}
-        </Teaching>
+        </EmptyState>
       )}
       <Group className="sg-row" py={6} gap="sm" justify="flex-end">
         {isLong && (
@@ -107,7 +107,7 @@ function ListFields<Row>({ rows, columns, view, onView }: ListFieldsProps<Row>) 
             onChange={(event) => filter(column.label, event.currentTarget.value)}
           />
         ))}
-      <OrderChoice
+      <SortSelect
         columns={columns.map(({ label }, index) => ({ label, order: String(index) }))}
         value={view.order}
         onChange={(order) => onView({ order })}

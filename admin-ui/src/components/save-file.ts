@@ -20,7 +20,7 @@ export function saveBlob(fileName: string, content: Blob): void {
 }
 
 /** Packed by gzip: a table becomes twenty times smaller. */
-export async function packedAsBase64(file: File): Promise<string> {
+export async function gzipAsBase64(file: File): Promise<string> {
   return fileAsBase64(await new Response(file.stream().pipeThrough(new CompressionStream('gzip'))).blob());
 }
 

@@ -5,27 +5,27 @@ import { IconSearchOff } from '@tabler/icons-react';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { allPages } from './all-pages.ts';
-import { Teaching } from './empty-state.tsx';
+import { fetchAllPages } from './all-pages.ts';
+import { EmptyState } from './empty-state.tsx';
 import { ExportButton } from './export-button.tsx';
 import type { Column } from './list-view.ts';
-import { OrderChoice } from './order-choice.tsx';
+import { SortSelect } from './order-choice.tsx';
 import { Pager } from './pager.tsx';
-import { Waiting } from './query-result.tsx';
+import { QueryResult } from './query-result.tsx';
 import { SearchField } from './search-field.tsx';
 import { Surface } from './surface.tsx';
 
-const TYPING_MS = 250;
+const DEBOUNCE_MS = 250;
 const PAGE_ROWS = 25;
 
-interface SearchedListProps<Row> {
+interface PagedListProps<Row> {
   readonly title: string;
   readonly placeholder: string;
   /** Shown when there is nothing at all. */
   readonly empty: ReactNode;
   /** Of its answers, before what is asked for. */
   readonly queryKey: readonly string[];
-  ask(request: { search: string; page: number; pageRows: number; order?: string }): Promise<{
+  fetchPage(request: { search: string; page: number; pageRows: number; order?: string }): Promise<{
     readonly rows: readonly Row[];
     readonly total: number;
   }>;
@@ -34,16 +34,16 @@ interface SearchedListProps<Row> {
   line(row: Row): ReactNode;
 }
 
-export function SearchedList<Row>(props: SearchedListProps<Row>) {
+export function PagedList<Row>(props: PagedListProps<Row>) {
   const { t } = useTranslation();
   const [typed, setTyped] = useState('');
-  const [search] = useDebouncedValue(typed, TYPING_MS);
+  const [search] = useDebouncedValue(typed, DEBOUNCE_MS);
   const [page, setPage] = useState(0);
   const [order, setOrder] = useState('');
-  const asked = { search, ...(order !== '' && { order }) };
+  const criteria = { search, ...(order !== '' && { order }) };
   const query = useQuery({
     queryKey: [...props.queryKey, search, order, page],
-    queryFn: () => props.ask({ ...asked, page, pageRows: PAGE_ROWS }),
+    queryFn: () => props.fetchPage({ ...criteria, page, pageRows: PAGE_ROWS }),
     placeholderData: keepPreviousData,
   });
   // The last row of the last page has gone.
@@ -60,7 +60,7 @@ export function SearchedList<Row>(props: SearchedListProps<Row>) {
             setPage(0);
           }}
         />
-        <OrderChoice
+        <SortSelect
           columns={props.columns}
           value={order}
           onChange={(value) => {
@@ -69,7 +69,7 @@ export function SearchedList<Row>(props: SearchedListProps<Row>) {
           }}
         />
       </Group>
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {({ rows, total }) => (
           <>
             <Surface title={props.title} flush>
@@ -78,9 +78,9 @@ export function SearchedList<Row>(props: SearchedListProps<Row>) {
                 (search === '' ? (
                   props.empty
                 ) : (
-                  <Teaching icon={<IconSearchOff />} title={t('nothingFound.title')}>
+                  <EmptyState icon={<IconSearchOff />} title={t('nothingFound.title')}>
                     {t('nothingFound.text', { search })}
-                  </Teaching>
+                  </EmptyState>
                 ))}
             </Surface>
             <Group gap="sm">
@@ -91,13 +91,13 @@ export function SearchedList<Row>(props: SearchedListProps<Row>) {
                 <ExportButton
                   name={props.title}
                   columns={props.columns}
-                  rows={() => allPages((part) => props.ask({ ...asked, ...part }))}
+                  rows={() => fetchAllPages((part) => props.fetchPage({ ...criteria, ...part }))}
                 />
               )}
             </Group>
           </>
         )}
-      </Waiting>
+      </QueryResult>
     </Stack>
   );
 }

@@ -19,7 +19,7 @@ export function StartTlsField({ value, onChange }: FieldProps<boolean>) {
 }
 
 /** PEM; null: a public authority. */
-export function AuthorityField({ value, onChange }: FieldProps<string | null>) {
+export function TrustedCaField({ value, onChange }: FieldProps<string | null>) {
   const { t } = useTranslation();
   return (
     <Textarea

@@ -2,7 +2,7 @@
 import { Code, Group } from '@mantine/core';
 import { CopyTextButton } from './copy-text-button.tsx';
 
-export function ShownPassword({ password }: { password: string }) {
+export function RevealedSecret({ password }: { password: string }) {
   return (
     <Group>
       <Code fz="lg" p="sm" className="sg-long">

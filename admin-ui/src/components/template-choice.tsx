@@ -5,12 +5,12 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import type { MailLanguage } from '../api/types.ts';
-import { Waiting } from './query-result.tsx';
+import { QueryResult } from './query-result.tsx';
 import { Surface } from './surface.tsx';
 
 const ALL = '*';
 
-interface TemplateChoiceProps<Template> {
+interface TemplateEditorProps<Template> {
   readonly title: string;
   readonly queryKey: readonly string[];
   load(): Promise<readonly { readonly domain: string; readonly template: Template }[]>;
@@ -18,7 +18,7 @@ interface TemplateChoiceProps<Template> {
   form(domain: string, own: Template | null, language: MailLanguage | null): ReactNode;
 }
 
-export function TemplateChoice<Template>({ title, queryKey, load, form }: TemplateChoiceProps<Template>) {
+export function TemplateEditor<Template>({ title, queryKey, load, form }: TemplateEditorProps<Template>) {
   const { t } = useTranslation();
   const [domain, setDomain] = useState(ALL);
   const query = useQuery({
@@ -33,7 +33,7 @@ export function TemplateChoice<Template>({ title, queryKey, load, form }: Templa
     },
   });
   return (
-    <Waiting query={query}>
+    <QueryResult query={query}>
       {({ templates, domains }) => {
         const known = [...new Set([ALL, ...[...domains, ...templates].map((row) => row.domain)])];
         const own = templates.find((row) => row.domain === domain)?.template ?? null;
@@ -54,6 +54,6 @@ export function TemplateChoice<Template>({ title, queryKey, load, form }: Templa
           </Surface>
         );
       }}
-    </Waiting>
+    </QueryResult>
   );
 }

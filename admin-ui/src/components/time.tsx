@@ -14,17 +14,17 @@ const STEPS: readonly [Intl.RelativeTimeFormatUnit, number][] = [
 const RELATIVE_UNTIL_MS = 7 * 86_400_000; // Beyond a week a date says more.
 const TICK_MS = 30_000;
 
-export function fullTime(atMs: number, language: string): string {
+export function formatDateTime(atMs: number, language: string): string {
   return new Intl.DateTimeFormat(language, { dateStyle: 'medium', timeStyle: 'medium' }).format(atMs);
 }
 
-export function dayOf(atMs: number, language: string): string {
+export function formatDate(atMs: number, language: string): string {
   return new Intl.DateTimeFormat(language, { dateStyle: 'medium' }).format(atMs);
 }
 
 function relative(atMs: number, nowMs: number, language: string): string {
   const distance = atMs - nowMs;
-  if (Math.abs(distance) > RELATIVE_UNTIL_MS) return dayOf(atMs, language);
+  if (Math.abs(distance) > RELATIVE_UNTIL_MS) return formatDate(atMs, language);
   const format = new Intl.RelativeTimeFormat(language, { numeric: 'auto' });
   for (const [unit, ms] of STEPS) {
     if (Math.abs(distance) >= ms) return format.format(Math.trunc(distance / ms), unit);
@@ -33,7 +33,7 @@ function relative(atMs: number, nowMs: number, language: string): string {
 }
 
 /** "3 minutes ago", the exact time on hover and for screen readers. At a past moment "ago" could be read in two ways. */
-export function Ago({ atMs }: { atMs: number }) {
+export function RelativeTime({ atMs }: { atMs: number }) {
   const { i18n } = useTranslation();
   const [nowMs, setNowMs] = useState(Date.now);
   useEffect(() => {
@@ -41,15 +41,17 @@ export function Ago({ atMs }: { atMs: number }) {
     return () => clearInterval(timer);
   }, []);
   return (
-    <Tooltip label={fullTime(atMs, i18n.language)}>
+    <Tooltip label={formatDateTime(atMs, i18n.language)}>
       <time dateTime={new Date(atMs).toISOString()}>
-        {AT === null ? relative(atMs, Math.max(nowMs, atMs), i18n.language) : fullTime(atMs, i18n.language)}
+        {AT === null
+          ? relative(atMs, Math.max(nowMs, atMs), i18n.language)
+          : formatDateTime(atMs, i18n.language)}
       </time>
     </Tooltip>
   );
 }
 
-export function bytesText(bytes: number, language: string): string {
+export function formatBytes(bytes: number, language: string): string {
   const steps = ['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'] as const;
   const step = Math.min(steps.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, bytes)) / 10)));
   return new Intl.NumberFormat(language, {
@@ -68,7 +70,7 @@ const DURATIONS: readonly [string, number][] = [
   ['millisecond', 1_000],
 ];
 
-export function durationText(us: number, language: string): string {
+export function formatDuration(us: number, language: string): string {
   const [unit, size] = DURATIONS.find(([, one]) => us >= one) ?? (['millisecond', 1_000] as const);
   const value = us / size;
   return new Intl.NumberFormat(language, {

@@ -4,7 +4,7 @@ import { useTranslation } from 'react-i18next';
 
 const TEXT_CHARS_MAX = 300; // The gateway takes no more.
 
-export function WordsForSender({ value, onChange }: { value: string; onChange(text: string): void }) {
+export function BounceTextField({ value, onChange }: { value: string; onChange(text: string): void }) {
   const { t } = useTranslation();
   return (
     <TextInput

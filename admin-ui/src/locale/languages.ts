@@ -12,7 +12,7 @@ const CATALOGUES = { en: () => import('./en.ts'), de: () => import('./de.ts'), n
 
 const isLanguage = (text: string | null): text is Language => text !== null && Object.hasOwn(LANGUAGES, text);
 
-function wished(): Language {
+function preferredLanguage(): Language {
   let stored: string | null = null;
   try {
     stored = localStorage.getItem(STORED);
@@ -47,5 +47,5 @@ export async function startLanguages(): Promise<void> {
     interpolation: { escapeValue: false }, // React escapes.
     nsSeparator: false, // Reasons that are looked up may hold a colon.
   });
-  await setLanguage(wished());
+  await setLanguage(preferredLanguage());
 }

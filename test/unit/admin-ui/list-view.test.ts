@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parse } from 'csv-parse/sync';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
-import { followedRows } from '../../../admin-ui/src/components/all-pages.ts';
-import { type Column, csvOf, viewed } from '../../../admin-ui/src/components/list-view.ts';
+import { fetchByCursor } from '../../../admin-ui/src/components/all-pages.ts';
+import { applyView, type Column, toCsv } from '../../../admin-ui/src/components/list-view.ts';
 
 const rows = [
   { name: 'printer 10', site: 'Köln', atMs: 3000 },
@@ -18,7 +18,7 @@ const columns: Column<Row>[] = [
   { label: 'Time', value: (row) => row.atMs, isTime: true },
 ];
 const shown = (view: object): number[] =>
-  viewed(rows, columns, { search: '', filters: {}, order: '', ...view }).map((row) => rows.indexOf(row));
+  applyView(rows, columns, { search: '', filters: {}, order: '', ...view }).map((row) => rows.indexOf(row));
 
 describe('a list', () => {
   it('shows the rows that have each word, in any column and case', () => {
@@ -46,7 +46,7 @@ describe('a list', () => {
   });
 
   it('is saved so that a spreadsheet reads each cell as it is and runs none', () => {
-    assert.deepEqual(parse(csvOf(rows, columns), { bom: true }), [
+    assert.deepEqual(parse(toCsv(rows, columns), { bom: true }), [
       ['Name', 'Site', 'Time'],
       ['printer 10', 'Köln', '1970-01-01T00:00:03.000Z'],
       ['printer 9', 'Gouda', ''],
@@ -61,7 +61,7 @@ describe('a list that is too long for one file', () => {
       const n = Number(next);
       return { rows: [n], next: n < 4 ? String(n + 1) : null, gaps: n < 2 ? ['gw-2 is silent'] : [] };
     };
-    const { rest, ...first } = await followedRows(ask, 3);
+    const { rest, ...first } = await fetchByCursor(ask, 3);
     assert.deepEqual(first, { rows: [0, 1, 2], gaps: ['gw-2 is silent'] });
     assert.deepEqual(await rest?.(), { rows: [3, 4], gaps: [] });
   });

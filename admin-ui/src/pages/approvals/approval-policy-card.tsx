@@ -4,16 +4,16 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../api/client.ts';
-import type { ConsentPolicy } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import type { ApprovalPolicy } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { toast } from '../../components/toast.tsx';
 
-export function ConsentPolicyCard() {
+export function ApprovalPolicyCard() {
   const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['approvals', 'policy'],
@@ -21,15 +21,15 @@ export function ConsentPolicyCard() {
   });
   return (
     <Surface title={t('consentPolicy.title')}>
-      <Waiting query={query}>{(policy) => <Policy policy={policy} />}</Waiting>
+      <QueryResult query={query}>{(policy) => <Policy policy={policy} />}</QueryResult>
     </Surface>
   );
 }
 
-function Policy({ policy }: { policy: ConsentPolicy }) {
+function Policy({ policy }: { policy: ApprovalPolicy }) {
   const { t } = useTranslation();
-  const may = useMay();
-  const [wanted, setWanted] = useState<ConsentPolicy['demandedFor'] | null>(null);
+  const can = useCan();
+  const [wanted, setWanted] = useState<ApprovalPolicy['demandedFor'] | null>(null);
   const { demandedFor, acts, ownActs, persons } = policy;
   const shown = wanted ?? demandedFor;
   const isChanged = acts.some((act) => shown.includes(act) !== demandedFor.includes(act));
@@ -57,7 +57,7 @@ function Policy({ policy }: { policy: ConsentPolicy }) {
           checked={shown.includes(act)}
           description={!canDemand(act) && acts.some(canDemand) && t('consentPolicy.noSecond')}
           disabled={
-            !may('approvals.setPolicy') ||
+            !can('approvals.setPolicy') ||
             !ownActs.includes(act) ||
             (!canDemand(act) && !demandedFor.includes(act))
           }

@@ -4,11 +4,11 @@ import { Link } from '@tanstack/react-router';
 import { Fragment } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { ApprovalRow } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { RowButton } from '../../components/buttons.tsx';
-import { Mark, type Tone } from '../../components/mark.tsx';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Caption, LongText, RowTitle } from '../../components/text.tsx';
-import { fullTime } from '../../components/time.tsx';
+import { formatDateTime } from '../../components/time.tsx';
 
 export interface ApprovalDecision {
   readonly row: ApprovalRow;
@@ -32,17 +32,17 @@ const PAGES: Readonly<Record<string, '/rules' | '/mails/held'>> = {
 
 const nameOf = (actor: string): string => actor.replace('operator/', '');
 
-export function ApprovalLine({ row, onDecide }: { row: ApprovalRow; onDecide(one: ApprovalDecision): void }) {
+export function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one: ApprovalDecision): void }) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { decision, state } = row;
   const isOpen = state === 'waiting' || state === 'approved';
-  const decides = isOpen && may('approvals.decide');
+  const decides = isOpen && can('approvals.decide');
   return (
     <div className="sg-row">
       <Group justify="space-between" align="flex-start" gap="sm">
         <RowTitle>{t(`guardedAct.${row.act}`, row.act)}</RowTitle>
-        <Mark tone={TONES[state]}>{t(`approvals.state.${state}`)}</Mark>
+        <StatusBadge tone={TONES[state]}>{t(`approvals.state.${state}`)}</StatusBadge>
       </Group>
       <Stack gap={2} mt={4}>
         {Object.entries(row.about).map(([name, value]) => (
@@ -57,19 +57,24 @@ export function ApprovalLine({ row, onDecide }: { row: ApprovalRow; onDecide(one
           </LongText>
         ))}
         <LongText>
-          {t('approvals.askedBy', { by: nameOf(row.askedBy), at: fullTime(row.askedAtMs, i18n.language) })}: “
-          {row.reason}”
+          {t('approvals.askedBy', {
+            by: nameOf(row.askedBy),
+            at: formatDateTime(row.askedAtMs, i18n.language),
+          })}
+          : “{row.reason}”
         </LongText>
         {decision && (
           <LongText>
             {t(state === 'declined' ? 'approvals.declinedBy' : 'approvals.approvedBy', {
               by: nameOf(decision.by),
-              at: fullTime(decision.atMs, i18n.language),
+              at: formatDateTime(decision.atMs, i18n.language),
             })}
             : “{decision.reason}”
           </LongText>
         )}
-        {isOpen && <Caption>{t('approvals.ends', { at: fullTime(row.untilMs, i18n.language) })}</Caption>}
+        {isOpen && (
+          <Caption>{t('approvals.ends', { at: formatDateTime(row.untilMs, i18n.language) })}</Caption>
+        )}
       </Stack>
       {state === 'approved' && row.isOwn && (
         <Text size="sm" mt="xs">
@@ -95,7 +100,7 @@ export function ApprovalLine({ row, onDecide }: { row: ApprovalRow; onDecide(one
 /** What can be looked at leads to its page. */
 function AboutValue({ name, value }: { name: string; value: string }) {
   const { t, i18n } = useTranslation();
-  if (name === 'from') return fullTime(Date.parse(value), i18n.language);
+  if (name === 'from') return formatDateTime(Date.parse(value), i18n.language);
   const page = PAGES[name];
   if (page) {
     return (

@@ -6,15 +6,15 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ApprovalRow } from '../../api/types.ts';
-import { Teaching } from '../../components/empty-state.tsx';
+import { EmptyState } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { toast } from '../../components/toast.tsx';
-import { ConsentPolicyCard } from './approval-policy-card.tsx';
-import { type ApprovalDecision, ApprovalLine } from './approval-row.tsx';
+import { ApprovalPolicyCard } from './approval-policy-card.tsx';
+import { type ApprovalDecision, ApprovalItem } from './approval-row.tsx';
 
 const REFRESH_MS = 10_000; // Who asked waits for the other one on this page.
 const PAST_ROWS = 50; // The gateway gives no more.
@@ -41,24 +41,24 @@ export function ApprovalsPage() {
         { label: t('reason.label'), value: (row) => row.reason },
         { label: t('list.state'), value: (row) => t(`approvals.state.${row.state}`), filter: true },
       ]}
-      line={(row) => <ApprovalLine key={row.id} row={row} onDecide={setDeciding} />}
+      line={(row) => <ApprovalItem key={row.id} row={row} onDecide={setDeciding} />}
     />
   );
   return (
     <>
-      <PageHead title={t('approvals.title')} lead={t('approvals.lead')} />
-      <Waiting query={query}>
+      <PageHeader title={t('approvals.title')} lead={t('approvals.lead')} />
+      <QueryResult query={query}>
         {(rows) => (
           <Stack gap="lg">
             <Surface title={t('approvals.open')} flush>
               {list(t('approvals.open'), rows.filter(isOpen))}
               {!rows.some(isOpen) && (
-                <Teaching icon={<IconUsers />} title={t('approvals.none.title')}>
+                <EmptyState icon={<IconUsers />} title={t('approvals.none.title')}>
                   {t('approvals.none.text')}
-                </Teaching>
+                </EmptyState>
               )}
             </Surface>
-            <ConsentPolicyCard />
+            <ApprovalPolicyCard />
             {rows.some((row) => !isOpen(row)) && (
               <Surface title={t('approvals.past')} flush>
                 {list(
@@ -70,7 +70,7 @@ export function ApprovalsPage() {
             )}
           </Stack>
         )}
-      </Waiting>
+      </QueryResult>
       <DecideDialog deciding={deciding} onClose={() => setDeciding(null)} />
     </>
   );

@@ -7,26 +7,26 @@ import { getRouteApi } from '@tanstack/react-router';
 import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { followedRows } from '../../components/all-pages.ts';
-import { Teaching } from '../../components/empty-state.tsx';
+import { fetchByCursor } from '../../components/all-pages.ts';
+import { EmptyState } from '../../components/empty-state.tsx';
 import { ExportButton } from '../../components/export-button.tsx';
 import { MoreButton } from '../../components/more-button.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { WaitingLines } from '../../components/query-result.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { LoadingSkeleton } from '../../components/query-result.tsx';
 import { SearchField } from '../../components/search-field.tsx';
 import { Surface } from '../../components/surface.tsx';
 import type { Form } from '../../components/use-form.ts';
 import { useForm } from '../../components/use-form.ts';
-import { LogTabs } from './audit-log-tabs.tsx';
+import { AuditLogTabs } from './audit-log-tabs.tsx';
 import { eventColumns } from './event-columns.ts';
-import { EventLine } from './event-row.tsx';
+import { EventItem } from './event-row.tsx';
 import { LogExportCard } from './log-export-card.tsx';
 
-const TYPING_MS = 250;
+const DEBOUNCE_MS = 250;
 const PAGE_ROWS = 50;
-const ANSWER_ROWS_MAX = 200; // The gateway gives no more at once.
-const FILE_ANSWERS_MAX = 100; // Some seconds of waiting.
+const RESPONSE_ROWS_MAX = 200; // The gateway gives no more at once.
+const EXPORT_RESPONSES_MAX = 100; // Some seconds of waiting.
 const KINDS_MAX = 60; // They fit into the address of a request; only a letter or two is in more names.
 const route = getRouteApi('/log');
 
@@ -39,48 +39,48 @@ function dayAsMs(day: string, time: string): number | null {
 }
 
 /** The gateway knows events by their kinds only, so the page tells it which of their names have the words. */
-function questionOf({ search, actor, kind, from, to }: Filters, names: Names) {
+function buildQuery({ search, actor, kind, from, to }: Filters, names: Names) {
   const words = search.trim().toLowerCase();
   const named = words === '' ? [] : names.filter(([, name]) => name.toLowerCase().includes(words));
   const orKinds = named.slice(0, KINDS_MAX).map(([one]) => one);
   return { search, orKinds, actor, kind, fromMs: dayAsMs(from, '00:00'), toMs: dayAsMs(to, '23:59:59.999') };
 }
 
-const allRows = (question: ReturnType<typeof questionOf>) =>
-  followedRows(
-    (before) => api.audit.events.query({ ...question, before, limit: ANSWER_ROWS_MAX }),
-    FILE_ANSWERS_MAX,
+const allRows = (criteria: ReturnType<typeof buildQuery>) =>
+  fetchByCursor(
+    (before) => api.audit.events.query({ ...criteria, before, limit: RESPONSE_ROWS_MAX }),
+    EXPORT_RESPONSES_MAX,
   );
 
-export function LogPage() {
+export function AuditLogPage() {
   const { t, i18n } = useTranslation();
   const given = route.useSearch();
   const navigate = route.useNavigate();
   const form = useForm<Filters>({ search: '', actor: '', kind: '', from: '', to: '', ...given });
-  const [filters] = useDebouncedValue(form.values, TYPING_MS);
+  const [filters] = useDebouncedValue(form.values, DEBOUNCE_MS);
   useEffect(() => {
     const search = Object.fromEntries(Object.entries(filters).filter(([, value]) => value !== ''));
     void navigate({ search, replace: true, resetScroll: false });
   }, [filters, navigate]);
   const names = Object.entries<string>(i18n.getResourceBundle(i18n.language, 'translation').event);
-  const question = questionOf(filters, names);
+  const criteria = buildQuery(filters, names);
   const query = useInfiniteQuery({
-    queryKey: ['events', question],
-    queryFn: ({ pageParam }) => api.audit.events.query({ ...question, before: pageParam, limit: PAGE_ROWS }),
+    queryKey: ['events', criteria],
+    queryFn: ({ pageParam }) => api.audit.events.query({ ...criteria, before: pageParam, limit: PAGE_ROWS }),
     initialPageParam: null as string | null,
     getNextPageParam: (last) => last.next,
   });
   const rows = query.data?.pages.flatMap((page) => page.rows) ?? [];
   return (
     <>
-      <PageHead title={t('log.title')} lead={t('log.lead')} />
-      <LogTabs />
+      <PageHeader title={t('log.title')} lead={t('log.lead')} />
+      <AuditLogTabs />
       <FilterFields form={form} names={names} />
       <ErrorNotice error={query.error} />
       <Surface flush>
-        {query.isLoading && <WaitingLines />}
+        {query.isLoading && <LoadingSkeleton />}
         {rows.map((row) => (
-          <EventLine key={row.position} row={row} />
+          <EventItem key={row.position} row={row} />
         ))}
         {rows.length > 0 && (
           <Group className="sg-row" py={6} justify="flex-end">
@@ -88,14 +88,14 @@ export function LogPage() {
               key={JSON.stringify(filters)}
               name={t('log.title')}
               columns={eventColumns(t)}
-              rows={() => allRows(question)}
+              rows={() => allRows(criteria)}
             />
           </Group>
         )}
         {rows.length === 0 && query.isSuccess && (
-          <Teaching icon={<IconBook2 />} title={t('log.none.title')}>
+          <EmptyState icon={<IconBook2 />} title={t('log.none.title')}>
             {t(query.hasNextPage ? 'log.none.further' : 'log.none.text')}
-          </Teaching>
+          </EmptyState>
         )}
       </Surface>
       <MoreButton label={t('log.older')} query={query} />

@@ -7,4 +7,4 @@ const TABS: readonly PageTab[] = [
   { to: '/log/history', name: 'history', needs: 'audit.history' },
 ];
 
-export const LogTabs = () => <PageTabs topic="log" tabs={TABS} />;
+export const AuditLogTabs = () => <PageTabs topic="log" tabs={TABS} />;

@@ -7,19 +7,19 @@ import { useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { addressAt } from '../../api/past.ts';
-import { Teaching } from '../../components/empty-state.tsx';
+import { EmptyState } from '../../components/empty-state.tsx';
 import type { Column } from '../../components/list-view.ts';
-import { Mark } from '../../components/mark.tsx';
+import { StatusBadge } from '../../components/mark.tsx';
 import { MomentFields } from '../../components/moment-fields.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { ReadingLog } from '../../components/reading-log.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { fullTime } from '../../components/time.tsx';
-import { DraftDifference } from '../policy/draft-diff.tsx';
-import { LogTabs } from './audit-log-tabs.tsx';
+import { formatDateTime } from '../../components/time.tsx';
+import { DraftDiff } from '../policy/draft-diff.tsx';
+import { AuditLogTabs } from './audit-log-tabs.tsx';
 import '../policy/policy.css';
 import { Caption, Hint, LongText } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
@@ -27,38 +27,38 @@ import { useForm } from '../../components/use-form.ts';
 type Difference = Extract<Awaited<ReturnType<typeof api.audit.difference.query>>, { state: 'ready' }>;
 type Row = Difference['rows'][number];
 
-const AGAIN_MS = 100; // The gateway itself waits a second before it says that it is still reading.
+const RETRY_MS = 100; // The gateway itself waits a second before it says that it is still reading.
 const TONES = { added: 'good', removed: 'bad', changed: 'warn' } as const;
 const route = getRouteApi('/log/difference');
 
-export function DifferencePage() {
+export function ChangesPage() {
   const { t } = useTranslation();
   const { from = '', to = '' } = route.useSearch();
-  const [asked, setAsked] = useState(0);
+  const [run, setRun] = useState(0);
   return (
     <>
-      <PageHead title={t('past.difference.title')} lead={t('past.difference.lead')} />
-      <LogTabs />
-      <MomentsForm key={`${from} ${to}`} from={from} to={to} onAsk={() => setAsked(asked + 1)} />
+      <PageHeader title={t('past.difference.title')} lead={t('past.difference.lead')} />
+      <AuditLogTabs />
+      <MomentsForm key={`${from} ${to}`} from={from} to={to} onRefresh={() => setRun(run + 1)} />
       {from === '' ? (
-        <Teaching icon={<IconHistory />} title={t('past.difference.choose.title')}>
+        <EmptyState icon={<IconHistory />} title={t('past.difference.choose.title')}>
           {t('past.difference.choose.text')}
-        </Teaching>
+        </EmptyState>
       ) : (
-        <Compared key={`${from} ${to} ${asked}`} from={from} to={to || 'now'} />
+        <Compared key={`${from} ${to} ${run}`} from={from} to={to || 'now'} />
       )}
     </>
   );
 }
 
-function MomentsForm({ onAsk, ...given }: { from: string; to: string; onAsk(): void }) {
+function MomentsForm({ onRefresh, ...given }: { from: string; to: string; onRefresh(): void }) {
   const { t } = useTranslation();
   const navigate = route.useNavigate();
   const form = useForm(given);
   const { from, to } = form.values;
   const compare = form.onSubmit(() => {
     if (from === given.from && to === given.to)
-      onAsk(); // `now` has gone on.
+      onRefresh(); // `now` has gone on.
     else void navigate({ search: { from, to: to || undefined } });
   });
   return (
@@ -89,14 +89,14 @@ function Compared({ from, to }: { from: string; to: string }) {
     },
     staleTime: Infinity,
     refetchOnMount: 'always',
-    refetchInterval: ({ state }) => state.data?.state === 'reading' && !state.error && AGAIN_MS,
+    refetchInterval: ({ state }) => state.data?.state === 'reading' && !state.error && RETRY_MS,
   });
   return (
-    <Waiting query={query}>
+    <QueryResult query={query}>
       {(found) =>
         found.state === 'ready' ? <Differences found={found} /> : !query.error && <ReadingLog {...found} />
       }
-    </Waiting>
+    </QueryResult>
   );
 }
 
@@ -130,11 +130,11 @@ function Differences({ found: { from, to, events, total, rows } }: { found: Diff
           name={t('past.difference.title')}
           rows={rows}
           columns={columns}
-          line={(row) => <DifferenceLine key={`${row.section} ${row.id}`} row={row} />}
+          line={(row) => <ChangeItem key={`${row.section} ${row.id}`} row={row} />}
           empty={
-            <Teaching icon={<IconHistory />} title={t('past.difference.none.title')}>
+            <EmptyState icon={<IconHistory />} title={t('past.difference.none.title')}>
               {t('past.difference.none.text')}
-            </Teaching>
+            </EmptyState>
           }
         />
       </Surface>
@@ -142,7 +142,7 @@ function Differences({ found: { from, to, events, total, rows } }: { found: Diff
   );
 }
 
-function DifferenceLine({ row }: { row: Row }) {
+function ChangeItem({ row }: { row: Row }) {
   const { t, i18n } = useTranslation();
   return (
     <Stack className="sg-row" gap={6}>
@@ -150,7 +150,7 @@ function DifferenceLine({ row }: { row: Row }) {
         <LongText miw={0}>
           {t(`past.section.${row.section}`)}: <strong>{row.name || row.id}</strong>
         </LongText>
-        <Mark tone={TONES[row.kind]}>{t(`past.kind.${row.kind}`)}</Mark>
+        <StatusBadge tone={TONES[row.kind]}>{t(`past.kind.${row.kind}`)}</StatusBadge>
       </Group>
       {row.earlierEvents > 0 && (
         <Caption>{t('past.difference.earlier', { events: row.earlierEvents })}</Caption>
@@ -160,14 +160,14 @@ function DifferenceLine({ row }: { row: Row }) {
           <Anchor inherit underline="always" href={addressAt(position, '/log')} title={t('past.atPosition')}>
             #{position}
           </Anchor>{' '}
-          · {fullTime(atMs, i18n.language)} · {t(`event.${kind}`, kind)} · {actor}
+          · {formatDateTime(atMs, i18n.language)} · {t(`event.${kind}`, kind)} · {actor}
           {reason !== '' && ` · ${reason}`}
         </Caption>
       ))}
       <details className="sg-details" open={row.kind === 'changed'}>
         <summary>{t('past.difference.details')}</summary>
         <Box mt={6}>
-          <DraftDifference before={row.before} after={row.after} />
+          <DraftDiff before={row.before} after={row.after} />
         </Box>
       </details>
     </Stack>

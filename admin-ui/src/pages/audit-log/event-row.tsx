@@ -8,23 +8,23 @@ import { type ReactNode, useId } from 'react';
 import { useTranslation } from 'react-i18next';
 import { addressAt } from '../../api/past.ts';
 import type { AuditRow } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { Caption, LongText, RowTitle } from '../../components/text.tsx';
-import { Ago, fullTime } from '../../components/time.tsx';
+import { formatDateTime, RelativeTime } from '../../components/time.tsx';
 import { eventTitle } from './event-title.ts';
 
-interface EventLineProps {
+interface EventItemProps {
   readonly row: AuditRow;
   /** In place of the name of the event, and of its payload. */
   readonly title?: string | null;
   readonly children?: ReactNode;
 }
 
-export function EventLine({ row, title, children }: EventLineProps) {
+export function EventItem({ row, title, children }: EventItemProps) {
   const { t, i18n } = useTranslation();
   const [opened, { toggle }] = useDisclosure(false);
   const id = useId();
-  const may = useMay();
+  const can = useCan();
   return (
     <div className="sg-row" style={{ padding: 0 }}>
       <UnstyledButton className="sg-event" onClick={toggle} aria-expanded={opened} aria-controls={id}>
@@ -33,7 +33,7 @@ export function EventLine({ row, title, children }: EventLineProps) {
           <Group justify="space-between" wrap="nowrap" gap="sm">
             <RowTitle long>{title ?? eventTitle(t, row)}</RowTitle>
             <Text size="xs" c="dimmed" component="span" style={{ whiteSpace: 'nowrap' }}>
-              <Ago atMs={row.atMs} />
+              <RelativeTime atMs={row.atMs} />
             </Text>
           </Group>
           <Caption long>
@@ -46,7 +46,7 @@ export function EventLine({ row, title, children }: EventLineProps) {
         <div className="sg-event-body">
           <Caption long>
             {t('log.recorded', {
-              time: fullTime(row.atMs, i18n.language),
+              time: formatDateTime(row.atMs, i18n.language),
               node: row.node,
               version: row.version,
               kind: row.kind,
@@ -56,12 +56,12 @@ export function EventLine({ row, title, children }: EventLineProps) {
             {t('log.hash')} <code>{row.hash}</code>
           </Caption>
           <Group gap="md" my={6}>
-            {may('audit.moment') && (
+            {can('audit.moment') && (
               <Anchor size="sm" href={addressAt(row.position, '/rules')}>
                 {t('past.atPosition')}
               </Anchor>
             )}
-            {may('audit.difference') && (
+            {can('audit.difference') && (
               <Anchor
                 size="sm"
                 renderRoot={(props) => (

@@ -5,41 +5,41 @@ import { useQuery } from '@tanstack/react-query';
 import { getRouteApi, Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { Thing } from '../../auth/history-link.tsx';
+import type { HistorySubject } from '../../auth/history-link.tsx';
 import { useSession } from '../../auth/use-session.ts';
-import { Teaching } from '../../components/empty-state.tsx';
-import { OrganisationChoice } from '../../components/organisation-choice.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { EmptyState } from '../../components/empty-state.tsx';
+import { OrganisationSelect } from '../../components/organisation-choice.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { DraftDifference } from '../policy/draft-diff.tsx';
-import { LogTabs } from './audit-log-tabs.tsx';
+import { DraftDiff } from '../policy/draft-diff.tsx';
+import { AuditLogTabs } from './audit-log-tabs.tsx';
 import { eventColumns } from './event-columns.ts';
-import { EventLine } from './event-row.tsx';
+import { EventItem } from './event-row.tsx';
 import '../policy/policy.css';
 import { useForm } from '../../components/use-form.ts';
 
-const THINGS: readonly Thing['of'][] = ['rule', 'person', 'operator', 'certificate', 'key'];
+const SUBJECT_KINDS: readonly HistorySubject['of'][] = ['rule', 'person', 'operator', 'certificate', 'key'];
 const route = getRouteApi('/log/history');
 
 export function HistoryPage() {
   const { t } = useTranslation();
   const search = route.useSearch();
   const thing = {
-    of: THINGS.find((one) => one === search.of) ?? 'rule',
+    of: SUBJECT_KINDS.find((one) => one === search.of) ?? 'rule',
     id: search.id ?? '',
     organisation: search.organisation,
   };
   return (
     <>
-      <PageHead title={t('past.history.title')} lead={t('past.history.lead')} />
-      <LogTabs />
-      <ThingForm key={JSON.stringify(thing)} thing={thing} />
+      <PageHeader title={t('past.history.title')} lead={t('past.history.lead')} />
+      <AuditLogTabs />
+      <SubjectForm key={JSON.stringify(thing)} thing={thing} />
       {thing.id === '' ? (
-        <Teaching icon={<IconHistory />} title={t('past.history.choose.title')}>
+        <EmptyState icon={<IconHistory />} title={t('past.history.choose.title')}>
           {t('past.history.choose.text')}
-        </Teaching>
+        </EmptyState>
       ) : (
         <History thing={thing} />
       )}
@@ -47,7 +47,7 @@ export function HistoryPage() {
   );
 }
 
-function ThingForm({ thing }: { thing: Thing }) {
+function SubjectForm({ thing }: { thing: HistorySubject }) {
   const { t } = useTranslation();
   const navigate = route.useNavigate();
   const form = useForm(thing);
@@ -61,12 +61,12 @@ function ThingForm({ thing }: { thing: Thing }) {
         <NativeSelect
           flex="1 1 140px"
           label={t('past.history.what')}
-          data={THINGS.map((value) => ({ value, label: t(`past.thing.${value}`) }))}
+          data={SUBJECT_KINDS.map((value) => ({ value, label: t(`past.thing.${value}`) }))}
           {...form.field('of')}
         />
         <TextInput flex="3 1 220px" label={t('past.history.id')} maxLength={320} {...form.field('id')} />
         {of === 'rule' && (
-          <OrganisationChoice
+          <OrganisationSelect
             label={t('organisation.whoseRules')}
             none={t('organisation.commonRules')}
             value={organisation ?? ''}
@@ -81,7 +81,7 @@ function ThingForm({ thing }: { thing: Thing }) {
   );
 }
 
-function History({ thing }: { thing: Thing }) {
+function History({ thing }: { thing: HistorySubject }) {
   const { t } = useTranslation();
   const organisation = useSession().organisation ?? thing.organisation;
   const query = useQuery({
@@ -89,7 +89,7 @@ function History({ thing }: { thing: Thing }) {
     queryFn: () => api.audit.history.query({ ...thing, organisation }),
   });
   return (
-    <Waiting query={query}>
+    <QueryResult query={query}>
       {(rows) => (
         <>
           <Surface flush>
@@ -98,20 +98,18 @@ function History({ thing }: { thing: Thing }) {
               rows={rows.toReversed()}
               columns={eventColumns<(typeof rows)[number]>(t)}
               line={({ rule, ...row }) => (
-                <EventLine
+                <EventItem
                   key={row.position}
                   row={row}
                   title={rule && t(`past.history.rule.${rule.kind}`, { place: rule.place })}
                 >
-                  {rule && rule.kind !== 'moved' && (
-                    <DraftDifference before={rule.before} after={rule.after} />
-                  )}
-                </EventLine>
+                  {rule && rule.kind !== 'moved' && <DraftDiff before={rule.before} after={rule.after} />}
+                </EventItem>
               )}
               empty={
-                <Teaching icon={<IconHistory />} title={t('past.history.none.title')}>
+                <EmptyState icon={<IconHistory />} title={t('past.history.none.title')}>
                   {t('past.history.none.text')}
-                </Teaching>
+                </EmptyState>
               }
             />
           </Surface>
@@ -128,6 +126,6 @@ function History({ thing }: { thing: Thing }) {
           )}
         </>
       )}
-    </Waiting>
+    </QueryResult>
   );
 }

@@ -3,7 +3,7 @@ import { Group, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Surface } from '../../components/surface.tsx';
@@ -18,24 +18,24 @@ async function download(reason: string): Promise<void> {
 
 export function LogExportCard() {
   const { t } = useTranslation();
-  const may = useMay();
-  const [asking, setAsking] = useState(false);
-  if (!may('logExport.begin')) return null;
+  const can = useCan();
+  const [confirming, setConfirming] = useState(false);
+  if (!can('logExport.begin')) return null;
   return (
     <Surface title={t('logExport.title')}>
       <Stack gap="sm">
         <Hint>{t('logExport.text')}</Hint>
         <Group>
-          <SecondaryButton onClick={() => setAsking(true)}>{t('logExport.action')}</SecondaryButton>
+          <SecondaryButton onClick={() => setConfirming(true)}>{t('logExport.action')}</SecondaryButton>
         </Group>
       </Stack>
       <ReasonDialog
-        opened={asking}
+        opened={confirming}
         title={t('logExport.action')}
         explanation={t('logExport.ask')}
         action={t('logExport.download')}
         needed={false}
-        onClose={() => setAsking(false)}
+        onClose={() => setConfirming(false)}
         onConfirm={download}
       />
     </Surface>

@@ -10,4 +10,4 @@ const TABS: readonly PageTab[] = [
   { to: '/certificates/time-stamps', name: 'timeStamps', needs: 'timeStamps.servers' },
 ];
 
-export const KeyPages = () => <PageTabs topic="certificates" tabs={TABS} />;
+export const CertificateTabs = () => <PageTabs topic="certificates" tabs={TABS} />;

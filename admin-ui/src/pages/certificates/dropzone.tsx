@@ -7,7 +7,7 @@ import { Hint } from '../../components/text.tsx';
 
 const ACCEPTED = '.pem,.crt,.cer,.der,.p12,.pfx,.p7b,.p7c,.asc,.gpg,.pgp,.key';
 
-export function DropArea({ busy, onFiles }: { busy: boolean; onFiles(files: readonly File[]): void }) {
+export function Dropzone({ busy, onFiles }: { busy: boolean; onFiles(files: readonly File[]): void }) {
   const { t } = useTranslation();
   const [over, setOver] = useState(false);
   const drop = (event: DragEvent): void => {

@@ -7,7 +7,7 @@ import { SecondaryButton } from '../../components/buttons.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { DropArea } from './dropzone.tsx';
+import { Dropzone } from './dropzone.tsx';
 import { ReportList } from './report-list.tsx';
 import { type ImportedFile, useImport } from './use-import.ts';
 
@@ -22,7 +22,7 @@ export function ImportDialog({ opened, onClose }: { opened: boolean; onClose(): 
   return (
     <Dialog opened={opened} onClose={close} title={t('import.title')} size="lg">
       <Stack>
-        <DropArea busy={isPending} onFiles={importing.choose} />
+        <Dropzone busy={isPending} onFiles={importing.choose} />
         <Anchor
           size="sm"
           onClick={close}

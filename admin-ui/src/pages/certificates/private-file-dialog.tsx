@@ -25,7 +25,7 @@ interface PrivateFileDialogProps {
 }
 
 /** How far the consent is that this export may need. */
-function useConsent(about: string, opened: boolean): 'not-needed' | 'to-ask' | 'waiting' | 'approved' {
+function useApproval(about: string, opened: boolean): 'not-needed' | 'to-ask' | 'waiting' | 'approved' {
   const policy = useQuery({
     queryKey: ['approvals', 'policy'],
     queryFn: () => api.approvals.policy.query(),
@@ -48,7 +48,7 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
   const navigate = useNavigate();
   const form = useForm({ password: '' });
   const { password } = form.values;
-  const consent = useConsent(props.about, props.opened);
+  const consent = useApproval(props.about, props.opened);
   const gives = consent === 'not-needed' || consent === 'approved';
 
   const perform = async (reason: string): Promise<void> => {

@@ -3,9 +3,9 @@ import { Anchor, Group, Stack, Text } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { ImportReport } from '../../api/types.ts';
-import { Mark, type Tone } from '../../components/mark.tsx';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Caption, LongText } from '../../components/text.tsx';
-import { dayOf } from '../../components/time.tsx';
+import { formatDate } from '../../components/time.tsx';
 
 const TONES: Record<ImportReport['entries'][number]['outcome'], Tone> = {
   new: 'calm',
@@ -56,7 +56,7 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
                 {entry.about && <About about={entry.about} />}
                 {entry.note !== '' && <Caption long>{entry.note}</Caption>}
               </div>
-              <Mark tone={TONES[entry.outcome]}>{t(`importOutcome.${entry.outcome}`)}</Mark>
+              <StatusBadge tone={TONES[entry.outcome]}>{t(`importOutcome.${entry.outcome}`)}</StatusBadge>
             </Group>
           );
         })}
@@ -70,7 +70,7 @@ type AboutEntry = NonNullable<ImportReport['entries'][number]['about']>;
 export function About({ about }: { about: AboutEntry }) {
   const { t, i18n } = useTranslation();
   const { fingerprint, addresses, issuer, notBeforeMs, notAfterMs } = about;
-  const from = dayOf(notBeforeMs, i18n.language);
+  const from = formatDate(notBeforeMs, i18n.language);
   return (
     <Text size="xs" className="sg-long" component="div">
       <div>{addresses.join(', ')}</div>
@@ -82,7 +82,7 @@ export function About({ about }: { about: AboutEntry }) {
       <div>
         {notAfterMs === null
           ? t('import.validFrom', { from })
-          : t('import.valid', { from, until: dayOf(notAfterMs, i18n.language) })}
+          : t('import.valid', { from, until: formatDate(notAfterMs, i18n.language) })}
       </div>
       <div>
         {t('certificate.fingerprint')} <code>{fingerprint.replace(/.{4}(?=.)/g, '$& ')}</code>

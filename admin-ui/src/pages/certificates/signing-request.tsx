@@ -10,7 +10,7 @@ import { useForm } from '../../components/use-form.ts';
 import { ImportDialog } from './import-dialog.tsx';
 
 /** `address`: empty, when it is to be typed. */
-export function RequestFile({ address = '' }: { address?: string }) {
+export function SigningRequest({ address = '' }: { address?: string }) {
   const { t } = useTranslation();
   const [step, setStep] = useState<'ask' | 'install' | null>(null);
   const form = useForm({ typed: address });

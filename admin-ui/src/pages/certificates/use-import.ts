@@ -39,7 +39,7 @@ export function useImport() {
     }
   }
 
-  const look = useAction(async (wanted: readonly ImportedFile[]) => {
+  const preview = useAction(async (wanted: readonly ImportedFile[]) => {
     for (const one of wanted)
       await take(one, (content) => api.certificates.look.mutate(content), 'looked-at');
   });
@@ -53,16 +53,16 @@ export function useImport() {
   });
   return {
     files,
-    isPending: look.isPending || record.isPending,
+    isPending: preview.isPending || record.isPending,
     reset: () => setFiles([]),
     choose(chosen: readonly File[]): void {
       const fresh = chosen.map((file): ImportedFile => {
         return { file, password: '', state: 'waiting', report: null, error: null };
       });
       setFiles(fresh);
-      look.mutate(fresh);
+      preview.mutate(fresh);
     },
-    unlock: (one: ImportedFile, password: string): void => look.mutate([{ ...one, password }]),
+    unlock: (one: ImportedFile, password: string): void => preview.mutate([{ ...one, password }]),
     record: (reason: string): void => record.mutate(reason),
   };
 }

@@ -18,7 +18,7 @@ export function EndReplacementDialog({ name, onClose }: { name: string; onClose(
   );
 }
 
-export function CallOffDialog({ onClose }: { onClose(): void }) {
+export function CancelRecoveryDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   return (
     <ReasonDialog

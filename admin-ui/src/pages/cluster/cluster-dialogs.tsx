@@ -1,6 +1,6 @@
 /** The dialog of the page Cluster that is open, if one is. */
 import type { ClusterStatus } from '../../api/types.ts';
-import { CallOffDialog, EndReplacementDialog } from './cancel-dialogs.tsx';
+import { CancelRecoveryDialog, EndReplacementDialog } from './cancel-dialogs.tsx';
 import { CreateClusterDialog } from './create-cluster-dialog.tsx';
 import { DrainDialog } from './drain-dialog.tsx';
 import { RecoverDialog } from './recover-dialog.tsx';
@@ -31,7 +31,7 @@ export function ClusterDialogs({ dialog, status, onOpen }: ClusterDialogsProps) 
     case 'recover':
       return <RecoverDialog status={status} onClose={close} />;
     case 'call-off':
-      return <CallOffDialog onClose={close} />;
+      return <CancelRecoveryDialog onClose={close} />;
     case 'follow':
       return replacement && <ReplacementDialog replacement={replacement} status={status} onClose={close} />;
     case 'end-replacement':

@@ -5,8 +5,8 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
-import type { KeyHome } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import type { MasterKeyStatus } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { CopyTextButton } from '../../components/copy-text-button.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
@@ -54,7 +54,7 @@ export function ClusterKeyCard() {
   );
 }
 
-function Missing({ missing, isFirst }: { missing: KeyHome['missing']; isFirst: boolean }) {
+function Missing({ missing, isFirst }: { missing: MasterKeyStatus['missing']; isFirst: boolean }) {
   const { t } = useTranslation();
   if (missing.length === 0) return null;
   return (
@@ -90,12 +90,12 @@ function Command({ text }: { text: string }) {
   );
 }
 
-function Move({ to, missing }: { to: KeyHome['home']; missing: KeyHome['missing'] }) {
+function Move({ to, missing }: { to: MasterKeyStatus['home']; missing: MasterKeyStatus['missing'] }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [opened, setOpened] = useState(false);
   const texts = to === 'token' ? 'clusterKey.moveIn' : 'clusterKey.moveOut';
-  if (!may('keyHome.move') || (to === 'token' && missing.length > 0)) return null;
+  if (!can('keyHome.move') || (to === 'token' && missing.length > 0)) return null;
   return (
     <Group>
       <SecondaryButton onClick={() => setOpened(true)}>{t(`${texts}.action`)}</SecondaryButton>

@@ -6,11 +6,11 @@ import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { AT } from '../../api/past.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { AddButton } from '../../components/buttons.tsx';
-import { Teaching } from '../../components/empty-state.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { EmptyState } from '../../components/empty-state.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { type ClusterDialog, ClusterDialogs } from './cluster-dialogs.tsx';
 import { ClusterKeyCard } from './cluster-key-card.tsx';
@@ -27,7 +27,7 @@ export function ClusterPage() {
   // How the gateways were is not in the log; where their key lived is.
   return (
     <>
-      <PageHead title={t('cluster.title')} lead={t('cluster.lead')} />
+      <PageHeader title={t('cluster.title')} lead={t('cluster.lead')} />
       <ClusterKeyCard />
     </>
   );
@@ -35,7 +35,7 @@ export function ClusterPage() {
 
 function ClusterNow() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [dialog, setDialog] = useState<ClusterDialog | null>(null);
   const query = useQuery({
     queryKey: ['cluster'],
@@ -52,42 +52,42 @@ function ClusterNow() {
   const isMember = query.data !== undefined && query.data.mode !== 'single';
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('cluster.title')}
         lead={t('cluster.lead')}
         actions={
           isMember &&
-          may('cluster.token') && (
+          can('cluster.token') && (
             <AddButton onClick={() => setDialog({ kind: 'token' })}>{t('cluster.token.action')}</AddButton>
           )
         }
       />
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {(status) => (
           <>
             {isMember ? (
               <Members status={status} onOpen={setDialog} />
             ) : (
-              <OnItsOwn onForm={may('cluster.init') ? () => setDialog({ kind: 'form' }) : null} />
+              <Standalone onForm={can('cluster.init') ? () => setDialog({ kind: 'form' }) : null} />
             )}
             <UpgradeCard />
             <ClusterKeyCard />
             <ClusterDialogs dialog={dialog} status={status} onOpen={setDialog} />
           </>
         )}
-      </Waiting>
+      </QueryResult>
     </>
   );
 }
 
-function OnItsOwn({ onForm }: { onForm: (() => void) | null }) {
+function Standalone({ onForm }: { onForm: (() => void) | null }) {
   const { t } = useTranslation();
   const action = onForm && <Button onClick={onForm}>{t('cluster.form.action')}</Button>;
   return (
     <Surface flush>
-      <Teaching icon={<IconServer2 />} title={t('cluster.single.title')} action={action ?? undefined}>
+      <EmptyState icon={<IconServer2 />} title={t('cluster.single.title')} action={action ?? undefined}>
         {t('cluster.single.text')}
-      </Teaching>
+      </EmptyState>
     </Surface>
   );
 }

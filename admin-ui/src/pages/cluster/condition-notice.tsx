@@ -1,7 +1,7 @@
 /** How the cluster is, in plain words: what it means for mail and for changes, and what to do. */
 import { Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import type { ClusterCondition, MemberGlance } from '../../api/types.ts';
+import type { ClusterCondition, MemberSummary } from '../../api/types.ts';
 import type { Tone } from '../../components/mark.tsx';
 import { Notice } from '../../components/notice.tsx';
 
@@ -21,7 +21,7 @@ export const CONDITION_TONES: Readonly<Record<ClusterCondition, Tone>> = {
 
 interface ConditionNoticeProps {
   readonly condition: ClusterCondition;
-  readonly members: readonly MemberGlance[];
+  readonly members: readonly MemberSummary[];
   /** Why no changes can be made, as the gateway says it; empty when they can. */
   readonly reason: string;
 }
@@ -43,6 +43,6 @@ export function ConditionNotice({ condition, members, reason }: ConditionNoticeP
   );
 }
 
-export function goneOf(members: readonly MemberGlance[]): string[] {
+export function goneOf(members: readonly MemberSummary[]): string[] {
   return members.filter(({ alive }) => alive === false).map(({ name }) => name);
 }

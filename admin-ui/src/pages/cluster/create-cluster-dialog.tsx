@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { StepList } from './step-list.tsx';
 
 export function CreateClusterDialog({ onClose }: { onClose(): void }) {
@@ -24,7 +24,7 @@ export function CreateClusterDialog({ onClose }: { onClose(): void }) {
       success={t('cluster.form.done')}
       invalidates={[['cluster']]}
     >
-      <Waiting query={plan}>{(steps) => <StepList steps={steps} />}</Waiting>
+      <QueryResult query={plan}>{(steps) => <StepList steps={steps} />}</QueryResult>
     </ReasonDialog>
   );
 }

@@ -11,10 +11,10 @@ import { DrainProgress } from './drain-progress.tsx';
 interface DepartureNoticeProps {
   readonly departure: ClusterDeparture;
   /** False where this operator may not, and where it belongs to a replacement, which is called off instead. */
-  readonly mayStay: boolean;
+  readonly canStay: boolean;
 }
 
-export function DepartureNotice({ departure, mayStay }: DepartureNoticeProps) {
+export function DepartureNotice({ departure, canStay }: DepartureNoticeProps) {
   const { t } = useTranslation();
   const { node, name, aim, reason, givenUp } = departure;
   const stay = useAction(
@@ -29,7 +29,7 @@ export function DepartureNotice({ departure, mayStay }: DepartureNoticeProps) {
       <Text size="sm">{t(isUnderWay ? `cluster.drain.${aim}` : again)}</Text>
       <Text size="sm">{t('cluster.replace.why', { reason })}</Text>
       <ErrorNotice error={stay.error} />
-      {mayStay && (
+      {canStay && (
         <Group mt="xs">
           <SecondaryButton size="xs" loading={stay.isPending} onClick={() => stay.mutate()}>
             {t(isUnderWay ? 'cluster.drain.stay' : 'close')}

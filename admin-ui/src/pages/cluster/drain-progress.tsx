@@ -3,18 +3,18 @@ import { Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 
 const REFRESH_MS = 2_000;
 
 export function DrainProgress({ node }: { node: string }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { data } = useQuery({
     queryKey: ['cluster', 'draining', node],
     queryFn: () => api.cluster.draining.query({ member: node }),
     refetchInterval: REFRESH_MS,
-    enabled: may('cluster.draining'),
+    enabled: can('cluster.draining'),
   });
   if (!data) return null;
   const { left, handedOver, waitsFor } = data;

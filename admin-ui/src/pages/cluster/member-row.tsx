@@ -2,12 +2,12 @@
 import { Flex, Group, Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { ClusterMember, MemberGlance } from '../../api/types.ts';
+import type { ClusterMember, MemberSummary } from '../../api/types.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
-import { Mark, type Tone } from '../../components/mark.tsx';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Caption, LongText, RowTitle } from '../../components/text.tsx';
 
-interface MemberLineProps {
+interface MemberItemProps {
   readonly member: ClusterMember;
   readonly members: readonly ClusterMember[];
   /** null: not to be emptied, removed or replaced here. */
@@ -16,13 +16,13 @@ interface MemberLineProps {
   readonly onReplace: (() => void) | null;
 }
 
-export function MemberLine({ member, members, onDrain, onRemove, onReplace }: MemberLineProps) {
+export function MemberItem({ member, members, onDrain, onRemove, onReplace }: MemberItemProps) {
   const { t, i18n } = useTranslation();
   const facts = [member.site, member.peerAddress, member.version, member.node].filter((fact) => fact !== '');
   const states = [
-    ...logWords(member, t, i18n.language),
-    ...engineWords(member, t),
-    ...spoolWords(member, members, t),
+    ...describeLog(member, t, i18n.language),
+    ...describeEtcd(member, t),
+    ...describeSpool(member, members, t),
   ];
   return (
     <Group className="sg-row" justify="space-between" wrap="nowrap" align="flex-start" gap="sm">
@@ -56,14 +56,14 @@ export function MemberLine({ member, members, onDrain, onRemove, onReplace }: Me
   );
 }
 
-export function Presence({ member: { alive } }: { member: MemberGlance }) {
+export function Presence({ member: { alive } }: { member: MemberSummary }) {
   const { t } = useTranslation();
   const [tone, word]: [Tone, string] =
     alive === null ? ['none', 'unknown'] : alive ? ['good', 'there'] : ['bad', 'away'];
-  return <Mark tone={tone}>{t(`presence.${word}`)}</Mark>;
+  return <StatusBadge tone={tone}>{t(`presence.${word}`)}</StatusBadge>;
 }
 
-function logWords({ role, position, behind }: ClusterMember, t: TFunction, language: string): string[] {
+function describeLog({ role, position, behind }: ClusterMember, t: TFunction, language: string): string[] {
   if (role === 'witness') return [];
   if (position === null || behind === null) return [t('cluster.position.unknown')];
   const at = Number(position).toLocaleString(language);
@@ -74,7 +74,7 @@ function logWords({ role, position, behind }: ClusterMember, t: TFunction, langu
   ];
 }
 
-function engineWords({ engine }: ClusterMember, t: TFunction): string[] {
+function describeEtcd({ engine }: ClusterMember, t: TFunction): string[] {
   if (engine === null) return [];
   const { state, version, leader, answers } = engine;
   if (!answers) return [t('cluster.engine.silent')];
@@ -84,7 +84,7 @@ function engineWords({ engine }: ClusterMember, t: TFunction): string[] {
   return words;
 }
 
-function spoolWords(
+function describeSpool(
   { node, role, spoolOwner, spoolEpoch: epoch }: ClusterMember,
   members: readonly ClusterMember[],
   t: TFunction,

@@ -3,7 +3,7 @@
 import { Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterStatus } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { RowList } from '../../components/row-list.tsx';
@@ -13,7 +13,7 @@ import { ClusterFacts } from './cluster-facts.tsx';
 import { ConditionNotice } from './condition-notice.tsx';
 import { CopiesCard } from './copies-card.tsx';
 import { DepartureNotice } from './departure-notice.tsx';
-import { MemberLine } from './member-row.tsx';
+import { MemberItem } from './member-row.tsx';
 import { ReplacementNotice } from './replacement-notice.tsx';
 
 interface MembersProps {
@@ -26,11 +26,11 @@ const RECOVERABLE: readonly ClusterStatus['condition'][] = ['no-majority', 'cut-
 
 export function Members({ status, onOpen }: MembersProps) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { condition, departure, members, reason, replacement, writable } = status;
   const nameOf = (node: string): string => members.find((member) => member.node === node)?.name ?? node;
   const opens = (procedure: string, dialog: ClusterDialog): (() => void) | null =>
-    may(procedure) ? () => onOpen(dialog) : null;
+    can(procedure) ? () => onOpen(dialog) : null;
   return (
     <Stack gap="lg">
       {condition !== null && <ConditionNotice condition={condition} members={members} reason={reason} />}
@@ -38,13 +38,13 @@ export function Members({ status, onOpen }: MembersProps) {
       {departure !== null && (
         <DepartureNotice
           departure={departure}
-          mayStay={may('cluster.drain') && replacement?.node !== departure.node}
+          canStay={can('cluster.drain') && replacement?.node !== departure.node}
         />
       )}
       {replacement !== null && (
         <ReplacementNotice
           replacement={replacement}
-          onGoOn={opens('cluster.replace', { kind: 'follow' })}
+          onResume={opens('cluster.replace', { kind: 'follow' })}
           onEnd={opens('cluster.endReplacement', { kind: 'end-replacement' })}
         />
       )}
@@ -60,19 +60,19 @@ export function Members({ status, onOpen }: MembersProps) {
           ]}
           line={(member) => {
             const { node, isSelf } = member;
-            const mayGo = members.length > 1;
-            const mayBeReplaced = mayGo && !isSelf && writable && replacement === null;
+            const canRemove = members.length > 1;
+            const canReplace = canRemove && !isSelf && writable && replacement === null;
             const isGateway = (one: typeof member): boolean => one.role !== 'witness';
-            const mayDrain =
+            const canDrain =
               isGateway(member) && members.filter(isGateway).length > 1 && writable && departure === null;
             return (
-              <MemberLine
+              <MemberItem
                 key={node}
                 member={member}
                 members={members}
-                onDrain={mayDrain ? opens('cluster.drain', { kind: 'drain', node }) : null}
-                onRemove={mayGo ? opens('cluster.remove', { kind: 'remove', node }) : null}
-                onReplace={mayBeReplaced ? opens('cluster.replace', { kind: 'replace', node }) : null}
+                onDrain={canDrain ? opens('cluster.drain', { kind: 'drain', node }) : null}
+                onRemove={canRemove ? opens('cluster.remove', { kind: 'remove', node }) : null}
+                onReplace={canReplace ? opens('cluster.replace', { kind: 'replace', node }) : null}
               />
             );
           }}
@@ -87,10 +87,10 @@ export function Members({ status, onOpen }: MembersProps) {
 /** The way on without a majority, or back from it while that is possible. */
 function Recovery({ status, onOpen }: MembersProps) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { condition, external, writable, mayCallOff } = status;
   const isRecoverable = RECOVERABLE.includes(condition) || (external !== '' && !writable);
-  if (!may('cluster.recover') || !(isRecoverable || mayCallOff)) return null;
+  if (!can('cluster.recover') || !(isRecoverable || mayCallOff)) return null;
   return (
     <Group>
       <SecondaryButton onClick={() => onOpen({ kind: mayCallOff ? 'call-off' : 'recover' })}>

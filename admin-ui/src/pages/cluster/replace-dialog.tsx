@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterMember } from '../../api/types.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { StepList } from './step-list.tsx';
 
 interface ReplaceDialogProps {
@@ -34,14 +34,14 @@ export function ReplaceDialog({ member: { node, name }, onClose, onBegun }: Repl
       invalidates={[['cluster']]}
       onDone={onBegun}
     >
-      <Waiting query={plan}>
+      <QueryResult query={plan}>
         {({ steps, spare }) => (
           <>
             <StepList steps={steps.map((step) => t(`cluster.replace.step.${step}`, { name, spare }))} />
             <Text size="sm">{t('cluster.replace.later')}</Text>
           </>
         )}
-      </Waiting>
+      </QueryResult>
     </ReasonDialog>
   );
 }

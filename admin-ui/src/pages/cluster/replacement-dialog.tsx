@@ -15,7 +15,7 @@ import { Hint, LongText } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { DrainProgress } from './drain-progress.tsx';
 import { stageText } from './stage-text.ts';
-import { TokenShown } from './token-shown.tsx';
+import { JoinToken } from './token-shown.tsx';
 
 interface ReplacementDialogProps {
   readonly replacement: ClusterReplacement;
@@ -36,7 +36,7 @@ export function ReplacementDialog({ replacement, status, onClose }: ReplacementD
         {now.stage === 'token' && <Joining key={now.joins} joins={now.joins} reason={reason} />}
         {departure && !isStuck && <DrainProgress node={node} />}
         {other?.givenUp === '' && <Text size="sm">{t('cluster.drain.before', { name: other.name })}</Text>}
-        {isStuck && <GoOn replacement={replacement} why={departure.givenUp} />}
+        {isStuck && <ResumeReplacement replacement={replacement} why={departure.givenUp} />}
         <Hint>{t('cluster.replace.later')}</Hint>
         <Group justify="flex-end">
           <SecondaryButton onClick={onClose}>{t('close')}</SecondaryButton>
@@ -75,7 +75,7 @@ function Steps({ replacement: { steps, spare, at, name, now } }: { replacement: 
 function Joining({ joins, reason }: { joins: 'gateway' | 'witness'; reason: string }) {
   const { t } = useTranslation();
   const make = useAction(() => api.cluster.token.mutate({ role: joins, reason }));
-  if (make.data) return <TokenShown token={make.data} isWitness={joins === 'witness'} />;
+  if (make.data) return <JoinToken token={make.data} isWitness={joins === 'witness'} />;
   return (
     <Stack gap="xs" align="flex-start">
       <Text size="sm">{t('cluster.token.text')}</Text>
@@ -88,7 +88,7 @@ function Joining({ joins, reason }: { joins: 'gateway' | 'witness'; reason: stri
 }
 
 /** The member could not give away its mails, and stays until somebody says how it goes on. */
-function GoOn({
+function ResumeReplacement({
   replacement: { node, name, reason },
   why,
 }: {

@@ -9,13 +9,13 @@ import { stageText } from './stage-text.ts';
 interface ReplacementNoticeProps {
   readonly replacement: ClusterReplacement;
   /** null: this operator may not. */
-  readonly onGoOn: (() => void) | null;
+  readonly onResume: (() => void) | null;
   readonly onEnd: (() => void) | null;
 }
 
 export function ReplacementNotice({
   replacement: { name, now, reason },
-  onGoOn,
+  onResume,
   onEnd,
 }: ReplacementNoticeProps) {
   const { t } = useTranslation();
@@ -24,8 +24,8 @@ export function ReplacementNotice({
       <Text size="sm">{stageText(now, name, t)}</Text>
       <Text size="sm">{t('cluster.replace.why', { reason })}</Text>
       <Group mt="xs" gap="xs">
-        {onGoOn !== null && (
-          <Button size="xs" onClick={onGoOn}>
+        {onResume !== null && (
+          <Button size="xs" onClick={onResume}>
             {t('cluster.replace.goOn')}
           </Button>
         )}

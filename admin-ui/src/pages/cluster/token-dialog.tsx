@@ -4,10 +4,10 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { FormDialog, singleLine } from '../../components/form-dialog.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { TokenShown } from './token-shown.tsx';
+import { JoinToken } from './token-shown.tsx';
 
-type Asked = Parameters<typeof api.cluster.token.mutate>[0];
-type TokenRole = NonNullable<Asked['role']>;
+type TokenRequest = Parameters<typeof api.cluster.token.mutate>[0];
+type TokenRole = NonNullable<TokenRequest['role']>;
 
 const ROLES: readonly TokenRole[] = ['auto', 'voter', 'gateway', 'standby', 'witness'];
 
@@ -24,9 +24,9 @@ export function TokenDialog({ onClose }: { onClose(): void }) {
       onClose={onClose}
       onSubmit={() => api.cluster.token.mutate({ role, reason: reason.trim() })}
       renderResult={(token) => (
-        <TokenShown token={token} isWitness={role === 'witness'}>
+        <JoinToken token={token} isWitness={role === 'witness'}>
           <Button onClick={onClose}>{t('close')}</Button>
-        </TokenShown>
+        </JoinToken>
       )}
     >
       <Radio.Group label={t('cluster.token.role')} {...form.field('role')}>

@@ -5,24 +5,24 @@ import { useTranslation } from 'react-i18next';
 import type { ClusterToken } from '../../api/types.ts';
 import { CopyTextButton } from '../../components/copy-text-button.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { fullTime } from '../../components/time.tsx';
+import { formatDateTime } from '../../components/time.tsx';
 
 const LOOPBACK = /^(127\.|localhost\b|\[?::1\]?)/;
 
-interface TokenShownProps {
+interface JoinTokenProps {
   readonly token: ClusterToken;
   readonly isWitness: boolean;
   /** Further buttons. */
   readonly children?: ReactNode;
 }
 
-export function TokenShown({ token, isWitness, children }: TokenShownProps) {
+export function JoinToken({ token, isWitness, children }: JoinTokenProps) {
   const { t, i18n } = useTranslation();
   const command = `sealgate ${isWitness ? 'witness' : 'cluster'} join ${token.address} ${token.token}`;
   return (
     <Stack>
       <Notice tone="calm" title={t('cluster.token.once')}>
-        {t('cluster.token.until', { time: fullTime(token.expiresAtMs, i18n.language) })}
+        {t('cluster.token.until', { time: formatDateTime(token.expiresAtMs, i18n.language) })}
       </Notice>
       {LOOPBACK.test(token.address) && (
         <Notice tone="warn">{t('cluster.token.loopback', { address: token.address })}</Notice>

@@ -6,25 +6,25 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { UpgradeRow, UpgradeStatus } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { LongText } from '../../components/text.tsx';
-import { CancelUpgradeDialog, GoOnDialog, UpgradeDialog } from './upgrade-dialogs.tsx';
+import { CancelUpgradeDialog, ResumeUpgradeDialog, UpgradeDialog } from './upgrade-dialogs.tsx';
 
 const REFRESH_MS = 5_000;
 const FOLLOWED_MS = 2_000;
 
 export function UpgradeCard() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [dialog, setDialog] = useState<'begin' | 'goOn' | 'cancel' | null>(null);
   const { data, isError } = useQuery({
     queryKey: ['cluster', 'upgrade'],
     queryFn: () => api.upgrade.status.query(),
     refetchInterval: ({ state }) => (state.data?.upgrade?.state === 'running' ? FOLLOWED_MS : REFRESH_MS),
-    enabled: may('upgrade.status'),
+    enabled: can('upgrade.status'),
   });
   if (!data) return null;
   const { upgrade } = data;
@@ -35,7 +35,7 @@ export function UpgradeCard() {
       <Stack>
         {open ? <Progress upgrade={open} /> : <Versions status={data} />}
         {open && isError && <Notice tone="calm">{t('upgrade.restarts')}</Notice>}
-        {may('upgrade.begin') && (
+        {can('upgrade.begin') && (
           <Group gap="xs">
             {open?.state === 'stopped' && (
               <Button onClick={() => setDialog('goOn')}>{t('upgrade.goOn.action')}</Button>
@@ -47,7 +47,7 @@ export function UpgradeCard() {
         )}
       </Stack>
       {dialog === 'begin' && <UpgradeDialog onClose={close} />}
-      {dialog === 'goOn' && open && <GoOnDialog upgrade={open} onClose={close} />}
+      {dialog === 'goOn' && open && <ResumeUpgradeDialog upgrade={open} onClose={close} />}
       {dialog === 'cancel' && <CancelUpgradeDialog onClose={close} />}
     </Surface>
   );

@@ -8,11 +8,11 @@ import { api } from '../../api/client.ts';
 import type { UpgradePlan, UpgradeRow } from '../../api/types.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { StepList } from './step-list.tsx';
 
-const TYPING_MS = 600; // Each plan asks every gateway.
+const DEBOUNCE_MS = 600; // Each plan asks every gateway.
 
 const usePlan = (version: string | undefined) =>
   useQuery({
@@ -24,7 +24,7 @@ const usePlan = (version: string | undefined) =>
 export function UpgradeDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   const [typed, setTyped] = useState<string | null>(null);
-  const [settled] = useDebouncedValue(typed, TYPING_MS);
+  const [settled] = useDebouncedValue(typed, DEBOUNCE_MS);
   const newest = usePlan(undefined);
   const plan = usePlan(settled?.trim() || undefined);
   const version = typed?.trim() ?? newest.data?.version ?? '';
@@ -50,7 +50,7 @@ export function UpgradeDialog({ onClose }: { onClose(): void }) {
         autoComplete="off"
         required
       />
-      <Waiting query={plan}>{(found) => <Plan plan={found} />}</Waiting>
+      <QueryResult query={plan}>{(found) => <Plan plan={found} />}</QueryResult>
     </ReasonDialog>
   );
 }
@@ -78,7 +78,7 @@ function Plan({ plan: { version, turns, witnesses, obstacles } }: { plan: Upgrad
   );
 }
 
-export function GoOnDialog({
+export function ResumeUpgradeDialog({
   upgrade: { gateways, done, step },
   onClose,
 }: {

@@ -10,6 +10,6 @@ const TABS: readonly PageTab[] = [
   { to: '/mail-flow/dkim', name: 'dkim', needs: 'dkim.state' },
 ];
 
-export const FlowPages = () => <PageTabs topic="mailFlow" tabs={TABS} />;
+export const MailFlowTabs = () => <PageTabs topic="mailFlow" tabs={TABS} />;
 
-export const FirstFlowPage = () => <FirstTab tabs={TABS} />;
+export const FirstMailFlowPage = () => <FirstTab tabs={TABS} />;

@@ -4,33 +4,35 @@ import { IconLockCheck } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { useMay } from '../../auth/use-session.ts';
-import { Mark } from '../../components/mark.tsx';
+import { useCan } from '../../auth/use-session.ts';
+import { StatusBadge } from '../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, LongText, RowTitle } from '../../components/text.tsx';
-import { bytesText } from '../../components/time.tsx';
+import { formatBytes } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { PROTECTION_TONES } from './protection-tones.ts';
 import { ReadingView } from './reading.tsx';
 
-export function MailView({ id }: { id: string }) {
+export function MessageView({ id }: { id: string }) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const query = useQuery({ queryKey: ['mailbox', id], queryFn: () => api.mailbox.get.query({ id }) });
   const answer = useAction(() => api.mailbox.answerEncrypted.mutate({ id }), {
     success: t('mailbox.answered'),
     invalidates: [['mailbox']],
   });
   return (
-    <Waiting query={query}>
+    <QueryResult query={query}>
       {(mail) => (
         <Surface title={mail.subject === '' ? t('mailbox.noSubject') : mail.subject}>
           <Stack gap="sm">
             <Group gap="md">
-              <Mark tone={PROTECTION_TONES[mail.protection]}>{t(`leftAs.${mail.protection}`)}</Mark>
-              <Caption>{bytesText(mail.sizeBytes, i18n.language)}</Caption>
+              <StatusBadge tone={PROTECTION_TONES[mail.protection]}>
+                {t(`leftAs.${mail.protection}`)}
+              </StatusBadge>
+              <Caption>{formatBytes(mail.sizeBytes, i18n.language)}</Caption>
             </Group>
             <LongText>
               {mail.sender} → {mail.recipients.join(', ')}
@@ -41,7 +43,7 @@ export function MailView({ id }: { id: string }) {
               </Notice>
             )}
             <ReadingView reading={mail.reading} byPartner={mail.answerable} />
-            {mail.answerable && may('mailbox.answerEncrypted') && (
+            {mail.answerable && can('mailbox.answerEncrypted') && (
               <Group>
                 <Button
                   leftSection={<IconLockCheck size={18} aria-hidden />}
@@ -62,6 +64,6 @@ export function MailView({ id }: { id: string }) {
           </Stack>
         </Surface>
       )}
-    </Waiting>
+    </QueryResult>
   );
 }

@@ -6,19 +6,19 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailboxRow } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { RowButton } from '../../components/buttons.tsx';
-import { Teaching } from '../../components/empty-state.tsx';
-import { Mark } from '../../components/mark.tsx';
+import { EmptyState } from '../../components/empty-state.tsx';
+import { StatusBadge } from '../../components/mark.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
-import { Ago } from '../../components/time.tsx';
+import { RelativeTime } from '../../components/time.tsx';
 import { useInsidePort } from '../../components/use-inside-port.ts';
-import { MailView } from './mail-view.tsx';
+import { MessageView } from './mail-view.tsx';
 import { PROTECTION_TONES } from './protection-tones.ts';
 import { SampleCard } from './sample-card.tsx';
 
@@ -26,7 +26,7 @@ const REFRESH_MS = 1_500; // One presses a button and watches.
 
 export function MailboxPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const port = useInsidePort();
   const [chosen, setChosen] = useState<string | null>(null);
   const query = useQuery({
@@ -40,23 +40,23 @@ export function MailboxPage() {
   });
   const shown = query.data ?? [];
   const id = shown.find((row) => row.id === chosen)?.id ?? shown[0]?.id ?? null;
-  const clearButton = may('mailbox.clear') && (
+  const clearButton = can('mailbox.clear') && (
     <RowButton loading={clear.isPending} onClick={() => clear.mutate()}>
       {t('mailbox.clear')}
     </RowButton>
   );
   return (
     <>
-      <PageHead title={t('mailbox.title')} lead={t('mailbox.lead')} />
-      {may('mailbox.sendSample') && <SampleCard />}
+      <PageHeader title={t('mailbox.title')} lead={t('mailbox.lead')} />
+      {can('mailbox.sendSample') && <SampleCard />}
       <ErrorNotice error={clear.error} />
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {(rows) =>
           rows.length === 0 ? (
             <Surface>
-              <Teaching icon={<IconInbox />} title={t('mailbox.none.title')}>
+              <EmptyState icon={<IconInbox />} title={t('mailbox.none.title')}>
                 {t('mailbox.none.text', { port })}
-              </Teaching>
+              </EmptyState>
             </Surface>
           ) : (
             <Grid gap="lg">
@@ -72,7 +72,7 @@ export function MailboxPage() {
                       { label: t('list.what'), value: (row) => row.subject },
                     ]}
                     line={(row) => (
-                      <MailboxLine
+                      <MailboxItem
                         key={row.id}
                         row={row}
                         chosen={row.id === id}
@@ -82,16 +82,16 @@ export function MailboxPage() {
                   />
                 </Surface>
               </Grid.Col>
-              <Grid.Col span={{ base: 12, md: 7 }}>{id !== null && <MailView id={id} />}</Grid.Col>
+              <Grid.Col span={{ base: 12, md: 7 }}>{id !== null && <MessageView id={id} />}</Grid.Col>
             </Grid>
           )
         }
-      </Waiting>
+      </QueryResult>
     </>
   );
 }
 
-function MailboxLine({ row, chosen, onChoose }: { row: MailboxRow; chosen: boolean; onChoose(): void }) {
+function MailboxItem({ row, chosen, onChoose }: { row: MailboxRow; chosen: boolean; onChoose(): void }) {
   const { t } = useTranslation();
   return (
     <button
@@ -105,13 +105,13 @@ function MailboxLine({ row, chosen, onChoose }: { row: MailboxRow; chosen: boole
         <Group justify="space-between" wrap="nowrap" gap="sm">
           <RowTitle truncate>{row.subject === '' ? t('mailbox.noSubject') : row.subject}</RowTitle>
           <Text size="xs" c="dimmed" component="span" style={{ whiteSpace: 'nowrap' }}>
-            <Ago atMs={row.arrivedAtMs} />
+            <RelativeTime atMs={row.arrivedAtMs} />
           </Text>
         </Group>
         <Caption truncate>
           {row.sender} → {row.recipients.join(', ')}
         </Caption>
-        <Mark tone={PROTECTION_TONES[row.protection]}>{t(`leftAs.${row.protection}`)}</Mark>
+        <StatusBadge tone={PROTECTION_TONES[row.protection]}>{t(`leftAs.${row.protection}`)}</StatusBadge>
       </Stack>
     </button>
   );

@@ -2,7 +2,7 @@
 import { Paper, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { MailboxMail } from '../../api/types.ts';
-import { Mark, type Tone } from '../../components/mark.tsx';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Caption, LongText, RowTitle } from '../../components/text.tsx';
 
 type Reading = MailboxMail['reading'];
@@ -29,11 +29,13 @@ export function ReadingView({ reading, byPartner }: { reading: Reading; byPartne
         <Stack gap="sm">
           {isProtected && (
             <Stack gap={4}>
-              <Mark tone={ENCRYPTION[reading.encryption]}>
+              <StatusBadge tone={ENCRYPTION[reading.encryption]}>
                 {t(`verdict.encryption.${reading.encryption}`)}
-              </Mark>
+              </StatusBadge>
               {reading.encryption !== 'not-opened' && (
-                <Mark tone={SIGNATURE[reading.signature]}>{t(`verdict.signature.${reading.signature}`)}</Mark>
+                <StatusBadge tone={SIGNATURE[reading.signature]}>
+                  {t(`verdict.signature.${reading.signature}`)}
+                </StatusBadge>
               )}
               {reading.problem !== null && <Text size="sm">{t(`verdict.problem.${reading.problem}`)}</Text>}
               {reading.signerAddress !== '' && (

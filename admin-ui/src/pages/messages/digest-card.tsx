@@ -4,7 +4,7 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
@@ -27,7 +27,7 @@ export function DigestCard() {
 
 function DigestForm({ set }: { set: Digest }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const form = useForm({ time: set?.time ?? '08:00', to: set?.to.join(', ') ?? '' });
   const { time, to } = form.values;
   const zone = set?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
@@ -40,7 +40,7 @@ function DigestForm({ set }: { set: Digest }) {
     },
   });
   const addresses = splitList(to);
-  const isFixed = !may('queue.setDigest');
+  const isFixed = !can('queue.setDigest');
   return (
     <form onSubmit={form.onSubmit(() => save.mutate({ time, zone, to: addresses }))}>
       <Stack gap="sm">

@@ -4,11 +4,11 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { RecipientTrace } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { Mark } from '../../components/mark.tsx';
-import { fullTime } from '../../components/time.tsx';
+import { StatusBadge } from '../../components/mark.tsx';
+import { formatDateTime } from '../../components/time.tsx';
 
 interface InMailboxProps {
   readonly spoolId: string;
@@ -18,27 +18,27 @@ interface InMailboxProps {
 
 export function InMailbox({ spoolId, recipient, marks }: InMailboxProps) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
-  const [asking, setAsking] = useState(false);
+  const can = useCan();
+  const [confirming, setConfirming] = useState(false);
   const last = marks.at(-1);
   const isUnread = marks.every(({ act }) => act === 'announced');
   return (
     <Group gap="sm">
       {last && (
-        <Mark tone={last.act === 'read' || last.act === 'answered' ? 'good' : 'calm'} wraps>
-          {t(`inMailbox.${last.act}`, { time: fullTime(last.atMs, i18n.language) })}
-        </Mark>
+        <StatusBadge tone={last.act === 'read' || last.act === 'answered' ? 'good' : 'calm'} wraps>
+          {t(`inMailbox.${last.act}`, { time: formatDateTime(last.atMs, i18n.language) })}
+        </StatusBadge>
       )}
-      {isUnread && may('webmail.recall') && (
-        <RowButton onClick={() => setAsking(true)}>{t('recall.action')}</RowButton>
+      {isUnread && can('webmail.recall') && (
+        <RowButton onClick={() => setConfirming(true)}>{t('recall.action')}</RowButton>
       )}
       <ReasonDialog
-        opened={asking}
+        opened={confirming}
         title={t('recall.title')}
         explanation={t('recall.text', { recipient })}
         action={t('recall.action')}
         dangerous
-        onClose={() => setAsking(false)}
+        onClose={() => setConfirming(false)}
         onConfirm={(reason) => api.webmail.recall.mutate({ spoolId, recipient, reason })}
         success={t('recall.done')}
         invalidates={[['mail']]}

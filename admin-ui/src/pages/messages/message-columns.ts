@@ -2,7 +2,7 @@
 import type { TFunction } from 'i18next';
 import type { Column } from '../../components/list-view.ts';
 
-interface SomeMail {
+interface ListedMessage {
   readonly spoolId: string;
   readonly sender: string | null;
   readonly recipients: readonly string[];
@@ -11,10 +11,10 @@ interface SomeMail {
 }
 
 /** `time`: the field that says when. */
-export function mailColumns<Time extends string>(
+export function messageColumns<Time extends string>(
   t: TFunction,
   time: Time,
-): Column<SomeMail & Record<Time, number>>[] {
+): Column<ListedMessage & Record<Time, number>>[] {
   return [
     { label: t('list.time'), value: (row) => row[time], isTime: true, order: time },
     { label: t('list.sender'), value: (row) => row.sender, order: 'sender' },

@@ -13,7 +13,7 @@ const LEFT_AS = [
   'unencrypted',
 ] as const;
 
-export interface MailFilters {
+export interface MessageFilters {
   readonly from?: string;
   readonly to?: string;
   readonly rule?: string;
@@ -25,7 +25,7 @@ export interface MailFilters {
 }
 
 /** As the gateway is asked. */
-export function askedFilters({ left, since, until, ...texts }: MailFilters) {
+export function toQueryFilters({ left, since, until, ...texts }: MessageFilters) {
   const moment = (text: string | undefined): number | undefined => {
     const atMs = text ? new Date(text).getTime() : Number.NaN;
     return Number.isNaN(atMs) ? undefined : atMs;
@@ -38,12 +38,12 @@ export function askedFilters({ left, since, until, ...texts }: MailFilters) {
   };
 }
 
-interface MailFilterFieldsProps {
-  readonly filters: MailFilters;
-  change(what: MailFilters): void;
+interface MessageFilterFieldsProps {
+  readonly filters: MessageFilters;
+  change(what: MessageFilters): void;
 }
 
-export function MailFilterFields({ filters, change }: MailFilterFieldsProps) {
+export function MessageFilterFields({ filters, change }: MessageFilterFieldsProps) {
   const { t } = useTranslation();
   const field = (name: 'from' | 'to' | 'rule' | 'server', label: string) => (
     <TextInput

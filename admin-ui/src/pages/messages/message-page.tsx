@@ -7,20 +7,20 @@ import { getRouteApi, Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { addressAt } from '../../api/past.ts';
-import type { MailTrace } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
-import { Teaching } from '../../components/empty-state.tsx';
-import { Mark } from '../../components/mark.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import type { MessageTrace } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { EmptyState } from '../../components/empty-state.tsx';
+import { StatusBadge } from '../../components/mark.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { bytesText, fullTime } from '../../components/time.tsx';
-import { gatewayWords, STATE_TONES } from './message-row.tsx';
-import { HeldCards } from './quarantine-card.tsx';
+import { formatBytes, formatDateTime } from '../../components/time.tsx';
+import { describeGateway, STATE_TONES } from './message-row.tsx';
+import { QuarantineCards } from './quarantine-card.tsx';
 import { Attempts, RecipientCard } from './recipient-card.tsx';
 import { ReplayCard } from './replay-card.tsx';
 import { SilentNotice } from './silent-notice.tsx';
-import { StageLine } from './stage-progress.tsx';
+import { StageProgress } from './stage-progress.tsx';
 import { TimelineCard } from './timeline-card.tsx';
 import { VerdictCard } from './verdict-card.tsx';
 import './messages.css';
@@ -31,7 +31,7 @@ const REFRESH_MS = 3_000;
 const GOES_ON: readonly string[] = ['in-line', 'sending', 'held'];
 const route = getRouteApi('/mails/$spoolId');
 
-export function MailPage() {
+export function MessagePage() {
   const { t } = useTranslation();
   const { spoolId } = route.useParams();
   const query = useQuery({
@@ -41,37 +41,37 @@ export function MailPage() {
   });
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('mail.title')}
         lead={<Anchor renderRoot={(props) => <Link to="/mails" {...props} />}>← {t('mail.back')}</Anchor>}
       />
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {({ mail, silent }) => (
           <Stack gap="lg">
             <SilentNotice silent={silent} />
             {mail === null ? (
-              <Teaching icon={<IconMailOff />} title={t('mail.unknown.title')}>
+              <EmptyState icon={<IconMailOff />} title={t('mail.unknown.title')}>
                 {t('mail.unknown.text')}
-              </Teaching>
+              </EmptyState>
             ) : (
-              <MailStory mail={mail} />
+              <TraceView mail={mail} />
             )}
           </Stack>
         )}
-      </Waiting>
+      </QueryResult>
     </>
   );
 }
 
-function MailStory({ mail }: { mail: MailTrace }) {
+function TraceView({ mail }: { mail: MessageTrace }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { decision } = mail;
   return (
     <Stack gap="lg">
       <Facts mail={mail} />
-      <StageLine mail={mail} />
-      {mail.state === 'held' && <HeldCards spoolId={mail.spoolId} />}
+      <StageProgress mail={mail} />
+      {mail.state === 'held' && <QuarantineCards spoolId={mail.spoolId} />}
       {(decision !== null || mail.state === 'deleted') && <TimelineCard mail={mail} />}
       {decision !== null && (
         <>
@@ -99,7 +99,7 @@ function MailStory({ mail }: { mail: MailTrace }) {
           <ReplayCard mail={mail} />
           <Hint>
             {t('mail.position', { position: decision.position, rules: decision.ruleBookPosition })}{' '}
-            {may('audit.moment') && (
+            {can('audit.moment') && (
               <Anchor
                 inherit
                 underline="always"
@@ -116,12 +116,15 @@ function MailStory({ mail }: { mail: MailTrace }) {
 }
 
 /** The word to a recipient that a letter waits in her mailbox. */
-const isAnnouncement = ({ recipients }: MailTrace['reports'][number], { decision }: MailTrace): boolean =>
+const isAnnouncement = (
+  { recipients }: MessageTrace['reports'][number],
+  { decision }: MessageTrace,
+): boolean =>
   (decision?.recipients ?? [])
     .filter(({ mailbox }) => mailbox)
     .some(({ copies }) => copies.some(({ deliverTo }) => recipients.includes(deliverTo)));
 
-function Facts({ mail }: { mail: MailTrace }) {
+function Facts({ mail }: { mail: MessageTrace }) {
   const { t, i18n } = useTranslation();
   const { session } = mail;
   const item = (label: string, value: React.ReactNode) => (
@@ -136,13 +139,13 @@ function Facts({ mail }: { mail: MailTrace }) {
         <Text fw={600} className="sg-long">
           {mail.sender ?? t('mails.nullSender')} → {mail.recipients.join(', ')}
         </Text>
-        <Mark tone={STATE_TONES[mail.state]}>{t(`mailState.${mail.state}`)}</Mark>
+        <StatusBadge tone={STATE_TONES[mail.state]}>{t(`mailState.${mail.state}`)}</StatusBadge>
       </Group>
       <SimpleGrid cols={{ base: 1, sm: 2 }} spacing={{ base: 4, sm: 'xl' }}>
         <DataList labelWidth={140}>
-          {item(t('mail.received'), fullTime(mail.atMs, i18n.language))}
+          {item(t('mail.received'), formatDateTime(mail.atMs, i18n.language))}
           {mail.messageId !== '' && item(t('mail.messageId'), mail.messageId)}
-          {item(t('mail.size'), bytesText(mail.sizeBytes, i18n.language))}
+          {item(t('mail.size'), formatBytes(mail.sizeBytes, i18n.language))}
           {session && item(t('mail.listener'), `${session.listener} (${t(`zoneShort.${session.zone}`)})`)}
         </DataList>
         <DataList labelWidth={140}>
@@ -158,7 +161,7 @@ function Facts({ mail }: { mail: MailTrace }) {
                 .join(', '),
             )}
           {item(t('mail.id'), <code>{mail.spoolId}</code>)}
-          {mail.gateways.length > 0 && item(t('mail.gateway'), gatewayWords(mail, t).join(', '))}
+          {mail.gateways.length > 0 && item(t('mail.gateway'), describeGateway(mail, t).join(', '))}
         </DataList>
       </SimpleGrid>
     </Surface>

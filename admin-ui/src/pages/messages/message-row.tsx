@@ -3,12 +3,12 @@ import { Group, Text } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { MailRow } from '../../api/types.ts';
-import { Mark, type Tone } from '../../components/mark.tsx';
+import type { MessageRow } from '../../api/types.ts';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
-import { Ago } from '../../components/time.tsx';
+import { RelativeTime } from '../../components/time.tsx';
 
-export const STATE_TONES: Readonly<Record<MailRow['state'], Tone>> = {
+export const STATE_TONES: Readonly<Record<MessageRow['state'], Tone>> = {
   'in-line': 'calm',
   held: 'warn',
   returned: 'bad',
@@ -17,16 +17,16 @@ export const STATE_TONES: Readonly<Record<MailRow['state'], Tone>> = {
   deleted: 'none',
 };
 
-export function MailLine({ row }: { row: MailRow }) {
+export function MessageItem({ row }: { row: MessageRow }) {
   const { t } = useTranslation();
   const [first = '', ...others] = row.recipients;
-  const words = [...protectionWords(row, t), ...gatewayWords(row, t)];
+  const words = [...describeProtection(row, t), ...describeGateway(row, t)];
   return (
     <Link to="/mails/$spoolId" params={{ spoolId: row.spoolId }} className="sg-row-link">
       <Group justify="space-between" wrap="nowrap" gap="sm">
         <RowTitle truncate>{row.sender ?? t('mails.nullSender')}</RowTitle>
         <Text size="xs" c="dimmed" style={{ whiteSpace: 'nowrap' }} component="span">
-          <Ago atMs={row.atMs} />
+          <RelativeTime atMs={row.atMs} />
         </Text>
       </Group>
       <Group justify="space-between" wrap="nowrap" gap="sm">
@@ -34,7 +34,7 @@ export function MailLine({ row }: { row: MailRow }) {
           → {first}
           {others.length > 0 && ` ${t('mails.others', { count: others.length })}`}
         </Text>
-        <Mark tone={STATE_TONES[row.state]}>{t(`mailState.${row.state}`)}</Mark>
+        <StatusBadge tone={STATE_TONES[row.state]}>{t(`mailState.${row.state}`)}</StatusBadge>
       </Group>
       {words.length > 0 && <Caption truncate>{words.join(' · ')}</Caption>}
     </Link>
@@ -42,12 +42,12 @@ export function MailLine({ row }: { row: MailRow }) {
 }
 
 /** The gateways it was on; none where there is one only. */
-export function gatewayWords({ gateways }: Pick<MailRow, 'gateways'>, t: TFunction): string[] {
+export function describeGateway({ gateways }: Pick<MessageRow, 'gateways'>, t: TFunction): string[] {
   return gateways.map(({ name, isCopy }) => (isCopy ? t('mails.copy', { name }) : name));
 }
 
 /** How it came in when that was protected, else how it left. */
-export function protectionWords({ verdict, protections }: MailRow, t: TFunction): string[] {
+export function describeProtection({ verdict, protections }: MessageRow, t: TFunction): string[] {
   const { encryption = 'none', signature = 'none', writtenIn } = verdict ?? {};
   if (writtenIn) return [t(`verdict.writtenIn.${writtenIn.place}`, { address: writtenIn.address })];
   const arrived = [

@@ -7,26 +7,26 @@ import { getRouteApi, Link } from '@tanstack/react-router';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { MailRow } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import type { MessageRow } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
-import { Teaching } from '../../components/empty-state.tsx';
+import { EmptyState } from '../../components/empty-state.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { MoreButton } from '../../components/more-button.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
-import { OrderChoice } from '../../components/order-choice.tsx';
-import { PageHead } from '../../components/page-head.tsx';
+import { SortSelect } from '../../components/order-choice.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
 import { Pager } from '../../components/pager.tsx';
-import { WaitingLines } from '../../components/query-result.tsx';
+import { LoadingSkeleton } from '../../components/query-result.tsx';
 import { SearchField } from '../../components/search-field.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { ANSWER_ROWS_MAX, SaveMails } from './export-messages.tsx';
-import { mailColumns } from './message-columns.ts';
-import { askedFilters, MailFilterFields, type MailFilters } from './message-filters.tsx';
-import { MailLine, protectionWords } from './message-row.tsx';
+import { ExportMessages, RESPONSE_ROWS_MAX } from './export-messages.tsx';
+import { messageColumns } from './message-columns.ts';
+import { MessageFilterFields, type MessageFilters, toQueryFilters } from './message-filters.tsx';
+import { describeProtection, MessageItem } from './message-row.tsx';
 import { SilentNotice } from './silent-notice.tsx';
 
-const TYPING_MS = 250;
+const DEBOUNCE_MS = 250;
 const REFRESH_MS = 10_000;
 const PAGE_ROWS = 25;
 const STATES = ['', 'in-line', 'held', 'returned', 'sending', 'sent', 'deleted'] as const;
@@ -43,15 +43,15 @@ const ORDERS = [
 
 const route = getRouteApi('/mails');
 
-export function MailsPage() {
+export function MessagesPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const search = route.useSearch();
   const navigate = route.useNavigate();
   const { search: words = '', state: _, order: wanted, ...given } = search;
-  const [typed, setTyped] = useState({ words, filters: given as MailFilters });
+  const [typed, setTyped] = useState({ words, filters: given as MessageFilters });
   const [isOpen, setOpen] = useState(Object.keys(given).length > 0);
-  const [settled] = useDebouncedValue(typed, TYPING_MS);
+  const [settled] = useDebouncedValue(typed, DEBOUNCE_MS);
   useEffect(() => {
     const filters = Object.entries(settled.filters).filter(([, text]) => text !== '');
     void navigate({
@@ -64,44 +64,44 @@ export function MailsPage() {
       replace: true,
     });
   }, [settled, navigate]);
-  const state = STATES.find((s) => s !== '' && s === search.state) as MailRow['state'] | undefined;
+  const state = STATES.find((s) => s !== '' && s === search.state) as MessageRow['state'] | undefined;
   const order = ORDERS.find((one) => one === wanted);
   // The gateway sorts the rows of one answer: a long one is asked for, and its pages are turned here.
   const isSorted = order !== undefined && !order.endsWith('atMs');
-  const ask = (before: string | null, limit: number) =>
+  const fetchPage = (before: string | null, limit: number) =>
     api.mails.list.query({
-      ...askedFilters(settled.filters),
+      ...toQueryFilters(settled.filters),
       search: settled.words,
       state: state ?? null,
       order,
       before,
       limit,
     });
-  const question = JSON.stringify([settled, state, order]);
-  const [turned, setTurned] = useState({ question, page: 0 });
+  const searchKey = JSON.stringify([settled, state, order]);
+  const [turned, setTurned] = useState({ question: searchKey, page: 0 });
   const query = useInfiniteQuery({
-    queryKey: ['mails', 'search', question],
-    queryFn: ({ pageParam }) => ask(pageParam, isSorted ? ANSWER_ROWS_MAX : PAGE_ROWS),
+    queryKey: ['mails', 'search', searchKey],
+    queryFn: ({ pageParam }) => fetchPage(pageParam, isSorted ? RESPONSE_ROWS_MAX : PAGE_ROWS),
     initialPageParam: null as string | null,
     getNextPageParam: (last) => last.next,
     refetchInterval: !isSorted && REFRESH_MS,
   });
   const rows = query.data?.pages.flatMap((page) => page.rows) ?? [];
-  const page = turned.question === question && turned.page * PAGE_ROWS < rows.length ? turned.page : 0;
-  const columns: Column<MailRow>[] = [
-    ...mailColumns(t, 'atMs'),
+  const page = turned.question === searchKey && turned.page * PAGE_ROWS < rows.length ? turned.page : 0;
+  const columns: Column<MessageRow>[] = [
+    ...messageColumns(t, 'atMs'),
     { label: t('list.state'), value: (row) => t(`mailState.${row.state}`), order: 'state' },
-    { label: t('list.details'), value: (row) => protectionWords(row, t).join(', ') },
+    { label: t('list.details'), value: (row) => describeProtection(row, t).join(', ') },
   ];
   const isFiltered = Object.values(settled.filters).some((text) => text !== '');
-  const asked = settled.words !== '' || state !== undefined || isFiltered;
+  const hasCriteria = settled.words !== '' || state !== undefined || isFiltered;
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('mails.title')}
         lead={t('mails.lead')}
         actions={
-          may('queue.heldEverywhere') && (
+          can('queue.heldEverywhere') && (
             <Button variant="default" renderRoot={(props) => <Link to="/mails/held" {...props} />}>
               {t('held.page')}
             </Button>
@@ -116,7 +116,7 @@ export function MailsPage() {
             value={typed.words}
             onChange={(next) => setTyped({ ...typed, words: next })}
           />
-          <OrderChoice
+          <SortSelect
             columns={columns}
             value={order ?? ''}
             onChange={(value) =>
@@ -128,7 +128,7 @@ export function MailsPage() {
           </SecondaryButton>
         </Group>
         {isOpen && (
-          <MailFilterFields
+          <MessageFilterFields
             filters={typed.filters}
             change={(what) => setTyped({ ...typed, filters: { ...typed.filters, ...what } })}
           />
@@ -154,9 +154,9 @@ export function MailsPage() {
           </Notice>
         )}
         <Surface flush>
-          {query.isLoading && <WaitingLines />}
+          {query.isLoading && <LoadingSkeleton />}
           {(isSorted ? rows.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS) : rows).map((row) => (
-            <MailLine key={row.spoolId} row={row} />
+            <MessageItem key={row.spoolId} row={row} />
           ))}
           {rows.length === 0 && query.hasNextPage && !isSorted && (
             <Text size="sm" p="md">
@@ -164,9 +164,12 @@ export function MailsPage() {
             </Text>
           )}
           {rows.length === 0 && query.isSuccess && !query.hasNextPage && (
-            <Teaching icon={<IconMail />} title={asked ? t('mails.notFound.title') : t('mails.none.title')}>
-              {asked ? t('mails.notFound.text') : t('mails.none.text')}
-            </Teaching>
+            <EmptyState
+              icon={<IconMail />}
+              title={hasCriteria ? t('mails.notFound.title') : t('mails.none.title')}
+            >
+              {hasCriteria ? t('mails.notFound.text') : t('mails.none.text')}
+            </EmptyState>
           )}
         </Surface>
         {!isSorted && <MoreButton label={t('more')} query={query} />}
@@ -178,11 +181,16 @@ export function MailsPage() {
                   page={page}
                   total={rows.length}
                   pageRows={PAGE_ROWS}
-                  onPage={(to) => setTurned({ question, page: to })}
+                  onPage={(to) => setTurned({ question: searchKey, page: to })}
                 />
               </Box>
             )}
-            <SaveMails key={question} ask={ask} columns={columns} order={isSorted ? order : ''} />
+            <ExportMessages
+              key={searchKey}
+              fetchPage={fetchPage}
+              columns={columns}
+              order={isSorted ? order : ''}
+            />
           </Group>
         )}
       </Stack>

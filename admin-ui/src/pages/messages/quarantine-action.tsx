@@ -3,39 +3,39 @@ import { Button, Group, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { HeldRow } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import type { QuarantineRow } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { toast } from '../../components/toast.tsx';
 import { useForm } from '../../components/use-form.ts';
 
-type Way = Parameters<typeof api.queue.actOnHeld.mutate>[0]['act'];
+type ActionName = Parameters<typeof api.queue.actOnHeld.mutate>[0]['act'];
 
 const TEXT_CHARS_MAX = 300;
 
-interface HeldActionsProps {
-  readonly mails: readonly HeldRow[];
+interface QuarantineActionsProps {
+  readonly mails: readonly QuarantineRow[];
   onDone?(): void;
 }
 
-export function HeldActions({ mails, onDone }: HeldActionsProps) {
+export function QuarantineActions({ mails, onDone }: QuarantineActionsProps) {
   const { t } = useTranslation();
-  const may = useMay();
-  const [way, setWay] = useState<Way | null>(null);
+  const can = useCan();
+  const [action, setAction] = useState<ActionName | null>(null);
   const form = useForm({ text: '' });
-  if (!may('queue.actOnHeld')) return null;
+  if (!can('queue.actOnHeld')) return null;
   const rules = [...new Set(mails.flatMap(({ rule }) => rule ?? []))];
   const byRule = mails.filter(({ rule }) => rule !== null);
   // Processing such a message again would usually put it straight back into quarantine.
-  const ways: readonly Way[] = [
+  const actions: readonly ActionName[] = [
     ...(byRule.length > 0 ? (['pastRule'] as const) : []),
     'release',
     'sendBack',
     'drop',
   ];
   const perform = async (reason: string): Promise<void> => {
-    if (way === null) return;
-    const send = async (act: Way, some: readonly HeldRow[]) =>
+    if (action === null) return;
+    const send = async (act: ActionName, some: readonly QuarantineRow[]) =>
       some.length === 0
         ? []
         : api.queue.actOnHeld.mutate({
@@ -46,10 +46,10 @@ export function HeldActions({ mails, onDone }: HeldActionsProps) {
           });
     const others = mails.filter(({ rule }) => rule === null);
     const ends =
-      way === 'pastRule'
-        ? [...(await send(way, byRule)), ...(await send('release', others))]
-        : await send(way, mails);
-    const intended = way === 'sendBack' ? 'bounced' : 'queued';
+      action === 'pastRule'
+        ? [...(await send(action, byRule)), ...(await send('release', others))]
+        : await send(action, mails);
+    const intended = action === 'sendBack' ? 'bounced' : 'queued';
     const problems = ends.flatMap(({ problem, outcome }) => {
       if (problem !== null || !outcome || outcome.end === intended) return problem ?? [];
       const { end, rule, why } = outcome;
@@ -60,26 +60,26 @@ export function HeldActions({ mails, onDone }: HeldActionsProps) {
       return t(`held.outcome.${end}`, { cause });
     });
     const done = ends.length - problems.length;
-    if (done > 0) toast(t(`held.${way}.done`, { count: done }));
+    if (done > 0) toast(t(`held.${action}.done`, { count: done }));
     for (const [problem, { length }] of Map.groupBy(problems, (one) => one))
       toast(length > 1 ? `${t('queue.count', { count: length })}: ${problem}` : problem, 'warn');
   };
-  const shown = way ?? 'release';
+  const shown = action ?? 'release';
   return (
     <Group gap="sm">
-      {ways.map((one) => (
+      {actions.map((one) => (
         <Button
           key={one}
           size="xs"
-          variant={one === ways[0] ? 'filled' : 'default'}
+          variant={one === actions[0] ? 'filled' : 'default'}
           disabled={mails.length === 0}
-          onClick={() => setWay(one)}
+          onClick={() => setAction(one)}
         >
           {t(`held.${one}.action`)}
         </Button>
       ))}
       <ReasonDialog
-        opened={way !== null}
+        opened={action !== null}
         title={t(`held.${shown}.action`)}
         explanation={[
           mails.length > 1 ? t('held.many', { count: mails.length }) : '',
@@ -87,7 +87,7 @@ export function HeldActions({ mails, onDone }: HeldActionsProps) {
         ].join(' ')}
         dangerous={shown === 'drop'}
         onClose={() => {
-          setWay(null);
+          setAction(null);
           form.setValues({ text: '' });
         }}
         onConfirm={perform}

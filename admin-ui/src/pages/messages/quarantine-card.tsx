@@ -3,19 +3,19 @@ import { Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { Surface } from '../../components/surface.tsx';
 import { LongText } from '../../components/text.tsx';
-import { HeldActions } from './quarantine-action.tsx';
-import { HeldOutline } from './quarantine-outline.tsx';
+import { QuarantineActions } from './quarantine-action.tsx';
+import { QuarantineOutline } from './quarantine-outline.tsx';
 
-export function HeldCards({ spoolId }: { spoolId: string }) {
+export function QuarantineCards({ spoolId }: { spoolId: string }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const held = useQuery({
     queryKey: ['mail', spoolId, 'held'],
     queryFn: () => api.queue.heldEverywhere.query({ search: spoolId }),
-    enabled: may('queue.heldEverywhere'),
+    enabled: can('queue.heldEverywhere'),
   });
   return held.data?.rows.map((part) => (
     <Surface key={part.holdId} title={t('held.title')}>
@@ -24,8 +24,8 @@ export function HeldCards({ spoolId }: { spoolId: string }) {
           {part.recipients.join(', ')}: {t(`failure.${part.reason}`, part.reason)}
           {part.gateway !== '' && ` (${part.gateway})`}
         </LongText>
-        <HeldActions mails={[part]} />
-        <HeldOutline holdId={part.holdId} />
+        <QuarantineActions mails={[part]} />
+        <QuarantineOutline holdId={part.holdId} />
       </Stack>
     </Surface>
   ));

@@ -4,14 +4,14 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { MailOutline } from '../../api/types.ts';
-import { Waiting } from '../../components/query-result.tsx';
+import type { MessageOutline } from '../../api/types.ts';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Hint, LongText, RowTitle } from '../../components/text.tsx';
-import { bytesText } from '../../components/time.tsx';
+import { formatBytes } from '../../components/time.tsx';
 
 const INDENT_REM = 1;
 
-export function HeldOutline({ holdId }: { holdId: string }) {
+export function QuarantineOutline({ holdId }: { holdId: string }) {
   const { t } = useTranslation();
   const [wanted, setWanted] = useState(false);
   const query = useQuery({
@@ -32,12 +32,12 @@ export function HeldOutline({ holdId }: { holdId: string }) {
       >
         {t(wanted ? 'outline.hide' : 'outline.show')}
       </Button>
-      {wanted && <Waiting query={query}>{(outline) => <Outline outline={outline} />}</Waiting>}
+      {wanted && <QueryResult query={query}>{(outline) => <Outline outline={outline} />}</QueryResult>}
     </>
   );
 }
 
-function Outline({ outline }: { outline: MailOutline }) {
+function Outline({ outline }: { outline: MessageOutline }) {
   const { t, i18n } = useTranslation();
   return (
     <Stack gap="sm">
@@ -60,7 +60,7 @@ function Outline({ outline }: { outline: MailOutline }) {
               {part.name === '' ? part.type : `${part.name} (${part.type})`}
               <Text span size="xs" c="dimmed">
                 {' '}
-                {bytesText(part.sizeBytes, i18n.language)}
+                {formatBytes(part.sizeBytes, i18n.language)}
                 {part.protection &&
                   ` · ${t(`technology.${part.protection.technology}`)}, ${t(`outline.kind.${part.protection.kind}`)}`}
               </Text>

@@ -7,51 +7,51 @@ import { Link } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { HeldList, HeldRow } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
-import { Teaching } from '../../components/empty-state.tsx';
+import type { QuarantineList, QuarantineRow } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { EmptyState } from '../../components/empty-state.tsx';
 import { FromTo } from '../../components/from-to.tsx';
 import type { Column } from '../../components/list-view.ts';
-import { OrderChoice } from '../../components/order-choice.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { SortSelect } from '../../components/order-choice.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { SearchField } from '../../components/search-field.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { DigestCard } from './digest-card.tsx';
-import { mailColumns } from './message-columns.ts';
-import { HeldActions } from './quarantine-action.tsx';
+import { messageColumns } from './message-columns.ts';
+import { QuarantineActions } from './quarantine-action.tsx';
 import { GapNotices, useWaitingPages, WaitingRows } from './waiting-list.tsx';
 import './messages.css';
 import { Caption } from '../../components/text.tsx';
 import type { Form } from '../../components/use-form.ts';
 import { useForm } from '../../components/use-form.ts';
 
-const TYPING_MS = 250;
+const DEBOUNCE_MS = 250;
 const AGES_HOURS = ['1', '24', '72', '168'] as const;
 const HOUR_MS = 3_600_000;
 
-const NOTHING = { search: '', rule: '', sender: '', recipient: '', kind: '', age: '', order: '' };
+const NO_FILTERS = { search: '', rule: '', sender: '', recipient: '', kind: '', age: '', order: '' };
 
 type Order = Parameters<typeof api.queue.heldEverywhere.query>[0]['order'];
 
-export function HeldPage() {
+export function QuarantinePage() {
   const { t } = useTranslation();
-  const may = useMay();
-  const form = useForm(NOTHING);
-  const [asked] = useDebouncedValue(form.values, TYPING_MS);
+  const can = useCan();
+  const form = useForm(NO_FILTERS);
+  const [filters] = useDebouncedValue(form.values, DEBOUNCE_MS);
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
-  const { kind, age, order, ...texts } = asked;
-  const { query, pages } = useWaitingPages(['held', asked], (page) =>
+  const { kind, age, order, ...texts } = filters;
+  const { query, pages } = useWaitingPages(['held', filters], (page) =>
     api.queue.heldEverywhere.query({
       ...texts,
       ...page,
-      kind: (kind || null) as HeldRow['kind'] | null,
+      kind: (kind || null) as QuarantineRow['kind'] | null,
       beforeMs: age === '' ? null : Date.now() - Number(age) * HOUR_MS,
       order: (order || undefined) as Order,
     }),
   );
-  const columns: Column<HeldRow>[] = [
-    ...mailColumns(t, 'heldAtMs'),
+  const columns: Column<QuarantineRow>[] = [
+    ...messageColumns(t, 'heldAtMs'),
     { label: t('held.why'), value: (row) => row.rule ?? row.reason, order: 'reason' },
   ];
   const mark = (ids: readonly string[], isMarked: boolean): void => {
@@ -61,20 +61,20 @@ export function HeldPage() {
   };
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('held.page')}
         lead={<Anchor renderRoot={(props) => <Link to="/mails" {...props} />}>← {t('mail.back')}</Anchor>}
       />
       <Stack gap="md">
         <Filters form={form} kinds={query.data?.kinds ?? []} columns={columns} />
-        <Waiting query={query}>
+        <QueryResult query={query}>
           {(list) => {
             // What is not shown is not acted on.
             const marked = list.rows.filter(({ holdId }) => chosen.has(holdId));
             return (
               <Stack gap="md">
                 <GapNotices list={list} />
-                {list.rows.length > 0 && may('queue.actOnHeld') && (
+                {list.rows.length > 0 && can('queue.actOnHeld') && (
                   <Group gap="md">
                     <Checkbox
                       label={t('held.all', { count: marked.length, total: list.total })}
@@ -87,7 +87,7 @@ export function HeldPage() {
                         )
                       }
                     />
-                    <HeldActions mails={marked} onDone={() => setChosen(new Set())} />
+                    <QuarantineActions mails={marked} onDone={() => setChosen(new Set())} />
                   </Group>
                 )}
                 <Surface flush>
@@ -95,37 +95,37 @@ export function HeldPage() {
                     name={t('held.page')}
                     {...{ list, pages, columns }}
                     line={(row) => (
-                      <HeldLine
+                      <QuarantineItem
                         key={row.holdId}
                         row={row}
                         isMarked={chosen.has(row.holdId)}
-                        mark={may('queue.actOnHeld') ? (isMarked) => mark([row.holdId], isMarked) : null}
+                        mark={can('queue.actOnHeld') ? (isMarked) => mark([row.holdId], isMarked) : null}
                       />
                     )}
                   />
                   {list.rows.length === 0 && (
-                    <Teaching
+                    <EmptyState
                       icon={<IconMailCheck />}
                       title={t(list.kinds.length > 0 ? 'mails.notFound.title' : 'held.none')}
                     >
                       {t(list.kinds.length > 0 ? 'held.notFound' : 'held.noneText')}
-                    </Teaching>
+                    </EmptyState>
                   )}
                 </Surface>
               </Stack>
             );
           }}
-        </Waiting>
-        {may('queue.digest') && <DigestCard />}
+        </QueryResult>
+        {can('queue.digest') && <DigestCard />}
       </Stack>
     </>
   );
 }
 
 interface FiltersProps {
-  readonly form: Form<typeof NOTHING>;
-  readonly kinds: HeldList['kinds'];
-  readonly columns: readonly Column<HeldRow>[];
+  readonly form: Form<typeof NO_FILTERS>;
+  readonly kinds: QuarantineList['kinds'];
+  readonly columns: readonly Column<QuarantineRow>[];
 }
 
 function Filters({ form, kinds, columns }: FiltersProps) {
@@ -156,7 +156,7 @@ function Filters({ form, kinds, columns }: FiltersProps) {
           ...AGES_HOURS.map((hours) => ({ value: hours, label: t(`held.age.${hours}`) })),
         ]}
       />
-      <OrderChoice columns={columns} {...form.field('order')} />
+      <SortSelect columns={columns} {...form.field('order')} />
       {field('sender')}
       {field('recipient')}
       {field('rule')}
@@ -164,14 +164,14 @@ function Filters({ form, kinds, columns }: FiltersProps) {
   );
 }
 
-interface HeldLineProps {
-  readonly row: HeldRow;
+interface QuarantineItemProps {
+  readonly row: QuarantineRow;
   readonly isMarked: boolean;
   /** Null: who looks may not act. */
   readonly mark: ((isMarked: boolean) => void) | null;
 }
 
-function HeldLine({ row, isMarked, mark }: HeldLineProps) {
+function QuarantineItem({ row, isMarked, mark }: QuarantineItemProps) {
   const { t } = useTranslation();
   const [first = ''] = row.recipients;
   const why =

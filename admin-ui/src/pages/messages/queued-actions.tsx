@@ -3,15 +3,15 @@ import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { toast } from '../../components/toast.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { WordsForSender } from '../../components/words-for-sender.tsx';
+import { BounceTextField } from '../../components/words-for-sender.tsx';
 import { RetryButton } from './retry-button.tsx';
 
-type Way = 'stop' | 'giveBack' | 'remove';
+type ActionName = 'stop' | 'giveBack' | 'remove';
 
 interface QueuedActionsProps {
   readonly queueId: string;
@@ -21,38 +21,40 @@ interface QueuedActionsProps {
 
 export function QueuedActions({ queueId, last }: QueuedActionsProps) {
   const { t } = useTranslation();
-  const may = useMay();
-  const [way, setWay] = useState<Way | null>(null);
+  const can = useCan();
+  const [action, setAction] = useState<ActionName | null>(null);
   const form = useForm({ text: '' });
-  if (!may('queue.remove') || !['deferred', 'resumed', 'stopped'].includes(last ?? 'resumed')) return null;
+  if (!can('queue.remove') || !['deferred', 'resumed', 'stopped'].includes(last ?? 'resumed')) return null;
   const perform = async (reason: string): Promise<void> => {
-    if (way === null) return;
-    if (way === 'giveBack') await api.queue.giveBack.mutate({ queueId, reason, text: form.values.text });
-    else await (way === 'stop' ? api.queue.stop : api.queue.remove).mutate({ queueId, reason });
-    toast(t(`queued.${way}.done`));
+    if (action === null) return;
+    if (action === 'giveBack') await api.queue.giveBack.mutate({ queueId, reason, text: form.values.text });
+    else await (action === 'stop' ? api.queue.stop : api.queue.remove).mutate({ queueId, reason });
+    toast(t(`queued.${action}.done`));
   };
-  const shown = way ?? 'stop';
+  const shown = action ?? 'stop';
   return (
     <Group gap="xs" mt="xs">
       {last !== undefined && (
         <RetryButton queueId={queueId} label={t(last === 'stopped' ? 'queued.goOn' : 'mail.retry')} />
       )}
-      {last !== 'stopped' && <RowButton onClick={() => setWay('stop')}>{t('queued.stop.action')}</RowButton>}
-      {last !== undefined && (
-        <RowButton onClick={() => setWay('giveBack')}>{t('queued.giveBack.action')}</RowButton>
+      {last !== 'stopped' && (
+        <RowButton onClick={() => setAction('stop')}>{t('queued.stop.action')}</RowButton>
       )}
-      <RowButton onClick={() => setWay('remove')}>{t('queued.remove.action')}</RowButton>
+      {last !== undefined && (
+        <RowButton onClick={() => setAction('giveBack')}>{t('queued.giveBack.action')}</RowButton>
+      )}
+      <RowButton onClick={() => setAction('remove')}>{t('queued.remove.action')}</RowButton>
       <ReasonDialog
-        opened={way !== null}
+        opened={action !== null}
         title={t(`queued.${shown}.title`)}
         explanation={t(`queued.${shown}.text`)}
         action={t(`queued.${shown}.action`)}
         dangerous={shown !== 'stop'}
-        onClose={() => setWay(null)}
+        onClose={() => setAction(null)}
         onConfirm={perform}
         invalidates={[['mail'], ['queue']]}
       >
-        {shown === 'giveBack' && <WordsForSender {...form.field('text')} />}
+        {shown === 'giveBack' && <BounceTextField {...form.field('text')} />}
       </ReasonDialog>
     </Group>
   );

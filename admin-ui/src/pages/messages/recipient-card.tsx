@@ -1,15 +1,15 @@
 /** What was decided for one recipient, why, and how its copies travelled. */
 import { Group, List, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import type { CopyTrace, MailTrace, RecipientTrace } from '../../api/types.ts';
-import { Mark, type Tone } from '../../components/mark.tsx';
+import type { CopyTrace, MessageTrace, RecipientTrace } from '../../api/types.ts';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { reasonWords } from '../../components/reason-words.ts';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, LongText, RowTitle } from '../../components/text.tsx';
-import { fullTime } from '../../components/time.tsx';
+import { formatDateTime } from '../../components/time.tsx';
 import { InMailbox } from './in-mailbox.tsx';
 import { QueuedActions } from './queued-actions.tsx';
-import { PlainAnswer } from './summary.tsx';
+import { Summary } from './summary.tsx';
 
 const END_TONES: Record<RecipientTrace['end'], Tone> = {
   delivered: 'good',
@@ -31,14 +31,14 @@ function EndMark({ trace }: { trace: RecipientTrace }) {
   const isGone =
     trace.acts.some(({ act }) => act === 'dropped') ||
     (trace.copies.length > 0 && trace.copies.every((copy) => copy.attempts.at(-1)?.outcome === 'deleted'));
-  if (isGone) return <Mark tone="none">{t('mailAct.dropped')}</Mark>;
-  return <Mark tone={END_TONES[trace.end]}>{t(`end.${trace.end}`)}</Mark>;
+  if (isGone) return <StatusBadge tone="none">{t('mailAct.dropped')}</StatusBadge>;
+  return <StatusBadge tone={END_TONES[trace.end]}>{t(`end.${trace.end}`)}</StatusBadge>;
 }
 
 interface RecipientCardProps {
   readonly spoolId: string;
   readonly trace: RecipientTrace;
-  readonly answer: MailTrace['answers'][number] | undefined;
+  readonly answer: MessageTrace['answers'][number] | undefined;
 }
 
 export function RecipientCard({ spoolId, trace, answer }: RecipientCardProps) {
@@ -46,7 +46,7 @@ export function RecipientCard({ spoolId, trace, answer }: RecipientCardProps) {
   return (
     <Surface title={trace.recipient} aside={<EndMark trace={trace} />}>
       <Stack gap="sm">
-        {answer && <PlainAnswer answer={answer} recipient={trace.recipient} />}
+        {answer && <Summary answer={answer} recipient={trace.recipient} />}
         <div>
           <RowTitle>{t('mail.why')}</RowTitle>
           <List size="sm" type="ordered" spacing={2}>
@@ -56,7 +56,7 @@ export function RecipientCard({ spoolId, trace, answer }: RecipientCardProps) {
           </List>
         </div>
         {trace.copies.map((copy) => (
-          <CopyStory key={copy.queueId} copy={copy} recipient={trace.recipient} />
+          <CopyDetails key={copy.queueId} copy={copy} recipient={trace.recipient} />
         ))}
         {trace.mailbox && <InMailbox spoolId={spoolId} recipient={trace.recipient} marks={trace.mailbox} />}
       </Stack>
@@ -67,10 +67,10 @@ export function RecipientCard({ spoolId, trace, answer }: RecipientCardProps) {
 /** The attempts of one delivery, each with the server's answer. */
 export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
   const { t, i18n } = useTranslation();
-  if (attempts.length === 0) return <Mark tone="calm">{t('mail.waits')}</Mark>;
+  if (attempts.length === 0) return <StatusBadge tone="calm">{t('mail.waits')}</StatusBadge>;
   return attempts.map((attempt) =>
     attempt.by !== '' ? (
-      <ByHand
+      <ManualActions
         key={attempt.atMs}
         atMs={attempt.atMs}
         words={t(`attempt.${attempt.outcome}`)}
@@ -80,9 +80,9 @@ export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
     ) : (
       <div key={attempt.atMs}>
         <Group gap="xs">
-          <Mark tone={ATTEMPT_TONES[attempt.outcome]}>{t(`attempt.${attempt.outcome}`)}</Mark>
+          <StatusBadge tone={ATTEMPT_TONES[attempt.outcome]}>{t(`attempt.${attempt.outcome}`)}</StatusBadge>
           <Caption>
-            {fullTime(attempt.atMs, i18n.language)} · {attempt.host}
+            {formatDateTime(attempt.atMs, i18n.language)} · {attempt.host}
             {attempt.tls !== '' && ` · ${attempt.tls}`}
           </Caption>
         </Group>
@@ -94,7 +94,7 @@ export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
   );
 }
 
-interface ByHandProps {
+interface ManualActionsProps {
   readonly atMs: number;
   /** What was done. */
   readonly words: string;
@@ -103,21 +103,21 @@ interface ByHandProps {
 }
 
 /** “deleted by olga: sent by accident” */
-function ByHand({ atMs, words, by, reason }: ByHandProps) {
+function ManualActions({ atMs, words, by, reason }: ManualActionsProps) {
   const { t, i18n } = useTranslation();
   const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
   return (
     <LongText>
       {t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act: words, name, reason })}{' '}
       <Text span size="xs" c="dimmed">
-        {fullTime(atMs, i18n.language)}
+        {formatDateTime(atMs, i18n.language)}
       </Text>
     </LongText>
   );
 }
 
 /** How it stands; the timeline has each attempt. */
-function CopyStory({ copy, recipient }: { copy: CopyTrace; recipient: string }) {
+function CopyDetails({ copy, recipient }: { copy: CopyTrace; recipient: string }) {
   const { t } = useTranslation();
   const last = copy.attempts.at(-1)?.outcome;
   return (
@@ -126,7 +126,9 @@ function CopyStory({ copy, recipient }: { copy: CopyTrace; recipient: string }) 
       {copy.deliverTo !== recipient && (
         <Text size="sm">{t('mail.deliverTo', { address: copy.deliverTo })}</Text>
       )}
-      <Mark tone={last ? ATTEMPT_TONES[last] : 'calm'}>{t(last ? `attempt.${last}` : 'mail.waits')}</Mark>
+      <StatusBadge tone={last ? ATTEMPT_TONES[last] : 'calm'}>
+        {t(last ? `attempt.${last}` : 'mail.waits')}
+      </StatusBadge>
       <QueuedActions queueId={copy.queueId} last={copy.attempts.at(-1)?.outcome} />
     </div>
   );

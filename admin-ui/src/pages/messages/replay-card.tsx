@@ -2,26 +2,26 @@
 import { Group, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { MailTrace, Replay } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import type { MessageTrace, Replay } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
-import { Mark } from '../../components/mark.tsx';
+import { StatusBadge } from '../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Hint } from '../../components/text.tsx';
-import { fullTime } from '../../components/time.tsx';
+import { formatDateTime } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
-import { AskedRules } from '../policy/evaluated-rules.tsx';
+import { EvaluatedRules } from '../policy/evaluated-rules.tsx';
 import { resultWords } from '../policy/result-words.ts';
 
-export function ReplayCard({ mail }: { mail: MailTrace }) {
+export function ReplayCard({ mail }: { mail: MessageTrace }) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { spoolId, looks } = mail;
   const replay = useAction(() => api.decisions.replay.mutate({ spoolId }), {
     invalidates: [['mail', spoolId]],
   });
-  if (!may('decisions.replay')) return null;
+  if (!can('decisions.replay')) return null;
   return (
     <Surface title={t('replay.title')}>
       <Stack gap="sm">
@@ -36,7 +36,9 @@ export function ReplayCard({ mail }: { mail: MailTrace }) {
           {replay.data && <Replayed replay={replay.data} />}
         </Stack>
         {looks.map(({ atMs, by }) => (
-          <Hint key={`${atMs} ${by}`}>{t('replay.look', { time: fullTime(atMs, i18n.language), by })}</Hint>
+          <Hint key={`${atMs} ${by}`}>
+            {t('replay.look', { time: formatDateTime(atMs, i18n.language), by })}
+          </Hint>
         ))}
       </Stack>
     </Surface>
@@ -53,9 +55,9 @@ function Replayed({ replay: { recipients, missing, silent } }: { replay: Replay 
             <Text fw={600} className="sg-long">
               {one.recipient}
             </Text>
-            <Mark tone={one.differences.length === 0 ? 'good' : 'bad'}>
+            <StatusBadge tone={one.differences.length === 0 ? 'good' : 'bad'}>
               {t(one.differences.length === 0 ? 'replay.same' : 'replay.differs')}
-            </Mark>
+            </StatusBadge>
           </Group>
           <Text size="sm">{resultWords(one.result, t)}</Text>
           {one.differences.map(({ what, before, now }) => (
@@ -64,7 +66,7 @@ function Replayed({ replay: { recipients, missing, silent } }: { replay: Replay 
               <Text size="sm">{t('replay.now', { value: now })}</Text>
             </Notice>
           ))}
-          <AskedRules rules={one.asked.map((asked) => ({ ...asked, matched: asked.holds, why: '' }))} />
+          <EvaluatedRules rules={one.asked.map((asked) => ({ ...asked, matched: asked.holds, why: '' }))} />
         </Stack>
       ))}
       {missing.length > 0 && (

@@ -1,11 +1,11 @@
 /** Which gateways gave no answer, and whether their mails are shown all the same. */
 import { useTranslation } from 'react-i18next';
-import type { MailPage } from '../../api/types.ts';
+import type { MessagePage } from '../../api/types.ts';
 import { Notice } from '../../components/notice.tsx';
 
 interface SilentNoticeProps {
   /** Of one named twice, the last counts. */
-  readonly silent: MailPage['silent'];
+  readonly silent: MessagePage['silent'];
   readonly isOldestFirst?: boolean;
 }
 

@@ -1,9 +1,9 @@
 /** The line of stages as a row of steps: what was passed, where it stands, how long each took. */
 import { useTranslation } from 'react-i18next';
-import type { MailTrace } from '../../api/types.ts';
+import type { MessageTrace } from '../../api/types.ts';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
-import { durationText } from '../../components/time.tsx';
+import { formatDuration } from '../../components/time.tsx';
 
 type StepState = 'done' | 'now' | 'stopped' | 'open';
 
@@ -13,11 +13,11 @@ interface Step {
   readonly took: string;
 }
 
-function stepsOf(mail: MailTrace, language: string): Step[] {
+function stepsOf(mail: MessageTrace, language: string): Step[] {
   const steps: Step[] = [{ name: 'receive', state: 'done', took: '' }];
   if (mail.decision === null) return [...steps, { name: 'line', state: 'now', took: '' }];
   for (const { stage, us } of mail.decision.stages) {
-    steps.push({ name: stage, state: 'done', took: durationText(us, language) });
+    steps.push({ name: stage, state: 'done', took: formatDuration(us, language) });
   }
   const copies = mail.decision.recipients.flatMap((recipient) => recipient.copies);
   if (mail.state === 'held') steps.push({ name: 'hold', state: 'stopped', took: '' });
@@ -30,7 +30,7 @@ function stepsOf(mail: MailTrace, language: string): Step[] {
   return steps;
 }
 
-export function StageLine({ mail }: { mail: MailTrace }) {
+export function StageProgress({ mail }: { mail: MessageTrace }) {
   const { t, i18n } = useTranslation();
   return (
     <Surface title={t('mail.line')}>

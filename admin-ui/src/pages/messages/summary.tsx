@@ -2,14 +2,14 @@
 import { Anchor, Group, Text } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import type { MailTrace } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import type { MessageTrace } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
 
-type Answer = MailTrace['answers'][number];
+type Answer = MessageTrace['answers'][number];
 
-export function PlainAnswer({ answer, recipient }: { answer: Answer; recipient: string }) {
+export function Summary({ answer, recipient }: { answer: Answer; recipient: string }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const methods =
     answer.kind === 'not-possible' ? answer.missing : answer.kind === 'encrypted' ? [answer.method] : [];
   const sentence = t(answer.rule === '' ? `answer.${answer.kind}-no-rule` : `answer.${answer.kind}`, {
@@ -27,7 +27,7 @@ export function PlainAnswer({ answer, recipient }: { answer: Answer; recipient: 
         {sentence}
       </Text>
       <Group gap="md">
-        {answer.rule !== '' && may('policy.state') && (
+        {answer.rule !== '' && can('policy.state') && (
           <Anchor
             size="sm"
             renderRoot={(props) => <Link to="/rules" hash={`rule:${answer.rule}`} {...props} />}
@@ -35,7 +35,7 @@ export function PlainAnswer({ answer, recipient }: { answer: Answer; recipient: 
             {t('answer.toRule')}
           </Anchor>
         )}
-        {isAboutKeys && may('certificates.list') && (
+        {isAboutKeys && can('certificates.list') && (
           <Anchor
             size="sm"
             renderRoot={(props) => <Link to="/certificates" search={{ search: recipient }} {...props} />}

@@ -1,13 +1,13 @@
 /** What happened to a mail, moment by moment, with the time in between. */
 import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import type { MailTrace } from '../../api/types.ts';
-import { Mark, type Tone } from '../../components/mark.tsx';
+import type { MessageTrace } from '../../api/types.ts';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, LongText } from '../../components/text.tsx';
-import { durationText, fullTime } from '../../components/time.tsx';
+import { formatDateTime, formatDuration } from '../../components/time.tsx';
 
-type Moment = MailTrace['timeline'][number];
+type Moment = MessageTrace['timeline'][number];
 
 const TONES: Readonly<Partial<Record<Moment['what'], Tone>>> = {
   hold: 'warn',
@@ -18,21 +18,21 @@ const TONES: Readonly<Partial<Record<Moment['what'], Tone>>> = {
   'attempt-stopped': 'warn',
 };
 
-export function TimelineCard({ mail }: { mail: MailTrace }) {
+export function TimelineCard({ mail }: { mail: MessageTrace }) {
   const { t } = useTranslation();
   return (
     <Surface title={t('timeline.title')}>
       <ol className="sg-timeline">
         {mail.timeline.map((moment, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: moments are only added behind.
-          <TimelineLine key={index} moment={moment} />
+          <TimelineItem key={index} moment={moment} />
         ))}
       </ol>
     </Surface>
   );
 }
 
-function TimelineLine({ moment }: { moment: Moment }) {
+function TimelineItem({ moment }: { moment: Moment }) {
   const { t, i18n } = useTranslation();
   const { what, atMs, afterMs, recipients, host, answer, by, reason } = moment;
   const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
@@ -42,10 +42,10 @@ function TimelineLine({ moment }: { moment: Moment }) {
   const said = [host, t(`failure.${answer}`, answer)].filter((text) => text !== '').join(' · ');
   return (
     <li>
-      <Mark tone={TONES[what] ?? 'calm'}>{done}</Mark>
+      <StatusBadge tone={TONES[what] ?? 'calm'}>{done}</StatusBadge>
       <Caption>
-        {fullTime(atMs, i18n.language)}
-        {afterMs > 0 && ` · ${t('timeline.after', { time: durationText(afterMs * 1000, i18n.language) })}`}
+        {formatDateTime(atMs, i18n.language)}
+        {afterMs > 0 && ` · ${t('timeline.after', { time: formatDuration(afterMs * 1000, i18n.language) })}`}
       </Caption>
       {what !== 'received' && <LongText>{recipients.join(', ')}</LongText>}
       {said !== '' && (

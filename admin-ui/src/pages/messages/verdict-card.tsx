@@ -2,10 +2,10 @@
 import { List, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Verdict } from '../../api/types.ts';
-import { Mark, type Tone } from '../../components/mark.tsx';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { LongText } from '../../components/text.tsx';
-import { fullTime } from '../../components/time.tsx';
+import { formatDateTime } from '../../components/time.tsx';
 
 const SIGNATURE: Record<Verdict['signature'], Tone> = {
   valid: 'good',
@@ -25,20 +25,26 @@ export function VerdictCard({ verdict }: { verdict: Verdict }) {
   if (writtenIn)
     return (
       <Surface title={t('verdict.title')}>
-        <Mark tone="good">{t(`verdict.writtenIn.${writtenIn.place}`, { address: writtenIn.address })}</Mark>
+        <StatusBadge tone="good">
+          {t(`verdict.writtenIn.${writtenIn.place}`, { address: writtenIn.address })}
+        </StatusBadge>
       </Surface>
     );
   if (verdict.signature === 'none' && verdict.encryption === 'none') return null;
   return (
     <Surface title={t('verdict.title')}>
       <Stack gap="xs">
-        <Mark tone={ENCRYPTION[verdict.encryption]}>{t(`verdict.encryption.${verdict.encryption}`)}</Mark>
+        <StatusBadge tone={ENCRYPTION[verdict.encryption]}>
+          {t(`verdict.encryption.${verdict.encryption}`)}
+        </StatusBadge>
         {verdict.problem === 'around-encryption' ? (
-          <Mark tone="warn">{t('verdict.signedAround')}</Mark>
+          <StatusBadge tone="warn">{t('verdict.signedAround')}</StatusBadge>
         ) : (
-          <Mark tone={verdict.problem === 'revocation-unknown' ? 'warn' : SIGNATURE[verdict.signature]}>
+          <StatusBadge
+            tone={verdict.problem === 'revocation-unknown' ? 'warn' : SIGNATURE[verdict.signature]}
+          >
             {t(`verdict.signature.${verdict.signature}`)}
-          </Mark>
+          </StatusBadge>
         )}
         {verdict.problem !== null && <Text size="sm">{t(`verdict.problem.${verdict.problem}`)}</Text>}
         {verdict.signer !== null && (
@@ -54,7 +60,9 @@ export function VerdictCard({ verdict }: { verdict: Verdict }) {
             {t(`verdict.timeStamp.${verdict.timeStamp.outcome}`, {
               authority: verdict.timeStamp.outcome === 'wrong' ? '' : verdict.timeStamp.authority,
               at:
-                verdict.timeStamp.outcome === 'valid' ? fullTime(verdict.timeStamp.atMs, i18n.language) : '',
+                verdict.timeStamp.outcome === 'valid'
+                  ? formatDateTime(verdict.timeStamp.atMs, i18n.language)
+                  : '',
             })}
           </LongText>
         )}

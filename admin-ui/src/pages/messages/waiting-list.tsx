@@ -4,8 +4,8 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { type ReactNode, useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import type { HeldList } from '../../api/types.ts';
-import { followedRows } from '../../components/all-pages.ts';
+import type { QuarantineList } from '../../api/types.ts';
+import { fetchByCursor } from '../../components/all-pages.ts';
 import { RowButton } from '../../components/buttons.tsx';
 import { ExportButton } from '../../components/export-button.tsx';
 import type { Column } from '../../components/list-view.ts';
@@ -13,10 +13,10 @@ import { Notice } from '../../components/notice.tsx';
 
 const REFRESH_MS = 10_000;
 const PAGE_ROWS = 100; // Held mails are acted on a page at a time.
-const PIECE_ROWS = 2_000; // The gateways give no more at once.
-const PIECES_MAX = 50; // Of one file: a queue that has been stuck for a day.
+const BATCH_ROWS = 2_000; // The gateways give no more at once.
+const BATCHES_MAX = 50; // Of one file: a queue that has been stuck for a day.
 
-type Gaps = Pick<HeldList, 'silent' | 'partial'>;
+type Gaps = Pick<QuarantineList, 'silent' | 'partial'>;
 
 interface List<Row> extends Gaps {
   readonly rows: readonly Row[];
@@ -27,7 +27,7 @@ interface List<Row> extends Gaps {
 /** `key`: of the query, with all that is asked for; when it changes, the first page is shown. */
 export function useWaitingPages<Found extends List<unknown>>(
   key: readonly unknown[],
-  ask: (page: { after: string | null; limit: number }) => Promise<Found>,
+  fetchPage: (page: { after: string | null; limit: number }) => Promise<Found>,
 ) {
   const asked = JSON.stringify(key);
   const [turned, setTurned] = useState({ asked, places: [] as readonly string[] });
@@ -36,7 +36,7 @@ export function useWaitingPages<Found extends List<unknown>>(
   const after = places.at(-1) ?? null;
   const query = useQuery({
     queryKey: [...key, after],
-    queryFn: () => ask({ after, limit: PAGE_ROWS }),
+    queryFn: () => fetchPage({ after, limit: PAGE_ROWS }),
     placeholderData: keepPreviousData,
     staleTime: 0, // A page that is turned back to may have lost its mails.
     refetchInterval: REFRESH_MS,
@@ -44,7 +44,7 @@ export function useWaitingPages<Found extends List<unknown>>(
   if (turned.asked !== asked) turn([]);
   // The mails of the last page have all left.
   else if (after !== null && !query.isFetching && query.data?.rows.length === 0) turn(places.slice(0, -1));
-  return { query, pages: { asked, ask, places, turn, isTurning: query.isPlaceholderData } };
+  return { query, pages: { asked, fetchPage, places, turn, isTurning: query.isPlaceholderData } };
 }
 
 export type WaitingPages<Row> = ReturnType<typeof useWaitingPages<List<Row>>>['pages'];
@@ -76,11 +76,11 @@ interface WaitingRowsProps<Row> {
 export function WaitingRows<Row>({ name, list, pages, columns, line }: WaitingRowsProps<Row>) {
   const { t } = useTranslation();
   const foot = useRef<HTMLDivElement>(null);
-  const { asked, ask, places, turn, isTurning } = pages;
+  const { asked, fetchPage, places, turn, isTurning } = pages;
   const { rows, next, total } = list;
   if (rows.length === 0) return null;
-  const piece = async (after: string | null) => {
-    const found = await ask({ after, limit: PIECE_ROWS });
+  const batch = async (after: string | null) => {
+    const found = await fetchPage({ after, limit: BATCH_ROWS });
     return { ...found, gaps: gapsOf(found, t).map((words) => words.join('. ')) };
   };
   const button = (way: 'previous' | 'next', to: readonly string[] | null) => (
@@ -114,7 +114,7 @@ export function WaitingRows<Row>({ name, list, pages, columns, line }: WaitingRo
           key={asked}
           name={name}
           columns={columns}
-          rows={() => followedRows(piece, PIECES_MAX)}
+          rows={() => fetchByCursor(batch, BATCHES_MAX)}
         />
       </Group>
     </>

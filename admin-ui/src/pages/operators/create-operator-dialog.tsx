@@ -3,10 +3,10 @@ import { Button, Stack, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { FormDialog } from '../../components/form-dialog.tsx';
-import { OrganisationChoice } from '../../components/organisation-choice.tsx';
+import { OrganisationSelect } from '../../components/organisation-choice.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { RoleChoice, splitRoles } from './role-choice.tsx';
-import { ShownOnce } from './shown-once.tsx';
+import { RolePicker, splitRoles } from './role-choice.tsx';
+import { InitialPassword } from './shown-once.tsx';
 
 interface CreateOperatorDialogProps {
   readonly opened: boolean;
@@ -35,7 +35,7 @@ export function CreateOperatorDialog({ opened, onClose }: CreateOperatorDialogPr
       invalidates={[['operators'], ['organisations']]}
       renderResult={({ password }, close) => (
         <Stack>
-          <ShownOnce id={id} password={password} />
+          <InitialPassword id={id} password={password} />
           <Button onClick={close}>{t('close')}</Button>
         </Stack>
       )}
@@ -48,8 +48,8 @@ export function CreateOperatorDialog({ opened, onClose }: CreateOperatorDialogPr
         data-autofocus
       />
       <TextInput label={t('operators.name')} {...form.field('name')} />
-      <RoleChoice {...form.field('roles')} />
-      <OrganisationChoice
+      <RolePicker {...form.field('roles')} />
+      <OrganisationSelect
         label={t('organisation.sees')}
         none={t('organisation.seesAll')}
         {...form.field('organisation')}

@@ -9,8 +9,8 @@ import { Dialog } from '../../components/dialog.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { organisationsQuery, organisationText } from './organisations.ts';
-import { RoleChoice, splitRoles } from './role-choice.tsx';
-import { ShownOnce } from './shown-once.tsx';
+import { RolePicker, splitRoles } from './role-choice.tsx';
+import { InitialPassword } from './shown-once.tsx';
 
 export interface OperatorChange {
   readonly kind: 'roles' | 'scope' | 'password' | 'enabled';
@@ -64,13 +64,13 @@ export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
         onConfirm={perform}
         invalidates={[['operators'], ['organisations']]}
       >
-        {change?.kind === 'roles' && <RoleChoice {...form.field('roles')} />}
-        {change?.kind === 'scope' && <ScopeChoice {...form.field('scope')} />}
+        {change?.kind === 'roles' && <RolePicker {...form.field('roles')} />}
+        {change?.kind === 'scope' && <ScopeSelect {...form.field('scope')} />}
       </ReasonDialog>
       <Dialog opened={shown !== null} onClose={() => setShown(null)} title={t('operators.password')}>
         {shown && (
           <Stack>
-            <ShownOnce id={shown.id} password={shown.password} />
+            <InitialPassword id={shown.id} password={shown.password} />
             <Button onClick={() => setShown(null)}>{t('close')}</Button>
           </Stack>
         )}
@@ -80,7 +80,7 @@ export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
 }
 
 /** Also where only one organisation is left: somebody may still be bound to it. */
-function ScopeChoice({ value, onChange }: { value: string; onChange(name: string): void }) {
+function ScopeSelect({ value, onChange }: { value: string; onChange(name: string): void }) {
   const { t } = useTranslation();
   const { data = [] } = useQuery(organisationsQuery);
   return (

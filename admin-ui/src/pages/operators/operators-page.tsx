@@ -9,10 +9,10 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { OperatorRow } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
-import { useMay } from '../../auth/use-session.ts';
-import { Mark } from '../../components/mark.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { useCan } from '../../auth/use-session.ts';
+import { StatusBadge } from '../../components/mark.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
@@ -26,17 +26,17 @@ const rolesText = ({ roles, ownRoles = [] }: OperatorRow, t: TFunction): string 
 
 export function OperatorsPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [creating, setCreating] = useState(false);
   const [change, setChange] = useState<OperatorChange | null>(null);
   const query = useQuery({ queryKey: ['operators'], queryFn: () => api.operators.list.query() });
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('operators.title')}
         lead={t('operators.lead')}
         actions={
-          may('operators.create') && (
+          can('operators.create') && (
             <Button leftSection={<IconUserShield size={16} aria-hidden />} onClick={() => setCreating(true)}>
               {t('operators.create')}
             </Button>
@@ -44,7 +44,7 @@ export function OperatorsPage() {
         }
       />
       <OperatorTabs />
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {(operators) => (
           <Surface flush>
             <RowList
@@ -61,28 +61,28 @@ export function OperatorsPage() {
                 },
               ]}
               line={(operator) => (
-                <OperatorLine
+                <OperatorItem
                   key={operator.id}
                   operator={operator}
-                  onChange={may('operators.setRoles') ? setChange : null}
+                  onChange={can('operators.setRoles') ? setChange : null}
                 />
               )}
             />
           </Surface>
         )}
-      </Waiting>
+      </QueryResult>
       <CreateOperatorDialog opened={creating} onClose={() => setCreating(false)} />
       <OperatorDialog change={change} onClose={() => setChange(null)} />
     </>
   );
 }
 
-interface OperatorLineProps {
+interface OperatorItemProps {
   readonly operator: OperatorRow;
   readonly onChange: ((change: OperatorChange) => void) | null;
 }
 
-function OperatorLine({ operator, onChange }: OperatorLineProps) {
+function OperatorItem({ operator, onChange }: OperatorItemProps) {
   const { t } = useTranslation();
   const { data: organisations = [] } = useQuery(organisationsQuery);
   return (
@@ -98,9 +98,9 @@ function OperatorLine({ operator, onChange }: OperatorLineProps) {
         </Caption>
       </div>
       <Group gap="xs" wrap="nowrap">
-        <Mark tone={operator.enabled ? 'good' : 'none'}>
+        <StatusBadge tone={operator.enabled ? 'good' : 'none'}>
           {t(operator.enabled ? 'operators.enabled' : 'operators.disabled')}
-        </Mark>
+        </StatusBadge>
         <HistoryLink of="operator" id={operator.id} />
         {onChange && (
           <Menu position="bottom-end">

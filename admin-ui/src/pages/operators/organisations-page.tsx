@@ -4,12 +4,12 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { AddButton, RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
@@ -26,14 +26,14 @@ interface Step {
 
 export function OrganisationsPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const query = useQuery(organisationsQuery);
   const [step, setStep] = useState<Step | null>(null);
   const domainsBeside = (name: string): string[] =>
     query.data?.flatMap((one) => (one.name === name ? [] : one.domains)) ?? [];
   const rulesText = (row: Organisation): string => t(`organisations.${row.ownRules ? 'own' : 'common'}`);
   const button = (does: Step['does'], name: string) =>
-    may(`organisations.${does}`) && (
+    can(`organisations.${does}`) && (
       <RowButton onClick={() => setStep({ does, name })}>{t(`organisations.${does}.action`)}</RowButton>
     );
   const line = (row: Organisation) => (
@@ -71,9 +71,9 @@ export function OrganisationsPage() {
   const title = t('operators.tab.organisations');
   return (
     <>
-      <PageHead title={title} lead={t('organisations.lead')} actions={may('organisations.add') && add} />
+      <PageHeader title={title} lead={t('organisations.lead')} actions={can('organisations.add') && add} />
       <OperatorTabs />
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {(rows) => (
           <Surface flush>
             <RowList
@@ -89,7 +89,7 @@ export function OrganisationsPage() {
             />
           </Surface>
         )}
-      </Waiting>
+      </QueryResult>
       {step && <StepDialog step={step} domains={domainsBeside(step.name)} onClose={() => setStep(null)} />}
     </>
   );

@@ -16,7 +16,7 @@ export const ROLES: readonly Role[] = [
 export const rolesQuery = { queryKey: ['operators', 'roles'], queryFn: () => api.roles.list.query() };
 
 export type AllRoles = Awaited<ReturnType<typeof rolesQuery.queryFn>>;
-export type OwnRole = AllRoles['roles'][number];
+export type CustomRole = AllRoles['roles'][number];
 
 export function permissionText(name: string, t: TFunction): string {
   const [, level, area] = /^(see|change)-(.*)$/.exec(name) ?? [];

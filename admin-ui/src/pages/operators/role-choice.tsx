@@ -10,7 +10,7 @@ export const splitRoles = (names: readonly string[]) => ({
   ownRoles: names.filter((name) => !ROLES.some((role) => role === name)),
 });
 
-export function RoleChoice({
+export function RolePicker({
   value,
   onChange,
 }: {

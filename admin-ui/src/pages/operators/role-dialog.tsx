@@ -6,9 +6,9 @@ import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { type AllRoles, type OwnRole, rolesQuery } from './own-roles.ts';
+import { type AllRoles, type CustomRole, rolesQuery } from './own-roles.ts';
 
-export function RoleDialog({ role, all, onClose }: { role: OwnRole; all: AllRoles; onClose(): void }) {
+export function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; onClose(): void }) {
   const { t } = useTranslation();
   const isNew = role.name === '';
   const form = useForm({ name: role.name });

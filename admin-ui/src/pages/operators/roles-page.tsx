@@ -6,37 +6,37 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { AddButton, RowButton } from '../../components/buttons.tsx';
-import { Teaching } from '../../components/empty-state.tsx';
+import { EmptyState } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
 import { OperatorTabs } from './operator-tabs.tsx';
-import { type OwnRole, permissionText, ROLES, rolesQuery } from './own-roles.ts';
+import { type CustomRole, permissionText, ROLES, rolesQuery } from './own-roles.ts';
 import { RoleDialog } from './role-dialog.tsx';
 
-const NEW: OwnRole = { name: '', permissions: [], operators: [] };
+const NEW: CustomRole = { name: '', permissions: [], operators: [] };
 
 export function RolesPage() {
   const { t } = useTranslation();
-  const mayChange = useMay()('roles.set');
+  const canEdit = useCan()('roles.set');
   const query = useQuery(rolesQuery);
-  const [editing, setEditing] = useState<OwnRole | null>(null);
+  const [editing, setEditing] = useState<CustomRole | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
-  const permitted = (role: OwnRole): string =>
+  const permitted = (role: CustomRole): string =>
     role.permissions.map((name) => permissionText(name, t)).join('; ');
-  const line = (role: OwnRole) => (
+  const line = (role: CustomRole) => (
     <Group key={role.name} className="sg-row" justify="space-between" gap="sm">
       <Stack gap={2} flex="1 1 240px">
         <RowTitle>{role.name}</RowTitle>
         <Text size="sm">{permitted(role)}</Text>
         <Caption>{role.operators.join(', ') || t('roles.nobody')}</Caption>
       </Stack>
-      {mayChange && (
+      {canEdit && (
         <Group gap="xs">
           <RowButton onClick={() => setEditing(role)}>{t('roles.change')}</RowButton>
           <RowButton onClick={() => setRemoving(role.name)}>{t('roles.remove')}</RowButton>
@@ -47,9 +47,9 @@ export function RolesPage() {
   const add = <AddButton onClick={() => setEditing(NEW)}>{t('roles.add')}</AddButton>;
   return (
     <>
-      <PageHead title={t('operators.roles')} lead={t('roles.lead')} actions={mayChange && add} />
+      <PageHeader title={t('operators.roles')} lead={t('roles.lead')} actions={canEdit && add} />
       <OperatorTabs />
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {(all) => (
           <Surface title={t('roles.own')} flush>
             <RowList
@@ -62,16 +62,16 @@ export function RolesPage() {
               ]}
               line={line}
               empty={
-                <Teaching icon={<IconUserShield />} title={t('roles.none.title')}>
+                <EmptyState icon={<IconUserShield />} title={t('roles.none.title')}>
                   {t('roles.none.text')}
-                </Teaching>
+                </EmptyState>
               }
             />
             {editing && <RoleDialog role={editing} all={all} onClose={() => setEditing(null)} />}
           </Surface>
         )}
-      </Waiting>
-      <SevenRoles />
+      </QueryResult>
+      <BuiltInRoles />
       <ReasonDialog
         opened={removing !== null}
         title={t('roles.remove')}
@@ -85,7 +85,7 @@ export function RolesPage() {
   );
 }
 
-function SevenRoles() {
+function BuiltInRoles() {
   const { t } = useTranslation();
   return (
     <Surface title={t('roles.seven')} flush>

@@ -2,16 +2,16 @@
 import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { Notice } from '../../components/notice.tsx';
-import { ShownPassword } from '../../components/shown-password.tsx';
+import { RevealedSecret } from '../../components/shown-password.tsx';
 
-export function ShownOnce({ id, password }: { id: string; password: string }) {
+export function InitialPassword({ id, password }: { id: string; password: string }) {
   const { t } = useTranslation();
   return (
     <Stack>
       <Notice tone="calm" title={t('operators.onceTitle', { id })}>
         {t('operators.onceText')}
       </Notice>
-      <ShownPassword password={password} />
+      <RevealedSecret password={password} />
     </Stack>
   );
 }

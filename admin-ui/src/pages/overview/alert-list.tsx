@@ -6,7 +6,7 @@ import type { Alarm } from '../../api/types.ts';
 import { Notice } from '../../components/notice.tsx';
 import { AlarmLink, alarmWords } from '../system/alerts/alert-words.tsx';
 
-export function AlarmList({ alarms }: { alarms: readonly Alarm[] }) {
+export function AlertList({ alarms }: { alarms: readonly Alarm[] }) {
   const { t } = useTranslation();
   if (alarms.length === 0) return null;
   return (

@@ -2,17 +2,17 @@
 import { Anchor, Group, Stack, Text } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import type { ClusterGlance } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
-import { Mark } from '../../components/mark.tsx';
+import type { ClusterSummary } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { StatusBadge } from '../../components/mark.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { CONDITION_TONES, goneOf } from '../cluster/condition-notice.tsx';
 import { Presence } from '../cluster/member-row.tsx';
 
-export function ClusterCard({ cluster: { condition, members } }: { cluster: ClusterGlance }) {
+export function ClusterCard({ cluster: { condition, members } }: { cluster: ClusterSummary }) {
   const { t } = useTranslation();
-  const may = useMay();
-  const more = may('cluster.status') && (
+  const can = useCan();
+  const more = can('cluster.status') && (
     <Anchor size="sm" renderRoot={(props) => <Link to="/cluster" {...props} />}>
       {t('cluster.more')}
     </Anchor>
@@ -21,9 +21,9 @@ export function ClusterCard({ cluster: { condition, members } }: { cluster: Clus
     <Surface title={t('cluster.title')} aside={more}>
       <Stack gap="sm">
         <Text size="sm" component="div" className="sg-letter">
-          <Mark tone={CONDITION_TONES[condition]}>
+          <StatusBadge tone={CONDITION_TONES[condition]}>
             {t(`clusterCondition.${condition}.title`, { names: goneOf(members).join(', ') })}
-          </Mark>
+          </StatusBadge>
         </Text>
         {members.map((member) => (
           <Group key={member.name} justify="space-between" wrap="nowrap" gap="md">

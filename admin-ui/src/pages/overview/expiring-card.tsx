@@ -4,14 +4,14 @@ import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { EndingLine } from '../certificates/expiring/expiring-row.tsx';
+import { ExpiringItem } from '../certificates/expiring/expiring-row.tsx';
 
 const DAYS = 30;
 const SHOWN = 4;
 
-export function EndingsCard() {
+export function ExpiringCard() {
   const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['certificates', 'endings', 'first'],
@@ -24,17 +24,17 @@ export function EndingsCard() {
   );
   return (
     <Surface title={t('overview.endings')} aside={all} flush>
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {({ rows }) =>
           rows.length === 0 ? (
             <Text size="sm" p="md">
               {t('overview.nothingEnds')}
             </Text>
           ) : (
-            rows.map((row) => <EndingLine key={`${row.what} ${row.id} ${row.name}`} row={row} />)
+            rows.map((row) => <ExpiringItem key={`${row.what} ${row.id} ${row.name}`} row={row} />)
           )
         }
-      </Waiting>
+      </QueryResult>
     </Surface>
   );
 }

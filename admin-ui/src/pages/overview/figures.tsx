@@ -2,9 +2,9 @@
 import { SimpleGrid, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { GatewayStatus } from '../../api/types.ts';
-import { Mark, type Tone } from '../../components/mark.tsx';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Hint } from '../../components/text.tsx';
-import { bytesText } from '../../components/time.tsx';
+import { formatBytes } from '../../components/time.tsx';
 
 export function Figures({ status }: { status: GatewayStatus }) {
   const { t, i18n } = useTranslation();
@@ -16,18 +16,20 @@ export function Figures({ status }: { status: GatewayStatus }) {
   return (
     <SimpleGrid cols={{ base: 2, lg: 4 }} spacing={{ base: 'sm', sm: 'lg' }}>
       <Figure name={t('figure.log')} value={log === null ? '–' : number(log.head)}>
-        <Mark tone={logTone}>{t(`figure.logState.${logWord}`)}</Mark>
+        <StatusBadge tone={logTone}>{t(`figure.logState.${logWord}`)}</StatusBadge>
       </Figure>
       <Figure name={t('figure.spool')} value={number(spool.waiting)}>
-        <Mark tone={spool.held > 0 ? 'warn' : 'none'}>{t('figure.held', { count: spool.held })}</Mark>
+        <StatusBadge tone={spool.held > 0 ? 'warn' : 'none'}>
+          {t('figure.held', { count: spool.held })}
+        </StatusBadge>
       </Figure>
       <Figure name={t('figure.queue')} value={number(queue.waiting)}>
-        <Mark tone={queue.deferred > 0 ? 'warn' : 'none'}>
+        <StatusBadge tone={queue.deferred > 0 ? 'warn' : 'none'}>
           {t('figure.deferred', { count: queue.deferred })}
-        </Mark>
+        </StatusBadge>
       </Figure>
-      <Figure name={t('figure.free')} value={bytesText(spool.freeBytes, i18n.language)}>
-        <Mark tone="none">{t('figure.freeNote')}</Mark>
+      <Figure name={t('figure.free')} value={formatBytes(spool.freeBytes, i18n.language)}>
+        <StatusBadge tone="none">{t('figure.freeNote')}</StatusBadge>
       </Figure>
     </SimpleGrid>
   );

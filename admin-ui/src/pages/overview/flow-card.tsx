@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Notice } from '../../components/notice.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Plot, type Series } from './plot.tsx';
 
@@ -15,7 +15,7 @@ type Row = Flow['rows'][number];
 const REFRESH_MS = 30_000;
 const DAY_MS = 86_400_000;
 const RANGES = ['24h', '7d', '30d'] as const;
-const WAYS = {
+const PROTECTIONS = {
   smime: 'good',
   openpgp: 'calm',
   pdf: 'plum',
@@ -45,7 +45,7 @@ export function FlowCard() {
   );
   return (
     <Surface title={t('flowPlots.title')} aside={ranges}>
-      <Waiting query={query}>{(flow) => <Plots flow={flow} />}</Waiting>
+      <QueryResult query={query}>{(flow) => <Plots flow={flow} />}</QueryResult>
     </Surface>
   );
 }
@@ -68,17 +68,19 @@ function Plots({ flow: { rows, stepMs, silent } }: { flow: Flow }) {
     Object.entries(colours).map(([name, colour]) =>
       of(name, colour, (row) => Number(row[name as keyof Row])),
     );
-  const ways = (direction: 'outgoing' | 'incoming'): Series[] =>
-    Object.entries(WAYS)
-      .filter(([way]) => direction === 'outgoing' || way !== 'untouched')
-      .map(([way, colour]) => of(way, colour, (row) => row[direction][way as keyof typeof WAYS]));
+  const protections = (direction: 'outgoing' | 'incoming'): Series[] =>
+    Object.entries(PROTECTIONS)
+      .filter(([protection]) => direction === 'outgoing' || protection !== 'untouched')
+      .map(([protection, colour]) =>
+        of(protection, colour, (row) => row[direction][protection as keyof typeof PROTECTIONS]),
+      );
   const minutes = ({ queueAgeMs }: Row): number | null =>
     queueAgeMs === null ? null : Math.ceil(queueAgeMs / 60_000);
   const plots = {
     accepted: counted({ fromInside: 'good', fromOutside: 'calm' }),
     sent: counted({ delivered: 'good', deferred: 'warn', bounced: 'bad' }),
-    outgoing: ways('outgoing'),
-    incoming: ways('incoming'),
+    outgoing: protections('outgoing'),
+    incoming: protections('incoming'),
     queue: [of('minutes', 'warn', minutes)],
     door: counted({ refused: 'grey' }),
   };

@@ -5,62 +5,62 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { Overview } from '../../api/types.ts';
-import { useMay, useSession } from '../../auth/use-session.ts';
+import { useCan, useSession } from '../../auth/use-session.ts';
 import { Notice } from '../../components/notice.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { AlarmLink } from '../system/alerts/alert-words.tsx';
 import { BackupCard } from '../system/backup/backup-card.tsx';
 import { SetupOffer } from '../system/setup/setup-offer.tsx';
-import { AlarmList } from './alert-list.tsx';
+import { AlertList } from './alert-list.tsx';
 import { ClusterCard } from './cluster-card.tsx';
-import { EndingsCard } from './expiring-card.tsx';
+import { ExpiringCard } from './expiring-card.tsx';
 import { Figures } from './figures.tsx';
 import { FirstSteps } from './first-steps.tsx';
 import { FlowCard } from './flow-card.tsx';
 import { ProcessList } from './process-list.tsx';
-import { LastMails } from './recent-messages.tsx';
+import { RecentMessages } from './recent-messages.tsx';
 
 const REFRESH_MS = 5_000;
 
 export function OverviewPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const session = useSession();
   const query = useQuery({
     queryKey: ['overview'],
     queryFn: () => api.status.overview.query(),
     refetchInterval: REFRESH_MS,
   });
-  const hasLists = may('mails.list') || may('certificates.endings');
+  const hasLists = can('mails.list') || can('certificates.endings');
   return (
     <>
-      <PageHead title={t('overview.title')} lead={t('overview.lead')} />
-      <Waiting query={query}>
+      <PageHeader title={t('overview.title')} lead={t('overview.lead')} />
+      <QueryResult query={query}>
         {(overview) => (
           <Stack gap="lg">
             <Health overview={overview} />
-            <AlarmList alarms={overview.alarms} />
-            {session.mailbox && may('setup.carryOut') && <SetupOffer />}
-            {session.mailbox && may('mailbox.list') && <FirstSteps />}
+            <AlertList alarms={overview.alarms} />
+            {session.mailbox && can('setup.carryOut') && <SetupOffer />}
+            {session.mailbox && can('mailbox.list') && <FirstSteps />}
             <Figures status={overview.status} />
-            {may('mails.flow') && <FlowCard />}
+            {can('mails.flow') && <FlowCard />}
             <SimpleGrid cols={{ base: 1, md: hasLists ? 2 : 1 }} spacing="lg" style={{ alignItems: 'start' }}>
               {hasLists && (
                 <Stack gap="lg">
-                  {may('mails.list') && <LastMails />}
-                  {may('certificates.endings') && <EndingsCard />}
+                  {can('mails.list') && <RecentMessages />}
+                  {can('certificates.endings') && <ExpiringCard />}
                 </Stack>
               )}
               <Stack gap="lg">
                 {overview.status.cluster && <ClusterCard cluster={overview.status.cluster} />}
-                {may('backups.state') && <BackupCard />}
+                {can('backups.state') && <BackupCard />}
                 <ProcessList status={overview.status} />
               </Stack>
             </SimpleGrid>
           </Stack>
         )}
-      </Waiting>
+      </QueryResult>
     </>
   );
 }

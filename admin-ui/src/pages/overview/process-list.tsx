@@ -2,7 +2,7 @@
 import { Group, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { GatewayStatus } from '../../api/types.ts';
-import { Mark } from '../../components/mark.tsx';
+import { StatusBadge } from '../../components/mark.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
 
@@ -19,7 +19,7 @@ export function ProcessList({ status }: { status: GatewayStatus }) {
               <RowTitle>{t(`process.${name}`)}</RowTitle>
               <Caption long>{detail === '' ? t(`processDoes.${name}`) : detail}</Caption>
             </div>
-            <Mark tone={TONES[state]}>{t(`processState.${state}`)}</Mark>
+            <StatusBadge tone={TONES[state]}>{t(`processState.${state}`)}</StatusBadge>
           </Group>
         ))}
         <RowTitle mt="sm">{t('overview.listeners')}</RowTitle>

@@ -5,15 +5,15 @@ import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { Teaching } from '../../components/empty-state.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { EmptyState } from '../../components/empty-state.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { MailLine } from '../messages/message-row.tsx';
+import { MessageItem } from '../messages/message-row.tsx';
 
 const REFRESH_MS = 5_000;
 const LAST = 6; // As tall as the list of processes beside it.
 
-export function LastMails() {
+export function RecentMessages() {
   const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['mails', 'last'],
@@ -27,17 +27,17 @@ export function LastMails() {
   );
   return (
     <Surface title={t('overview.lastMails')} aside={all} flush>
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {({ rows }) =>
           rows.length === 0 ? (
-            <Teaching icon={<IconMail />} title={t('mails.none.title')}>
+            <EmptyState icon={<IconMail />} title={t('mails.none.title')}>
               {t('mails.none.text')}
-            </Teaching>
+            </EmptyState>
           ) : (
-            rows.map((row) => <MailLine key={row.spoolId} row={row} />)
+            rows.map((row) => <MessageItem key={row.spoolId} row={row} />)
           )
         }
-      </Waiting>
+      </QueryResult>
     </Surface>
   );
 }

@@ -3,10 +3,10 @@ import { ActionIcon, Group, Menu } from '@mantine/core';
 import { IconBell, IconDots, IconEye, IconLockOpen, IconRefresh } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { PdfPairRow } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
-import { Mark, type Tone } from '../../components/mark.tsx';
+import { useCan } from '../../auth/use-session.ts';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
-import { dayOf, fullTime } from '../../components/time.tsx';
+import { formatDate, formatDateTime } from '../../components/time.tsx';
 
 export type PairAction = 'show' | 'resend' | 'reset' | 'unlock';
 
@@ -17,19 +17,22 @@ const TONES: Readonly<Record<PdfPairRow['state'], Tone>> = {
   none: 'none',
 };
 
-export function PairLine({ row, onAction }: { row: PdfPairRow; onAction(action: PairAction): void }) {
+export function PairItem({ row, onAction }: { row: PdfPairRow; onAction(action: PairAction): void }) {
   const { t, i18n } = useTranslation();
   const details = [
     row.sinceMs === null
       ? ''
-      : t('pdf.since', { origin: t(`pdf.origin.${row.origin}`), day: dayOf(row.sinceMs, i18n.language) }),
-    row.expiresAtMs === null ? '' : t('pdf.expires', { day: dayOf(row.expiresAtMs, i18n.language) }),
+      : t('pdf.since', {
+          origin: t(`pdf.origin.${row.origin}`),
+          day: formatDate(row.sinceMs, i18n.language),
+        }),
+    row.expiresAtMs === null ? '' : t('pdf.expires', { day: formatDate(row.expiresAtMs, i18n.language) }),
     row.invitedUntilMs === null
       ? ''
-      : t('pdf.invitedUntil', { day: dayOf(row.invitedUntilMs, i18n.language) }),
+      : t('pdf.invitedUntil', { day: formatDate(row.invitedUntilMs, i18n.language) }),
     row.lockedUntilMs === null
       ? ''
-      : t('pdf.lockedUntil', { time: fullTime(row.lockedUntilMs, i18n.language) }),
+      : t('pdf.lockedUntil', { time: formatDateTime(row.lockedUntilMs, i18n.language) }),
   ].filter((text) => text !== '');
   return (
     <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
@@ -41,9 +44,9 @@ export function PairLine({ row, onAction }: { row: PdfPairRow; onAction(action: 
         </Caption>
       </div>
       <Group gap="xs" wrap="nowrap">
-        <Mark tone={row.lockedUntilMs === null ? TONES[row.state] : 'bad'}>
+        <StatusBadge tone={row.lockedUntilMs === null ? TONES[row.state] : 'bad'}>
           {t(row.lockedUntilMs === null ? `pdf.state.${row.state}` : 'pdf.state.locked')}
-        </Mark>
+        </StatusBadge>
         <PairMenu row={row} onAction={onAction} />
       </Group>
     </Group>
@@ -52,13 +55,13 @@ export function PairLine({ row, onAction }: { row: PdfPairRow; onAction(action: 
 
 function PairMenu({ row, onAction }: { row: PdfPairRow; onAction(action: PairAction): void }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const resendable = row.state === 'in-force' && row.sender !== '*' && row.origin !== 'chosen';
   const items = [
-    { action: 'show', icon: IconEye, shown: may('pdf.show') && row.passwords > 0 },
-    { action: 'resend', icon: IconBell, shown: may('pdf.resendNotice') && resendable },
-    { action: 'reset', icon: IconRefresh, shown: may('pdf.reset') && row.passwords > 0 },
-    { action: 'unlock', icon: IconLockOpen, shown: may('pdf.unlock') && row.lockedUntilMs !== null },
+    { action: 'show', icon: IconEye, shown: can('pdf.show') && row.passwords > 0 },
+    { action: 'resend', icon: IconBell, shown: can('pdf.resendNotice') && resendable },
+    { action: 'reset', icon: IconRefresh, shown: can('pdf.reset') && row.passwords > 0 },
+    { action: 'unlock', icon: IconLockOpen, shown: can('pdf.unlock') && row.lockedUntilMs !== null },
   ] as const;
   if (items.every(({ shown }) => !shown)) return null;
   return (

@@ -4,26 +4,26 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfPairRow } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
-import { Teaching } from '../../components/empty-state.tsx';
+import { useCan } from '../../auth/use-session.ts';
+import { EmptyState } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { SearchedList } from '../../components/searched-list.tsx';
-import { type PairAction, PairLine } from './pair-row.tsx';
+import { PagedList } from '../../components/searched-list.tsx';
+import { type PairAction, PairItem } from './pair-row.tsx';
 import { PdfFigures } from './pdf-figures.tsx';
 import { ShowDialog } from './show-dialog.tsx';
 
 export function PairsTab() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [chosen, setChosen] = useState<{ row: PdfPairRow; action: PairAction } | null>(null);
   return (
     <>
-      {may('pdf.statistics') && <PdfFigures />}
-      <SearchedList
+      {can('pdf.statistics') && <PdfFigures />}
+      <PagedList
         title={t('pdf.pairs')}
         placeholder={t('pdf.placeholder')}
         queryKey={['pdf', 'pairs']}
-        ask={(request) => api.pdf.pairs.query(request)}
+        fetchPage={(request) => api.pdf.pairs.query(request)}
         columns={[
           { label: t('list.sender'), value: (row) => row.sender, order: 'sender' },
           { label: t('list.recipient'), value: (row) => row.recipient, order: 'recipient' },
@@ -31,16 +31,16 @@ export function PairsTab() {
           { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
         ]}
         line={(row) => (
-          <PairLine
+          <PairItem
             key={`${row.sender} ${row.recipient}`}
             row={row}
             onAction={(action) => setChosen({ row, action })}
           />
         )}
         empty={
-          <Teaching icon={<IconFileText />} title={t('pdf.none.title')}>
+          <EmptyState icon={<IconFileText />} title={t('pdf.none.title')}>
             {t('pdf.none.text')}
-          </Teaching>
+          </EmptyState>
         }
       />
       <ActionDialog chosen={chosen} onClose={() => setChosen(null)} />

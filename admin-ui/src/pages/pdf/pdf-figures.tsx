@@ -5,15 +5,15 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfStatistics } from '../../api/types.ts';
 import { Figure } from '../../components/figure.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Hint } from '../../components/text.tsx';
-import { dayOf } from '../../components/time.tsx';
+import { formatDate } from '../../components/time.tsx';
 
 export function PdfFigures() {
   const { t } = useTranslation();
   const query = useQuery({ queryKey: ['pdf', 'statistics'], queryFn: () => api.pdf.statistics.query() });
   return (
-    <Waiting query={query}>
+    <QueryResult query={query}>
       {(s) => (
         <SimpleGrid cols={{ base: 2, lg: 4 }} spacing={{ base: 'sm', sm: 'lg' }}>
           <Figure name={t('pdf.figure.inForce')} value={s.byState['in-force']} />
@@ -22,7 +22,7 @@ export function PdfFigures() {
           <Days days={s.perDay} />
         </SimpleGrid>
       )}
-    </Waiting>
+    </QueryResult>
   );
 }
 
@@ -50,7 +50,7 @@ function Days({ days }: { days: PdfStatistics['perDay'] }) {
               fill="currentColor"
               opacity={d.passwords === 0 ? 0.25 : 0.8}
             >
-              <title>{`${dayOf(d.dayMs, i18n.language)}: ${d.passwords}`}</title>
+              <title>{`${formatDate(d.dayMs, i18n.language)}: ${d.passwords}`}</title>
             </rect>
           );
         })}

@@ -1,8 +1,8 @@
 /** PDF mail: the passwords of pairs, how they are made and handed over, and how the PDFs look. */
 import { Stack, Tabs } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { useMay } from '../../auth/use-session.ts';
-import { PageHead } from '../../components/page-head.tsx';
+import { useCan } from '../../auth/use-session.ts';
+import { PageHeader } from '../../components/page-head.tsx';
 import { PairsTab } from './pairs-tab.tsx';
 import { PolicyTab } from './policy-tab.tsx';
 import { TemplatesTab } from './templates-tab.tsx';
@@ -15,11 +15,11 @@ const TABS = [
 
 export function PdfPage() {
   const { t } = useTranslation();
-  const may = useMay();
-  const tabs = TABS.filter(({ needs }) => may(needs));
+  const can = useCan();
+  const tabs = TABS.filter(({ needs }) => can(needs));
   return (
     <>
-      <PageHead title={t('pdf.title')} lead={t('pdf.lead')} />
+      <PageHeader title={t('pdf.title')} lead={t('pdf.lead')} />
       <Tabs defaultValue={tabs[0]?.name ?? null} keepMounted={false}>
         <Tabs.List>
           {tabs.map(({ name }) => (

@@ -3,9 +3,9 @@ import { Code, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { PolicyForm } from '../../components/policy-form.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { PasswordFields, RegistrationFields, SendingFields } from './policy-fields.tsx';
 
@@ -13,15 +13,15 @@ const KEY = ['pdf', 'policy'];
 
 export function PolicyTab() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const query = useQuery({ queryKey: KEY, queryFn: () => api.pdf.policy.query() });
   return (
-    <Waiting query={query}>
+    <QueryResult query={query}>
       {({ policy: inForce, messengerKey }) => (
         <PolicyForm
           key={JSON.stringify(inForce)}
           policy={inForce}
-          readOnly={!may('pdf.setPolicy')}
+          readOnly={!can('pdf.setPolicy')}
           action={t('pdf.policy.save')}
           explanation={t('pdf.policy.saveText')}
           saved={t('pdf.policySaved')}
@@ -48,6 +48,6 @@ export function PolicyTab() {
           )}
         </PolicyForm>
       )}
-    </Waiting>
+    </QueryResult>
   );
 }

@@ -8,8 +8,8 @@ import type { PdfPairRow } from '../../api/types.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { ShownPassword } from '../../components/shown-password.tsx';
-import { dayOf } from '../../components/time.tsx';
+import { RevealedSecret } from '../../components/shown-password.tsx';
+import { formatDate } from '../../components/time.tsx';
 
 export function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void }) {
   const { t, i18n } = useTranslation();
@@ -54,14 +54,14 @@ export function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose()
           onChange={(event) => setNumber(event.currentTarget.value)}
           data={history.map((p, i) => ({
             value: String(p.number),
-            label: `${t(i === 0 && p.untilMs === null ? 'pdf.current' : 'pdf.earlier')}, ${dayOf(p.sinceMs, i18n.language)}`,
+            label: `${t(i === 0 && p.untilMs === null ? 'pdf.current' : 'pdf.earlier')}, ${formatDate(p.sinceMs, i18n.language)}`,
           }))}
         />
       </ReasonDialog>
       <Dialog opened={password !== null} onClose={close} title={t('pdf.passwordOf', { recipient })}>
         <Stack>
           <Notice tone="calm">{t('pdf.shownText')}</Notice>
-          <ShownPassword password={password ?? ''} />
+          <RevealedSecret password={password ?? ''} />
         </Stack>
       </Dialog>
     </>

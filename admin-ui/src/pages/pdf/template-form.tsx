@@ -14,7 +14,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfTemplate } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { fileAsBase64 } from '../../components/save-file.ts';
@@ -47,7 +47,7 @@ const EMPTY: PdfTemplate = {
 
 export function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const form = useForm(own ?? EMPTY);
   const draft = form.values;
   const [language, setLanguage] = useState<Language>('en');
@@ -58,7 +58,7 @@ export function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate
     form.setValues({ texts: { ...draft.texts, [language]: { ...draft.texts[language], [name]: text } } });
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} spacing="xl">
-      <fieldset disabled={!may('pdf.setTemplate')} className="sg-fieldset">
+      <fieldset disabled={!can('pdf.setTemplate')} className="sg-fieldset">
         <Stack>
           <SimpleGrid cols={{ base: 1, sm: 3 }}>
             <TextInput label={t('pdf.template.company')} {...form.field('company')} />
@@ -98,7 +98,7 @@ export function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate
             />
           ))}
           <ErrorNotice error={save.error ?? remove.error} />
-          {may('pdf.setTemplate') && (
+          {can('pdf.setTemplate') && (
             <Group>
               <Button onClick={() => save.mutate()} loading={save.isPending}>
                 {t('pdf.template.save')}

@@ -6,10 +6,10 @@ import { useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfTemplate } from '../../api/types.ts';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Hint, LongText } from '../../components/text.tsx';
 
-const TYPING_MS = 400;
+const DEBOUNCE_MS = 400;
 const SHEETS = ['cover', 'last', 'mail', 'notice', 'invitation'] as const;
 type Sheet = (typeof SHEETS)[number];
 
@@ -23,7 +23,7 @@ export function TemplatePreview({ domain, template, language }: TemplatePreviewP
   const { t } = useTranslation();
   const id = useId();
   const [sheet, setSheet] = useState<Sheet>('cover');
-  const [settled] = useDebouncedValue(template, TYPING_MS);
+  const [settled] = useDebouncedValue(template, DEBOUNCE_MS);
   const query = useQuery({
     queryKey: ['pdf', 'preview', domain, language, sheet, settled],
     queryFn: () => api.pdf.preview.mutate({ domain, language, sheet, template: settled }),
@@ -43,7 +43,7 @@ export function TemplatePreview({ domain, template, language }: TemplatePreviewP
         onChange={(event) => setSheet(event.currentTarget.value as Sheet)}
         data={SHEETS.map((value) => ({ value, label: t(`pdf.template.preview.sheetWord.${value}`) }))}
       />
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {(preview) =>
           preview.kind === 'picture' ? (
             <img
@@ -61,7 +61,7 @@ export function TemplatePreview({ domain, template, language }: TemplatePreviewP
             </div>
           )
         }
-      </Waiting>
+      </QueryResult>
     </section>
   );
 }

@@ -1,13 +1,13 @@
 /** How the PDFs of each mail domain look. */
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { TemplateChoice } from '../../components/template-choice.tsx';
+import { TemplateEditor } from '../../components/template-choice.tsx';
 import { TemplateForm } from './template-form.tsx';
 
 export function TemplatesTab() {
   const { t } = useTranslation();
   return (
-    <TemplateChoice
+    <TemplateEditor
       title={t('pdf.template.title')}
       queryKey={['pdf', 'templates']}
       load={() => api.pdf.templates.query()}

@@ -4,12 +4,12 @@ import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { DraftComparison as Comparison } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
-import { Mark, type Tone } from '../../components/mark.tsx';
+import { useCan } from '../../auth/use-session.ts';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Hint } from '../../components/text.tsx';
-import { fullTime } from '../../components/time.tsx';
+import { formatDateTime } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
 import { resultWords } from './result-words.ts';
@@ -26,13 +26,13 @@ const TONES: Readonly<Partial<Record<ComparedGroup['effect'], Tone>>> = {
 
 export function DraftComparison() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const form = useForm({ count: '1000', days: '90' });
   const { count, days } = form.values;
   const compare = useAction(() =>
     api.decisions.compare.mutate({ mailsMax: Number(count), days: Number(days) }),
   );
-  if (!may('decisions.compare')) return null;
+  if (!can('decisions.compare')) return null;
   return (
     <Surface title={t('compare.title')}>
       <Stack gap="sm">
@@ -67,7 +67,7 @@ function Compared({ compared }: { compared: Comparison }) {
       <Text fw={600}>
         {sinceMs === null
           ? t(keptDays === 0 ? 'compare.off' : 'compare.none')
-          : t('compare.found', { changed, recipients, mails, since: fullTime(sinceMs, i18n.language) })}
+          : t('compare.found', { changed, recipients, mails, since: formatDateTime(sinceMs, i18n.language) })}
       </Text>
       {groups.map((group) => (
         <ChangedGroup key={JSON.stringify([group.effect, group.from, group.to])} group={group} />
@@ -90,15 +90,15 @@ function Compared({ compared }: { compared: Comparison }) {
 
 function ChangedGroup({ group }: { group: ComparedGroup }) {
   const { t, i18n } = useTranslation();
-  const told = ({ rule, result }: ComparedGroup['from']): string =>
+  const describe = ({ rule, result }: ComparedGroup['from']): string =>
     `${rule ?? t('mail.noRule')}: ${resultWords(result, t)}`;
   return (
     <Stack gap={4}>
-      <Mark tone={TONES[group.effect] ?? 'calm'}>
+      <StatusBadge tone={TONES[group.effect] ?? 'calm'}>
         {t(`compare.effect.${group.effect}`, { recipients: group.recipients })}
-      </Mark>
-      <Text size="sm">{t('compare.from', { value: told(group.from) })}</Text>
-      <Text size="sm">{t('compare.to', { value: told(group.to) })}</Text>
+      </StatusBadge>
+      <Text size="sm">{t('compare.from', { value: describe(group.from) })}</Text>
+      <Text size="sm">{t('compare.to', { value: describe(group.to) })}</Text>
       {group.looksForKey > 0 && <Hint>{t('compare.looksForKey', { recipients: group.looksForKey })}</Hint>}
       <List size="sm">
         {group.examples.map(({ spoolId, atMs, recipient }) => (
@@ -107,7 +107,7 @@ function ChangedGroup({ group }: { group: ComparedGroup }) {
               size="sm"
               renderRoot={(props) => <Link to="/mails/$spoolId" params={{ spoolId }} {...props} />}
             >
-              {fullTime(atMs, i18n.language)} {recipient}
+              {formatDateTime(atMs, i18n.language)} {recipient}
             </Anchor>
           </List.Item>
         ))}

@@ -3,22 +3,22 @@ import { VisuallyHidden } from '@mantine/core';
 import { useMemo } from 'react';
 import { useTranslation } from 'react-i18next';
 import { Notice } from '../../components/notice.tsx';
-import { type DifferenceLine, lineDifference } from './line-diff.ts';
+import { type ChangeItem, diffLines } from './line-diff.ts';
 
-const SIGNS: Record<DifferenceLine['kind'], string> = { same: ' ', added: '+', removed: '−' };
+const SIGNS: Record<ChangeItem['kind'], string> = { same: ' ', added: '+', removed: '−' };
 const CONTEXT_LINES = 3;
 
 /** Lines that did not change, far from one that did, are left out. */
-function nearChanges(lines: readonly DifferenceLine[]): (DifferenceLine & { number: number })[] {
+function nearChanges(lines: readonly ChangeItem[]): (ChangeItem & { number: number })[] {
   const changed = lines.flatMap((line, index) => (line.kind === 'same' ? [] : [index]));
   return lines
     .map((line, number) => ({ ...line, number }))
     .filter(({ number }) => changed.some((at) => Math.abs(at - number) <= CONTEXT_LINES));
 }
 
-export function DraftDifference({ before, after }: { before: string; after: string }) {
+export function DraftDiff({ before, after }: { before: string; after: string }) {
   const { t } = useTranslation();
-  const lines = useMemo(() => nearChanges(lineDifference(before, after)), [before, after]);
+  const lines = useMemo(() => nearChanges(diffLines(before, after)), [before, after]);
   if (lines.length === 0) return <Notice tone="calm">{t('rules.noDifference')}</Notice>;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: an area that scrolls must be reachable with the keyboard.

@@ -4,51 +4,56 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PolicyState } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { fullTime } from '../../components/time.tsx';
+import { formatDateTime } from '../../components/time.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { useWhoseRules } from './editor/policy-scope.ts';
-import { BookNotes } from './rule-set-notes.tsx';
+import { usePolicyScope } from './editor/policy-scope.ts';
+import { RuleSetNotes } from './rule-set-notes.tsx';
 
-type Way = 'publish' | 'schedule' | 'unschedule' | 'discard';
+type ActionName = 'publish' | 'schedule' | 'unschedule' | 'discard';
 
 export function DraftNotice({ state: { draft, version } }: { state: PolicyState }) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
-  const [way, setWay] = useState<Way | null>(null);
+  const can = useCan();
+  const [action, setAction] = useState<ActionName | null>(null);
   const form = useForm({ from: '' });
   const { from } = form.values;
-  const whose = useWhoseRules();
+  const whose = usePolicyScope();
   if (draft === null) return null;
   const { schedule } = draft;
   const perform = async (reason: string): Promise<void> => {
     const request = { ...whose, version, reason };
-    if (way === 'publish') await api.policy.publish.mutate(request);
-    else if (way === 'discard') await api.policy.discardDraft.mutate(request);
+    if (action === 'publish') await api.policy.publish.mutate(request);
+    else if (action === 'discard') await api.policy.discardDraft.mutate(request);
     else
-      await api.policy.schedule.mutate({ ...request, fromMs: way === 'schedule' ? Date.parse(from) : null });
+      await api.policy.schedule.mutate({
+        ...request,
+        fromMs: action === 'schedule' ? Date.parse(from) : null,
+      });
   };
-  const ways: readonly Way[] = ['publish', schedule ? 'unschedule' : 'schedule', 'discard'];
-  const shown = way ?? 'publish';
+  const actions: readonly ActionName[] = ['publish', schedule ? 'unschedule' : 'schedule', 'discard'];
+  const shown = action ?? 'publish';
   const comesIntoForce = shown === 'publish' || shown === 'schedule';
   const title = schedule
-    ? t('rules.scheduled', { time: fullTime(schedule.fromMs, i18n.language), by: schedule.by })
+    ? t('rules.scheduled', { time: formatDateTime(schedule.fromMs, i18n.language), by: schedule.by })
     : t('rules.draftTitle');
   return (
     <Notice tone="calm" title={title}>
       <Stack gap="sm">
-        <span>{t('rules.draftBy', { time: fullTime(draft.savedAtMs, i18n.language), by: draft.by })}</span>
-        <BookNotes told={draft} />
-        {may('policy.publish') && (
+        <span>
+          {t('rules.draftBy', { time: formatDateTime(draft.savedAtMs, i18n.language), by: draft.by })}
+        </span>
+        <RuleSetNotes ruleSet={draft} />
+        {can('policy.publish') && (
           <Group gap="sm">
-            {ways.map((one) => (
+            {actions.map((one) => (
               <Button
                 key={one}
                 size="xs"
                 variant={one === 'publish' ? 'filled' : 'default'}
-                onClick={() => setWay(one)}
+                onClick={() => setAction(one)}
               >
                 {t(`rules.${one}`)}
               </Button>
@@ -57,15 +62,15 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
         )}
       </Stack>
       <ReasonDialog
-        opened={way !== null}
+        opened={action !== null}
         title={t(`rules.${shown}`)}
         explanation={t(`rules.${shown}Text`)}
         needed={shown !== 'discard'}
         dangerous={shown === 'discard'}
         blocked={shown === 'schedule' && from === ''}
-        onClose={() => setWay(null)}
+        onClose={() => setAction(null)}
         onConfirm={perform}
-        success={t(`rules.${way}Done`)}
+        success={t(`rules.${action}Done`)}
         invalidates={[['policy']]}
       >
         {shown === 'schedule' && (
@@ -76,7 +81,7 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
             required
           />
         )}
-        {comesIntoForce && <BookNotes told={draft} />}
+        {comesIntoForce && <RuleSetNotes ruleSet={draft} />}
       </ReasonDialog>
     </Notice>
   );

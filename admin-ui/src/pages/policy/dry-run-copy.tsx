@@ -8,7 +8,7 @@ import { resultWords } from './result-words.ts';
 type Tried = DryRunDecision['copies'][number];
 
 /** `isOnly`: its recipient and what becomes of it have been said. */
-export function TriedCopy({ copy, isOnly }: { copy: Tried; isOnly: boolean }) {
+export function DryRunCopy({ copy, isOnly }: { copy: Tried; isOnly: boolean }) {
   const { t } = useTranslation();
   const { deliverTo, result, encryptsWith, signsWith, header } = copy;
   return (
@@ -18,8 +18,8 @@ export function TriedCopy({ copy, isOnly }: { copy: Tried; isOnly: boolean }) {
           {deliverTo}: {resultWords(result, t)}
         </RowTitle>
       )}
-      {encryptsWith && <Text size="sm">{t('dryRun.encryptsWith', { key: keyWords(encryptsWith) })}</Text>}
-      {signsWith && <Text size="sm">{t('dryRun.signsWith', { key: keyWords(signsWith) })}</Text>}
+      {encryptsWith && <Text size="sm">{t('dryRun.encryptsWith', { key: describeKey(encryptsWith) })}</Text>}
+      {signsWith && <Text size="sm">{t('dryRun.signsWith', { key: describeKey(signsWith) })}</Text>}
       {header && (
         <details className="sg-details">
           <summary>{t('dryRun.header')}</summary>
@@ -32,5 +32,5 @@ export function TriedCopy({ copy, isOnly }: { copy: Tried; isOnly: boolean }) {
 
 const ID_DIGITS = 16;
 
-const keyWords = ({ name, issuer, fingerprint }: NonNullable<Tried['signsWith']>): string =>
+const describeKey = ({ name, issuer, fingerprint }: NonNullable<Tried['signsWith']>): string =>
   [name, issuer, fingerprint.slice(0, ID_DIGITS)].filter((part) => part !== '').join(' · ');

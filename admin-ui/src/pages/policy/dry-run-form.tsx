@@ -15,11 +15,11 @@ import { useTranslation } from 'react-i18next';
 import { NumberField } from '../../components/number-field.tsx';
 import { LongText } from '../../components/text.tsx';
 import type { Form } from '../../components/use-form.ts';
-import type { Sketch } from './dry-run-mail.ts';
+import type { TestMessage } from './dry-run-mail.ts';
 import { conditionText, useConditionKinds } from './editor/condition-kinds.ts';
 
 interface DryRunFieldsProps {
-  readonly form: Form<Sketch>;
+  readonly form: Form<TestMessage>;
 }
 
 export function DryRunFields({ form }: DryRunFieldsProps) {

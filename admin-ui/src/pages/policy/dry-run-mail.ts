@@ -4,7 +4,7 @@ import { TextError } from '../../api/error-text.ts';
 import type { DryRunDecision } from '../../api/types.ts';
 import { fileAsBase64 } from '../../components/save-file.ts';
 
-export interface Sketch {
+export interface TestMessage {
   /** A message file; all but the way in and the envelope is taken from it. */
   readonly file: File | null;
   readonly zone: 'inside' | 'outside';
@@ -25,11 +25,11 @@ export interface Sketch {
 }
 
 const KILOBYTE = 1024;
-const SIZE_KB_USUAL = 20;
+const DEFAULT_SIZE_KB = 20;
 const FILE_BYTES_MAX = 10 * KILOBYTE * KILOBYTE; // The server takes no more.
 const FIELD_CHARS_MAX = 1000; // Of the first field's name, and a line of a mailbox file before it.
 
-export const EMPTY_SKETCH: Sketch = {
+export const EMPTY_MESSAGE: TestMessage = {
   file: null,
   zone: 'inside',
   tls: false,
@@ -37,7 +37,7 @@ export const EMPTY_SKETCH: Sketch = {
   sender: '',
   recipients: '',
   subject: '',
-  sizeKb: SIZE_KB_USUAL,
+  sizeKb: DEFAULT_SIZE_KB,
   attachment: '',
   priority: 'normal',
   sensitivity: '',
@@ -47,7 +47,7 @@ export const EMPTY_SKETCH: Sketch = {
 };
 
 export async function explain(
-  sketch: Sketch,
+  sketch: TestMessage,
   /** Which book, and whose. */
   chosen: { readonly book: 'published' | 'draft'; readonly organisation?: string },
 ): Promise<readonly DryRunDecision[]> {

@@ -5,8 +5,8 @@ import type { DryRunDecision } from '../../api/types.ts';
 import { reasonWords } from '../../components/reason-words.ts';
 import { Surface } from '../../components/surface.tsx';
 import { RowTitle } from '../../components/text.tsx';
-import { TriedCopy } from './dry-run-copy.tsx';
-import { AskedRules } from './evaluated-rules.tsx';
+import { DryRunCopy } from './dry-run-copy.tsx';
+import { EvaluatedRules } from './evaluated-rules.tsx';
 import { resultWords } from './result-words.ts';
 
 export function DryRunResult({ decision }: { decision: DryRunDecision }) {
@@ -26,13 +26,13 @@ export function DryRunResult({ decision }: { decision: DryRunDecision }) {
           </List>
         )}
         {decision.copies.map((copy) => (
-          <TriedCopy
+          <DryRunCopy
             key={`${copy.deliverTo} ${copy.result}`}
             copy={copy}
             isOnly={decision.copies.length === 1 && copy.deliverTo === decision.recipient}
           />
         ))}
-        <AskedRules rules={decision.reasons} />
+        <EvaluatedRules rules={decision.reasons} />
       </Stack>
     </Surface>
   );

@@ -7,18 +7,18 @@ import { Surface } from '../../components/surface.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
 import { DryRunFields } from './dry-run-form.tsx';
-import { EMPTY_SKETCH, explain } from './dry-run-mail.ts';
+import { EMPTY_MESSAGE, explain } from './dry-run-mail.ts';
 import { DryRunResult } from './dry-run-result.tsx';
-import { useWhoseRules } from './editor/policy-scope.ts';
+import { usePolicyScope } from './editor/policy-scope.ts';
 
 const ZONES = ['inside', 'outside'] as const;
-const BOOKS = ['published', 'draft'] as const;
+const RULE_SETS = ['published', 'draft'] as const;
 
 export function DryRun({ hasDraft }: { hasDraft: boolean }) {
   const { t } = useTranslation();
-  const [book, setBook] = useState<(typeof BOOKS)[number]>(hasDraft ? 'draft' : 'published');
-  const whose = useWhoseRules();
-  const form = useForm(EMPTY_SKETCH);
+  const [book, setBook] = useState<(typeof RULE_SETS)[number]>(hasDraft ? 'draft' : 'published');
+  const whose = usePolicyScope();
+  const form = useForm(EMPTY_MESSAGE);
   const answer = useAction(() => explain(form.values, { ...whose, book }));
   return (
     <Stack gap="md">
@@ -35,8 +35,8 @@ export function DryRun({ hasDraft }: { hasDraft: boolean }) {
                 <SegmentedControl
                   aria-label={t('dryRun.book')}
                   value={book}
-                  onChange={(value) => setBook(value as (typeof BOOKS)[number])}
-                  data={BOOKS.map((value) => ({ value, label: t(`rules.${value}`) }))}
+                  onChange={(value) => setBook(value as (typeof RULE_SETS)[number])}
+                  data={RULE_SETS.map((value) => ({ value, label: t(`rules.${value}`) }))}
                 />
               )}
             </Group>

@@ -3,13 +3,13 @@ import { List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { AskedCondition, AskedRule } from '../../api/types.ts';
-import { Mark } from '../../components/mark.tsx';
+import type { EvaluatedCondition, EvaluatedRule } from '../../api/types.ts';
+import { StatusBadge } from '../../components/mark.tsx';
 import { Hint } from '../../components/text.tsx';
 import { type ConditionKinds, conditionKindsQuery } from './editor/condition-kinds.ts';
 import { conditionWords } from './editor/rule-words.ts';
 
-export function AskedRules({ rules }: { rules: readonly AskedRule[] }) {
+export function EvaluatedRules({ rules }: { rules: readonly EvaluatedRule[] }) {
   const { t } = useTranslation();
   const { data: kinds } = useQuery(conditionKindsQuery);
   return (
@@ -17,9 +17,9 @@ export function AskedRules({ rules }: { rules: readonly AskedRule[] }) {
       {rules.map(({ rule, matched, when }) => (
         <details key={rule} open={matched} className="sg-details">
           <summary>
-            <Mark tone={matched ? 'good' : 'none'}>
+            <StatusBadge tone={matched ? 'good' : 'none'}>
               {rule}: {t(matched ? 'dryRun.matched' : 'dryRun.notMatched')}
-            </Mark>
+            </StatusBadge>
           </summary>
           {kinds && (
             <List size="sm" spacing={2} listStyleType="none" withPadding>
@@ -32,7 +32,7 @@ export function AskedRules({ rules }: { rules: readonly AskedRule[] }) {
   );
 }
 
-function ConditionLine({ asked, kinds }: { asked: AskedCondition; kinds: ConditionKinds }) {
+function ConditionLine({ asked, kinds }: { asked: EvaluatedCondition; kinds: ConditionKinds }) {
   const { t } = useTranslation();
   const tone = asked.holds ? 'good' : 'none';
   const answer = t(asked.holds ? 'dryRun.holds' : 'dryRun.holdsNot');
@@ -40,9 +40,9 @@ function ConditionLine({ asked, kinds }: { asked: AskedCondition; kinds: Conditi
     const { condition, saw } = asked;
     return (
       <List.Item>
-        <Mark tone={tone}>
+        <StatusBadge tone={tone}>
           {conditionWords(condition, kinds, t)}: {answer}
-        </Mark>
+        </StatusBadge>
         {!('always' in condition) && (
           <Hint className="sg-saw">
             {saw === '' ? t('dryRun.sawNothing') : t('dryRun.saw', { value: sawWords(saw, t) })}
@@ -53,9 +53,9 @@ function ConditionLine({ asked, kinds }: { asked: AskedCondition; kinds: Conditi
   }
   return (
     <List.Item>
-      <Mark tone={tone}>
+      <StatusBadge tone={tone}>
         {t(`dryRun.group.${asked.group}`)}: {answer}
-      </Mark>
+      </StatusBadge>
       <List size="sm" spacing={2} listStyleType="none" withPadding>
         {asked.members.map((member, i) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: the members of a group never change their places.

@@ -1,7 +1,7 @@
 /** Compares two texts line by line. */
 import { diffArrays } from 'diff';
 
-export interface DifferenceLine {
+export interface ChangeItem {
   readonly kind: 'same' | 'added' | 'removed';
   readonly text: string;
 }
@@ -12,7 +12,7 @@ const EDITS_MAX = 4000;
 const linesOf = (text: string): string[] => (text === '' ? [] : text.trimEnd().split('\n'));
 
 /** Every line of both texts, in order. */
-export function lineDifference(before: string, after: string): DifferenceLine[] {
+export function diffLines(before: string, after: string): ChangeItem[] {
   const a = linesOf(before);
   const b = linesOf(after);
   // Without the common ends, one large inserted block is reported exactly even beyond EDITS_MAX.
@@ -30,5 +30,5 @@ export function lineDifference(before: string, after: string): DifferenceLine[] 
   return [...mark('same', a.slice(0, head)), ...middle, ...mark('same', a.slice(a.length - tail))];
 }
 
-const mark = (kind: DifferenceLine['kind'], lines: string[]): DifferenceLine[] =>
+const mark = (kind: ChangeItem['kind'], lines: string[]): ChangeItem[] =>
   lines.map((text) => ({ kind, text }));

@@ -6,30 +6,30 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { PolicyState, RuleBook } from '../../api/types.ts';
+import type { PolicyState, RuleSet } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
-import { useMay } from '../../auth/use-session.ts';
-import { Teaching } from '../../components/empty-state.tsx';
+import { useCan } from '../../auth/use-session.ts';
+import { EmptyState } from '../../components/empty-state.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { OrganisationChoice } from '../../components/organisation-choice.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { Waiting } from '../../components/query-result.tsx';
-import { fullTime } from '../../components/time.tsx';
+import { OrganisationSelect } from '../../components/organisation-choice.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { formatDateTime } from '../../components/time.tsx';
 import { DraftComparison } from './draft-comparison.tsx';
-import { DraftDifference } from './draft-diff.tsx';
+import { DraftDiff } from './draft-diff.tsx';
 import { DraftNotice } from './draft-notice.tsx';
 import { DryRun } from './dry-run.tsx';
 import { conditionKindsQuery } from './editor/condition-kinds.ts';
 import { DraftEditor } from './editor/draft-editor.tsx';
-import { useWhoseRules, WhoseRules } from './editor/policy-scope.ts';
+import { PolicyScope, usePolicyScope } from './editor/policy-scope.ts';
 import { RuleCards } from './editor/rule-card.tsx';
 import { NoticesTab } from './notices/notices-tab.tsx';
-import { BookNotes } from './rule-set-notes.tsx';
+import { RuleSetNotes } from './rule-set-notes.tsx';
 import { UndoButton } from './undo-button.tsx';
 import './policy.css';
 import { Hint } from '../../components/text.tsx';
 
-export function RulesPage() {
+export function PolicyPage() {
   const { t } = useTranslation();
   const [organisation, setOrganisation] = useState('');
   const whose = organisation === '' ? undefined : organisation;
@@ -40,27 +40,29 @@ export function RulesPage() {
   const kinds = useQuery(conditionKindsQuery);
   return (
     <>
-      <PageHead title={t('rules.title')} lead={t('rules.lead')} />
-      <OrganisationChoice
+      <PageHeader title={t('rules.title')} lead={t('rules.lead')} />
+      <OrganisationSelect
         label={t('organisation.whoseRules')}
         none={t('organisation.commonRules')}
         value={organisation}
         onChange={setOrganisation}
       />
-      <WhoseRules value={whose}>
-        <Waiting query={kinds}>
+      <PolicyScope value={whose}>
+        <QueryResult query={kinds}>
           {() => (
-            <Waiting query={query}>{(state) => <RuleBookView key={organisation} state={state} />}</Waiting>
+            <QueryResult query={query}>
+              {(state) => <RuleSetView key={organisation} state={state} />}
+            </QueryResult>
           )}
-        </Waiting>
-      </WhoseRules>
+        </QueryResult>
+      </PolicyScope>
     </>
   );
 }
 
-function RuleBookView({ state }: { state: PolicyState }) {
+function RuleSetView({ state }: { state: PolicyState }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [editing, setEditing] = useState(false);
   const [tab, setTab] = useState<string>(state.draft === null ? 'published' : 'draft');
   const start = state.draft?.book ?? state.published?.book ?? { version: 1, commands: {}, rules: [] };
@@ -76,7 +78,7 @@ function RuleBookView({ state }: { state: PolicyState }) {
       />
     );
   }
-  const edit = may('policy.saveDraft') && (
+  const edit = can('policy.saveDraft') && (
     <Button leftSection={<IconPencil size={16} aria-hidden />} onClick={() => setEditing(true)}>
       {t(state.draft === null ? 'rules.change' : 'rules.goOn')}
     </Button>
@@ -91,7 +93,7 @@ function RuleBookView({ state }: { state: PolicyState }) {
             <Tabs.Tab value="published">{t('rules.published')}</Tabs.Tab>
             {state.draft !== null && <Tabs.Tab value="draft">{t('rules.draft')}</Tabs.Tab>}
             {state.draft !== null && <Tabs.Tab value="difference">{t('rules.difference')}</Tabs.Tab>}
-            {may('policy.explain') && <Tabs.Tab value="try">{t('rules.try')}</Tabs.Tab>}
+            {can('policy.explain') && <Tabs.Tab value="try">{t('rules.try')}</Tabs.Tab>}
             <Tabs.Tab value="notices">{t('notices.tab')}</Tabs.Tab>
           </Tabs.List>
           {!state.draft?.schedule && (
@@ -113,7 +115,7 @@ function RuleBookView({ state }: { state: PolicyState }) {
             <Tabs.Panel value="difference" pt="md">
               <Stack gap="md">
                 <DraftComparison />
-                <DraftDifference before={state.published?.source ?? ''} after={state.draft.source} />
+                <DraftDiff before={state.published?.source ?? ''} after={state.draft.source} />
               </Stack>
             </Tabs.Panel>
           </>
@@ -131,12 +133,12 @@ function RuleBookView({ state }: { state: PolicyState }) {
 
 function Published({ state: { published, isCommon } }: { state: PolicyState }) {
   const { t, i18n } = useTranslation();
-  const whose = useWhoseRules();
+  const whose = usePolicyScope();
   if (published === null || published.book.rules.length === 0) {
     return (
-      <Teaching icon={<IconListDetails />} title={t('rules.none.title')}>
+      <EmptyState icon={<IconListDetails />} title={t('rules.none.title')}>
         {t('rules.none.text')}
-      </Teaching>
+      </EmptyState>
     );
   }
   return (
@@ -144,14 +146,14 @@ function Published({ state: { published, isCommon } }: { state: PolicyState }) {
       {isCommon && <Notice tone="calm" title={t('organisation.usesCommon')} />}
       <Hint>
         {t('rules.publishedBy', {
-          time: fullTime(published.atMs, i18n.language),
+          time: formatDateTime(published.atMs, i18n.language),
           by: published.by,
           position: published.position,
         })}
         {published.reason !== '' && ` — ${published.reason}`}
       </Hint>
       <WeakCiphersNotice book={published.book} />
-      <BookNotes told={published} />
+      <RuleSetNotes ruleSet={published} />
       <RuleCards
         rules={published.book.rules}
         asideOf={({ name }) => <HistoryLink of="rule" id={name} {...(!isCommon && whose)} />}
@@ -160,7 +162,7 @@ function Published({ state: { published, isCommon } }: { state: PolicyState }) {
   );
 }
 
-function WeakCiphersNotice({ book }: { book: RuleBook }) {
+function WeakCiphersNotice({ book }: { book: RuleSet }) {
   const { t } = useTranslation();
   const ciphers = book.weakCiphers ?? [];
   if (ciphers.length === 0) return null;

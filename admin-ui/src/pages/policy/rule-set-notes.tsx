@@ -4,9 +4,9 @@ import { useTranslation } from 'react-i18next';
 import type { PolicyState } from '../../api/types.ts';
 import { Notice } from '../../components/notice.tsx';
 
-type ToldBook = Pick<NonNullable<PolicyState['draft']>, 'book' | 'problems' | 'gaps'>;
+type AnalysedRuleSet = Pick<NonNullable<PolicyState['draft']>, 'book' | 'problems' | 'gaps'>;
 
-export function BookNotes({ told: { book, problems, gaps } }: { told: ToldBook }) {
+export function RuleSetNotes({ ruleSet: { book, problems, gaps } }: { ruleSet: AnalysedRuleSet }) {
   const { t } = useTranslation();
   return (
     <>

@@ -4,25 +4,25 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PolicyState } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { Waiting } from '../../components/query-result.tsx';
-import { DraftDifference } from './draft-diff.tsx';
-import { useWhoseRules } from './editor/policy-scope.ts';
-import { BookNotes } from './rule-set-notes.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { DraftDiff } from './draft-diff.tsx';
+import { usePolicyScope } from './editor/policy-scope.ts';
+import { RuleSetNotes } from './rule-set-notes.tsx';
 
 export function UndoButton({ state: { canUndo, version, published } }: { state: PolicyState }) {
   const { t } = useTranslation();
-  const may = useMay();
-  const whose = useWhoseRules();
+  const can = useCan();
+  const whose = usePolicyScope();
   const [opened, setOpened] = useState(false);
   const before = useQuery({
     queryKey: ['policy', 'before', whose, version],
     queryFn: () => api.policy.before.query(whose),
     enabled: opened,
   });
-  if (!canUndo || !may('policy.undo')) return null;
+  if (!canUndo || !can('policy.undo')) return null;
   return (
     <>
       <SecondaryButton onClick={() => setOpened(true)}>{t('rules.undo')}</SecondaryButton>
@@ -36,16 +36,16 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
         success={t('rules.undoDone')}
         invalidates={[['policy']]}
       >
-        <Waiting query={before}>
-          {(told) =>
-            told && (
+        <QueryResult query={before}>
+          {(ruleSet) =>
+            ruleSet && (
               <>
-                <BookNotes told={told} />
-                <DraftDifference before={published?.source ?? ''} after={told.source} />
+                <RuleSetNotes ruleSet={ruleSet} />
+                <DraftDiff before={published?.source ?? ''} after={ruleSet.source} />
               </>
             )
           }
-        </Waiting>
+        </QueryResult>
       </ReasonDialog>
     </>
   );

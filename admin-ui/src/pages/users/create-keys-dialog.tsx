@@ -2,7 +2,7 @@
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { RadioChoice } from '../../components/radio-choice.tsx';
+import { RadioGroupField } from '../../components/radio-choice.tsx';
 import { useForm } from '../../components/use-form.ts';
 
 export function CreateKeysDialog({ address, onClose }: { address: string; onClose(): void }) {
@@ -20,7 +20,7 @@ export function CreateKeysDialog({ address, onClose }: { address: string; onClos
       success={t('people.createKeys.done', { address })}
       invalidates={[['people'], ['certificates']]}
     >
-      <RadioChoice<typeof technology>
+      <RadioGroupField<typeof technology>
         label={t('list.what')}
         {...form.field('technology')}
         choices={{ smime: t('technology.smime'), openpgp: t('technology.openpgp') }}

@@ -13,7 +13,7 @@ function dayStart(text: string, days: number): number {
   return new Date(year, month - 1, day + days).getTime();
 }
 
-export function DeputyDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
+export function DelegateDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm(EMPTY);
   const { address, deputy, from, until, alone, withPrivate, reason } = form.values;

@@ -5,30 +5,30 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { DeputyRow } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import type { DelegateRow } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { Mark } from '../../components/mark.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { StatusBadge } from '../../components/mark.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, Hint, RowTitle } from '../../components/text.tsx';
-import { dayOf } from '../../components/time.tsx';
-import { DeputyDialog } from './delegate-dialog.tsx';
+import { formatDate } from '../../components/time.tsx';
+import { DelegateDialog } from './delegate-dialog.tsx';
 
-const DEPUTIES_KEY = ['deputies'];
+const DELEGATES_KEY = ['deputies'];
 
-export function DeputiesCard() {
+export function DelegatesCard() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [appointing, setAppointing] = useState(false);
   const [ending, setEnding] = useState<string | null>(null);
-  const query = useQuery({ queryKey: DEPUTIES_KEY, queryFn: () => api.deputies.list.query() });
+  const query = useQuery({ queryKey: DELEGATES_KEY, queryFn: () => api.deputies.list.query() });
   return (
     <Surface title={t('deputies.title')}>
       <Stack gap="sm">
-        <Waiting query={query}>
+        <QueryResult query={query}>
           {(rows) => (
             <>
               {rows.length === 0 && <Hint>{t('deputies.none')}</Hint>}
@@ -42,23 +42,23 @@ export function DeputiesCard() {
                   { label: t('list.until'), value: (row) => row.untilMs, isTime: true },
                 ]}
                 line={(row) => (
-                  <DeputyLine
+                  <DelegateItem
                     key={row.address}
                     row={row}
-                    onEnd={may('deputies.dismiss') ? () => setEnding(row.address) : null}
+                    onEnd={can('deputies.dismiss') ? () => setEnding(row.address) : null}
                   />
                 )}
               />
             </>
           )}
-        </Waiting>
-        {may('deputies.appoint') && (
+        </QueryResult>
+        {can('deputies.appoint') && (
           <Group>
             <SecondaryButton onClick={() => setAppointing(true)}>{t('deputies.appoint')}</SecondaryButton>
           </Group>
         )}
       </Stack>
-      <DeputyDialog opened={appointing} onClose={() => setAppointing(false)} />
+      <DelegateDialog opened={appointing} onClose={() => setAppointing(false)} />
       <ReasonDialog
         opened={ending !== null}
         title={t('deputies.endTitle')}
@@ -66,15 +66,15 @@ export function DeputiesCard() {
         action={t('deputies.end')}
         onClose={() => setEnding(null)}
         onConfirm={(reason) => api.deputies.dismiss.mutate({ address: ending ?? '', reason })}
-        invalidates={[DEPUTIES_KEY]}
+        invalidates={[DELEGATES_KEY]}
       />
     </Surface>
   );
 }
 
-function DeputyLine({ row, onEnd }: { row: DeputyRow; onEnd: (() => void) | null }) {
+function DelegateItem({ row, onEnd }: { row: DelegateRow; onEnd: (() => void) | null }) {
   const { t, i18n } = useTranslation();
-  const day = (ms: number): string => dayOf(ms, i18n.language);
+  const day = (ms: number): string => formatDate(ms, i18n.language);
   // The end is exclusive: people think of the last day.
   const times = { from: day(row.fromMs), until: day(row.untilMs - 1) };
   const more = [
@@ -90,7 +90,9 @@ function DeputyLine({ row, onEnd }: { row: DeputyRow; onEnd: (() => void) | null
         </RowTitle>
         <Caption>{more.join(' · ')}</Caption>
       </div>
-      <Mark tone={row.isActive ? 'good' : 'none'}>{t(row.isActive ? 'deputies.now' : 'deputies.later')}</Mark>
+      <StatusBadge tone={row.isActive ? 'good' : 'none'}>
+        {t(row.isActive ? 'deputies.now' : 'deputies.later')}
+      </StatusBadge>
       {onEnd && (
         <SecondaryButton size="xs" aria-label={t('deputies.endOf', { address: row.address })} onClick={onEnd}>
           {t('deputies.end')}

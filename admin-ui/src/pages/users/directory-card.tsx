@@ -7,21 +7,21 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ImportedList } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, Hint, RowTitle } from '../../components/text.tsx';
-import { Ago } from '../../components/time.tsx';
-import { Circles } from './directories/group-cycles.tsx';
+import { RelativeTime } from '../../components/time.tsx';
+import { GroupCycles } from './directories/group-cycles.tsx';
 import { ImportListDialog } from './directories/import-list-dialog.tsx';
-import { SeatsLine } from './seats-summary.tsx';
+import { SeatsSummary } from './seats-summary.tsx';
 
 export function DirectoryCard() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [importing, setImporting] = useState(false);
   const [removing, setRemoving] = useState<string | null>(null);
   const query = useQuery({ queryKey: ['directory', 'lists'], queryFn: () => api.directory.lists.query() });
@@ -29,7 +29,7 @@ export function DirectoryCard() {
     <Surface title={t('directory.title')}>
       <Stack gap="sm">
         <Hint>{t('directory.lead')}</Hint>
-        <Waiting query={query}>
+        <QueryResult query={query}>
           {({ lists, circles }) => (
             <>
               <RowList
@@ -37,18 +37,18 @@ export function DirectoryCard() {
                 rows={lists}
                 columns={[{ label: t('list.name'), value: (row) => row.name }]}
                 line={(list) => (
-                  <ListLine
+                  <ImportedListItem
                     key={list.name}
                     list={list}
-                    onRemove={may('directory.remove') ? () => setRemoving(list.name) : null}
+                    onRemove={can('directory.remove') ? () => setRemoving(list.name) : null}
                   />
                 )}
               />
-              {circles.length > 0 && <Circles circles={circles} />}
+              {circles.length > 0 && <GroupCycles circles={circles} />}
             </>
           )}
-        </Waiting>
-        {may('directory.import') && (
+        </QueryResult>
+        {can('directory.import') && (
           <Group>
             <SecondaryButton
               leftSection={<IconFileImport size={16} aria-hidden />}
@@ -58,7 +58,7 @@ export function DirectoryCard() {
             </SecondaryButton>
           </Group>
         )}
-        {may('directory.seats') && <SeatsLine />}
+        {can('directory.seats') && <SeatsSummary />}
       </Stack>
       {importing && <ImportListDialog onClose={() => setImporting(false)} />}
       <ReasonDialog
@@ -75,14 +75,14 @@ export function DirectoryCard() {
   );
 }
 
-function ListLine({ list, onRemove }: { list: ImportedList; onRemove: (() => void) | null }) {
+function ImportedListItem({ list, onRemove }: { list: ImportedList; onRemove: (() => void) | null }) {
   const { t } = useTranslation();
   return (
     <Group justify="space-between" gap="sm" wrap="nowrap">
       <div style={{ minWidth: 0 }}>
         <RowTitle truncate>{list.name}</RowTitle>
         <Caption>
-          {t(`directory.size.${list.kind}`, { count: list.size })} · <Ago atMs={list.atMs} />
+          {t(`directory.size.${list.kind}`, { count: list.size })} · <RelativeTime atMs={list.atMs} />
         </Caption>
       </div>
       {onRemove && (

@@ -8,12 +8,12 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
 import type { MailDomainRow } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
-import { OrganisationChoice } from '../../components/organisation-choice.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { OrganisationSelect } from '../../components/organisation-choice.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, Hint, RowTitle } from '../../components/text.tsx';
@@ -24,13 +24,13 @@ const DOMAINS_KEY = ['domains'];
 
 export function DomainsCard() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [removing, setRemoving] = useState<string | null>(null);
   const query = useQuery({ queryKey: DOMAINS_KEY, queryFn: () => api.people.domains.query() });
   return (
     <Surface title={t('domains.title')}>
       <Stack gap="sm">
-        <Waiting query={query}>
+        <QueryResult query={query}>
           {(domains) => (
             <>
               {domains.length === 0 && <Hint>{t('domains.none')}</Hint>}
@@ -39,17 +39,17 @@ export function DomainsCard() {
                 rows={domains}
                 columns={[{ label: t('list.domain'), value: (row) => row.domain }]}
                 line={(row) => (
-                  <DomainLine
+                  <DomainItem
                     key={row.domain}
                     row={row}
-                    onRemove={may('people.removeDomain') ? () => setRemoving(row.domain) : null}
+                    onRemove={can('people.removeDomain') ? () => setRemoving(row.domain) : null}
                   />
                 )}
               />
             </>
           )}
-        </Waiting>
-        {may('people.addDomain') && <AddDomain />}
+        </QueryResult>
+        {can('people.addDomain') && <AddDomain />}
       </Stack>
       <ReasonDialog
         opened={removing !== null}
@@ -65,7 +65,7 @@ export function DomainsCard() {
   );
 }
 
-function DomainLine({ row, onRemove }: { row: MailDomainRow; onRemove: (() => void) | null }) {
+function DomainItem({ row, onRemove }: { row: MailDomainRow; onRemove: (() => void) | null }) {
   const { t } = useTranslation();
   return (
     <Group justify="space-between" gap="sm">
@@ -94,14 +94,14 @@ const CHECKS = ['mail-server', 'people', 'none'] as const;
 
 function DomainSettings({ row: { domain, recipientCheck, published, language } }: { row: MailDomainRow }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   return (
     <>
       {/* Unknown recipients are rejected during the SMTP session, so that no bounce goes to a forged sender. */}
       <SettingSelect
         w={210}
         label={t('domains.recipients', { domain })}
-        readOnly={!may('people.setRecipientCheck')}
+        readOnly={!can('people.setRecipientCheck')}
         value={recipientCheck}
         data={CHECKS.map((value) => ({ value, label: t(`domains.check.${value}`) }))}
         onSave={(check) => api.people.setRecipientCheck.mutate({ domain, check })}
@@ -111,7 +111,7 @@ function DomainSettings({ row: { domain, recipientCheck, published, language } }
         <SettingSelect
           w={210}
           label={t('domains.keys', { domain })}
-          readOnly={!may('people.setPublished')}
+          readOnly={!can('people.setPublished')}
           value={published ? 'yes' : 'no'}
           data={[
             { value: 'yes', label: t('domains.published') },
@@ -124,7 +124,7 @@ function DomainSettings({ row: { domain, recipientCheck, published, language } }
       <SettingSelect
         w={130}
         label={t('domains.language', { domain })}
-        readOnly={!may('people.setDomainLanguage')}
+        readOnly={!can('people.setDomainLanguage')}
         value={language}
         data={LANGUAGES.map((value) => ({ value, label: t(`mailLanguage.${value}`) }))}
         onSave={(value) => api.people.setDomainLanguage.mutate({ domain, language: value })}
@@ -185,7 +185,7 @@ function AddDomain() {
             placeholder="example.org"
             {...form.field('domain')}
           />
-          <OrganisationChoice label={t('organisations.owner')} none="" {...form.field('organisation')} />
+          <OrganisationSelect label={t('organisations.owner')} none="" {...form.field('organisation')} />
           <SecondaryButton type="submit" loading={add.isPending}>
             {t('add')}
           </SecondaryButton>

@@ -3,15 +3,15 @@ import { Group, Stack, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
-import { Mark } from '../../components/mark.tsx';
+import { StatusBadge } from '../../components/mark.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { saveFile } from '../../components/save-file.ts';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, Hint, RowTitle } from '../../components/text.tsx';
-import { dayOf } from '../../components/time.tsx';
+import { formatDate } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
 import type { Form } from '../../components/use-form.ts';
 import { useForm } from '../../components/use-form.ts';
@@ -22,16 +22,16 @@ type ErasureRow = Awaited<ReturnType<typeof api.erasure.list.query>>[number];
 const UNDER_WAY_MS = 2000;
 
 export function ErasureCard() {
-  const may = useMay();
+  const can = useCan();
   return (
     <>
-      {may('erasure.preview') && <ErasureQuestion />}
+      {can('erasure.preview') && <ErasureLookup />}
       <Erasures />
     </>
   );
 }
 
-function ErasureQuestion() {
+function ErasureLookup() {
   const { t } = useTranslation();
   // A preview must never be shown below a different address.
   const form: Form<{ address: string }> = useForm({ address: '' }, () => preview.reset());
@@ -83,15 +83,15 @@ function Erasures() {
           { label: t('erasure.who'), value: (row) => row.actor, filter: true },
           { label: t('erasure.why'), value: (row) => row.reason },
         ]}
-        line={(row) => <ErasureLine key={`${row.address} ${row.position}`} row={row} />}
+        line={(row) => <ErasureItem key={`${row.address} ${row.position}`} row={row} />}
       />
     </Surface>
   );
 }
 
-function ErasureLine({ row: { address, position, atMs, actor, reason } }: { row: ErasureRow }) {
+function ErasureItem({ row: { address, position, atMs, actor, reason } }: { row: ErasureRow }) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const save = useMutation({
     mutationFn: () => api.erasure.proof.query({ address, position }),
     onSuccess: saveFile,
@@ -100,11 +100,11 @@ function ErasureLine({ row: { address, position, atMs, actor, reason } }: { row:
     <Group className="sg-row" justify="space-between" gap="sm">
       <div style={{ minWidth: 0, flex: '1 1 200px', overflowWrap: 'anywhere' }}>
         <RowTitle>{address}</RowTitle>
-        <Caption>{[dayOf(atMs, i18n.language), actor, reason].join(' · ')}</Caption>
+        <Caption>{[formatDate(atMs, i18n.language), actor, reason].join(' · ')}</Caption>
         <ErrorNotice error={save.error} />
       </div>
-      {position === null && <Mark tone="warn">{t('erasure.underWay')}</Mark>}
-      {position !== null && may('erasure.proof') && (
+      {position === null && <StatusBadge tone="warn">{t('erasure.underWay')}</StatusBadge>}
+      {position !== null && can('erasure.proof') && (
         <SecondaryButton
           size="xs"
           aria-label={t('erasure.proofOf', { address })}

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { ALL_QUERIES, invalidate } from '../../api/query-client.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { toast } from '../../components/toast.tsx';
@@ -17,8 +17,8 @@ interface PreviewProps {
 
 export function ErasurePreview({ preview, onDone }: PreviewProps) {
   const { t } = useTranslation();
-  const may = useMay();
-  const [asking, setAsking] = useState(false);
+  const can = useCan();
+  const [confirming, setConfirming] = useState(false);
   const form = useForm({ despiteWaiting: false });
   const { despiteWaiting } = form.values;
   const { address, isPossible, goes, follows, remains, otherAddresses, waiting } = preview;
@@ -43,22 +43,22 @@ export function ErasurePreview({ preview, onDone }: PreviewProps) {
         )}
       />
       <Points title={t('erasure.othersTitle')} lines={otherAddresses} />
-      {isPossible && may('erasure.erase') && (
+      {isPossible && can('erasure.erase') && (
         <Group>
-          <Button color="red.9" onClick={() => setAsking(true)}>
+          <Button color="red.9" onClick={() => setConfirming(true)}>
             {t('erasure.begin')}
           </Button>
         </Group>
       )}
       <ReasonDialog
-        opened={asking}
+        opened={confirming}
         title={t('erasure.title')}
         explanation={t('erasure.sure', { address })}
         action={t('erasure.action')}
         dangerous
         word={address}
         blocked={mayWait && !despiteWaiting}
-        onClose={() => setAsking(false)}
+        onClose={() => setConfirming(false)}
         onConfirm={erase}
         onDone={onDone}
       >

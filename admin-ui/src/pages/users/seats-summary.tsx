@@ -4,13 +4,13 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { useForm } from '../../components/use-form.ts';
 
-export function SeatsLine() {
+export function SeatsSummary() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [opened, setOpened] = useState(false);
   const form = useForm({ limit: '' as number | string });
   const { limit } = form.values;
@@ -23,7 +23,7 @@ export function SeatsLine() {
           ? t('seats.taken', { count: data.taken })
           : t('seats.ofLimit', { taken: data.taken, limit: data.limit })}
       </Text>
-      {may('directory.limitSeats') && (
+      {can('directory.limitSeats') && (
         <Button
           variant="subtle"
           size="compact-sm"

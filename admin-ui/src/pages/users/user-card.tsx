@@ -4,19 +4,19 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { PersonSource, PersonView } from '../../api/types.ts';
+import type { UserSource, UserView } from '../../api/types.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
-import { Mark } from '../../components/mark.tsx';
+import { StatusBadge } from '../../components/mark.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Hint } from '../../components/text.tsx';
-import { Ago } from '../../components/time.tsx';
+import { RelativeTime } from '../../components/time.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { conditionKindsQuery } from '../policy/editor/condition-kinds.ts';
 import { conditionWords } from '../policy/editor/rule-words.ts';
 
-export function PersonCard() {
+export function UserCard() {
   const { t } = useTranslation();
   const form = useForm({ typed: '' });
   const { typed } = form.values;
@@ -27,13 +27,13 @@ export function PersonCard() {
     enabled: address !== '',
     retry: false,
   });
-  const ask = form.onSubmit(() => {
+  const submit = form.onSubmit(() => {
     setAddress(typed.trim());
     if (typed.trim() === address && address !== '') void query.refetch();
   });
   return (
     <Surface title={t('person.title')}>
-      <form onSubmit={ask}>
+      <form onSubmit={submit}>
         <Stack gap="sm">
           <Group align="flex-end" gap="sm">
             <TextInput
@@ -47,14 +47,16 @@ export function PersonCard() {
               {t('person.look')}
             </SecondaryButton>
           </Group>
-          {address !== '' && <Waiting query={query}>{(person) => <Person person={person} />}</Waiting>}
+          {address !== '' && (
+            <QueryResult query={query}>{(person) => <UserDetails person={person} />}</QueryResult>
+          )}
         </Stack>
       </form>
     </Surface>
   );
 }
 
-function Person({ person }: { person: PersonView }) {
+function UserDetails({ person }: { person: UserView }) {
   const { t } = useTranslation();
   const { attributes, ways, sources, unknown } = person;
   const isKnown = Object.keys(attributes).length + ways.length > 0;
@@ -78,14 +80,14 @@ function Person({ person }: { person: PersonView }) {
         </List>
       )}
       {sources.map((source) => (
-        <SourceLine key={`${source.kind} ${source.name}`} source={source} />
+        <SourceItem key={`${source.kind} ${source.name}`} source={source} />
       ))}
       <Rules rules={person.rules} />
     </Stack>
   );
 }
 
-function SourceLine({ source: { kind, name, atMs, silence } }: { source: PersonSource }) {
+function SourceItem({ source: { kind, name, atMs, silence } }: { source: UserSource }) {
   const { t } = useTranslation();
   return (
     <Hint>
@@ -93,7 +95,7 @@ function SourceLine({ source: { kind, name, atMs, silence } }: { source: PersonS
       {atMs !== null && (
         <>
           {' · '}
-          <Ago atMs={atMs} />
+          <RelativeTime atMs={atMs} />
         </>
       )}
       {silence !== '' && ` · ${t('person.silent', { why: silence })}`}
@@ -103,7 +105,7 @@ function SourceLine({ source: { kind, name, atMs, silence } }: { source: PersonS
 
 const TONES = { always: 'good', never: 'none', perhaps: 'warn' } as const;
 
-function Rules({ rules }: Pick<PersonView, 'rules'>) {
+function Rules({ rules }: Pick<UserView, 'rules'>) {
   const { t } = useTranslation();
   const { data: kinds } = useQuery(conditionKindsQuery);
   if (!kinds) return null;
@@ -112,9 +114,9 @@ function Rules({ rules }: Pick<PersonView, 'rules'>) {
     <List size="sm" listStyleType="none" aria-label={t('person.rules')}>
       {rules.map(({ rule, condition, answer }) => (
         <List.Item key={`${rule} ${JSON.stringify(condition)}`}>
-          <Mark tone={TONES[answer]} wraps>
+          <StatusBadge tone={TONES[answer]} wraps>
             {rule}: {conditionWords(condition, kinds, t)}: {t(`person.answer.${answer}`)}
-          </Mark>
+          </StatusBadge>
         </List.Item>
       ))}
     </List>

@@ -5,39 +5,39 @@ import { IconKey, IconUserMinus, IconUserPlus, IconUsers } from '@tabler/icons-r
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { PersonRow } from '../../api/types.ts';
+import type { UserRow } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
-import { Teaching } from '../../components/empty-state.tsx';
+import { EmptyState } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { Mark } from '../../components/mark.tsx';
-import { PageHead } from '../../components/page-head.tsx';
-import { SearchedList } from '../../components/searched-list.tsx';
+import { StatusBadge } from '../../components/mark.tsx';
+import { PageHeader } from '../../components/page-head.tsx';
+import { PagedList } from '../../components/searched-list.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
 import { toast } from '../../components/toast.tsx';
 import { CreateKeysDialog } from './create-keys-dialog.tsx';
-import { DeputiesCard } from './delegates-card.tsx';
+import { DelegatesCard } from './delegates-card.tsx';
 import { DirectoriesCard } from './directories/directories-card.tsx';
 import { DirectoryCard } from './directory-card.tsx';
 import { DomainsCard } from './domains-card.tsx';
 import { EnrollDialog } from './enroll-dialog.tsx';
 import { EnrollListDialog } from './enroll-list-dialog.tsx';
 import { ErasureCard } from './erasure-card.tsx';
-import { PersonCard } from './user-card.tsx';
+import { UserCard } from './user-card.tsx';
 
-export function PeoplePage() {
+export function UsersPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [enrolling, setEnrolling] = useState(false);
   const [listing, setListing] = useState(false);
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('people.title')}
         lead={t('people.lead')}
         actions={
-          may('people.enroll') && (
+          can('people.enroll') && (
             <>
               <SecondaryButton onClick={() => setListing(true)}>{t('people.fromList')}</SecondaryButton>
               <Button leftSection={<IconUserPlus size={16} aria-hidden />} onClick={() => setEnrolling(true)}>
@@ -48,23 +48,23 @@ export function PeoplePage() {
         }
       />
       <DomainsCard />
-      {may('deputies.list') && <DeputiesCard />}
-      {may('directories.list') && <DirectoriesCard />}
-      {may('people.list') && <PeopleList />}
-      {may('directory.lists') && <DirectoryCard />}
-      {may('directory.person') && <PersonCard />}
-      {may('erasure.list') && <ErasureCard />}
+      {can('deputies.list') && <DelegatesCard />}
+      {can('directories.list') && <DirectoriesCard />}
+      {can('people.list') && <UserList />}
+      {can('directory.lists') && <DirectoryCard />}
+      {can('directory.person') && <UserCard />}
+      {can('erasure.list') && <ErasureCard />}
       <EnrollListDialog opened={listing} onClose={() => setListing(false)} />
       <EnrollDialog opened={enrolling} onClose={() => setEnrolling(false)} />
     </>
   );
 }
 
-function PeopleList() {
+function UserList() {
   const { t } = useTranslation();
-  const may = useMay();
-  const [leaving, setLeaving] = useState<PersonRow | null>(null);
-  const [equipping, setEquipping] = useState<string | null>(null);
+  const can = useCan();
+  const [leaving, setLeaving] = useState<UserRow | null>(null);
+  const [keysFor, setKeysFor] = useState<string | null>(null);
   const withdraw = async (reason: string): Promise<void> => {
     if (leaving === null) return;
     await api.people.withdraw.mutate({ address: leaving.address, reason });
@@ -72,11 +72,11 @@ function PeopleList() {
   };
   return (
     <>
-      <SearchedList
+      <PagedList
         title={t('people.list')}
         placeholder={t('people.placeholder')}
         queryKey={['people']}
-        ask={(request) => api.people.list.query(request)}
+        fetchPage={(request) => api.people.list.query(request)}
         columns={[
           { label: t('list.address'), value: (row) => row.address, order: 'address' },
           { label: t('list.name'), value: (row) => row.name, order: 'name' },
@@ -85,20 +85,20 @@ function PeopleList() {
           { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
         ]}
         line={(row) => (
-          <PersonLine
+          <UserItem
             key={row.address}
             row={row}
-            onKeys={may('certificates.createKeys') ? () => setEquipping(row.address) : null}
-            onWithdraw={may('people.withdraw') ? () => setLeaving(row) : null}
+            onKeys={can('certificates.createKeys') ? () => setKeysFor(row.address) : null}
+            onWithdraw={can('people.withdraw') ? () => setLeaving(row) : null}
           />
         )}
         empty={
-          <Teaching icon={<IconUsers />} title={t('people.none.title')}>
+          <EmptyState icon={<IconUsers />} title={t('people.none.title')}>
             {t('people.none.text')}
-          </Teaching>
+          </EmptyState>
         }
       />
-      {equipping && <CreateKeysDialog address={equipping} onClose={() => setEquipping(null)} />}
+      {keysFor && <CreateKeysDialog address={keysFor} onClose={() => setKeysFor(null)} />}
       <ReasonDialog
         opened={leaving !== null}
         title={t('people.withdrawTitle')}
@@ -113,13 +113,13 @@ function PeopleList() {
   );
 }
 
-interface PersonLineProps {
-  readonly row: PersonRow;
+interface UserItemProps {
+  readonly row: UserRow;
   readonly onKeys: (() => void) | null;
   readonly onWithdraw: (() => void) | null;
 }
 
-function PersonLine({ row, onKeys, onWithdraw }: PersonLineProps) {
+function UserItem({ row, onKeys, onWithdraw }: UserItemProps) {
   const { t } = useTranslation();
   return (
     <Group className="sg-row" justify="space-between" gap="sm">
@@ -133,9 +133,9 @@ function PersonLine({ row, onKeys, onWithdraw }: PersonLineProps) {
         </Caption>
       </div>
       <Group gap="xs" wrap="nowrap">
-        <Mark tone={row.enrolled ? 'good' : 'none'}>
+        <StatusBadge tone={row.enrolled ? 'good' : 'none'}>
           {t(row.enrolled ? 'people.enrolled' : 'people.notEnrolled')}
-        </Mark>
+        </StatusBadge>
         <HistoryLink of="person" id={row.address} />
         {onKeys && row.enrolled && (
           <ActionIcon

@@ -12,10 +12,10 @@ import {
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { WebmailAccountRow } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
-import { Mark, type Tone } from '../../components/mark.tsx';
+import { useCan } from '../../auth/use-session.ts';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
-import { dayOf } from '../../components/time.tsx';
+import { formatDate } from '../../components/time.tsx';
 
 export type AccountAction = 'reset' | 'secondStep' | 'reopen' | 'close' | 'history';
 
@@ -26,7 +26,7 @@ const TONES: Readonly<Record<WebmailAccountRow['state'], Tone>> = {
   closed: 'none',
 };
 
-export function AccountLine({
+export function AccountItem({
   row,
   onAction,
 }: {
@@ -34,7 +34,7 @@ export function AccountLine({
   onAction(action: AccountAction): void;
 }) {
   const { t, i18n } = useTranslation();
-  const day = (atMs: number): string => dayOf(atMs, i18n.language);
+  const day = (atMs: number): string => formatDate(atMs, i18n.language);
   const details = [
     t('webmail.opened', { day: day(row.openedAtMs) }),
     row.state === 'told' && t('webmail.passwordMade', { day: day(row.passwordAtMs) }),
@@ -49,9 +49,9 @@ export function AccountLine({
         <Caption long>{details.join(' · ')}</Caption>
       </div>
       <Group gap="xs" wrap="nowrap">
-        <Mark tone={TONES[row.state]} wraps>
+        <StatusBadge tone={TONES[row.state]} wraps>
           {t(`webmail.state.${row.state}`)}
-        </Mark>
+        </StatusBadge>
         <AccountMenu row={row} onAction={onAction} />
       </Group>
     </Group>
@@ -60,18 +60,18 @@ export function AccountLine({
 
 function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(action: AccountAction): void }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const isOpen = row.state !== 'closed';
   const items = [
-    { action: 'reset', icon: IconRefresh, shown: may('webmail.resetPassword') && isOpen },
+    { action: 'reset', icon: IconRefresh, shown: can('webmail.resetPassword') && isOpen },
     {
       action: 'secondStep',
       icon: IconDeviceMobileOff,
-      shown: may('webmail.removeSecondStep') && (row.state === 'chosen' || row.state === 'told'),
+      shown: can('webmail.removeSecondStep') && (row.state === 'chosen' || row.state === 'told'),
     },
-    { action: 'reopen', icon: IconLockOpen, shown: may('webmail.reopen') && !isOpen },
-    { action: 'history', icon: IconHistory, shown: may('webmail.history') },
-    { action: 'close', icon: IconLock, shown: may('webmail.close') && isOpen },
+    { action: 'reopen', icon: IconLockOpen, shown: can('webmail.reopen') && !isOpen },
+    { action: 'history', icon: IconHistory, shown: can('webmail.history') },
+    { action: 'close', icon: IconLock, shown: can('webmail.close') && isOpen },
   ] as const;
   return (
     <Menu position="bottom-end">
@@ -85,7 +85,7 @@ function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(actio
         </ActionIcon>
       </Menu.Target>
       <Menu.Dropdown>
-        {may('mails.list') && (
+        {can('mails.list') && (
           <Menu.Item
             leftSection={<IconMail size={16} aria-hidden />}
             renderRoot={(props) => (

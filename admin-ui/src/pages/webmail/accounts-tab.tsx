@@ -5,9 +5,9 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { WebmailAccountRow } from '../../api/types.ts';
-import { Teaching } from '../../components/empty-state.tsx';
-import { SearchedList } from '../../components/searched-list.tsx';
-import { type AccountAction, AccountLine } from './account-row.tsx';
+import { EmptyState } from '../../components/empty-state.tsx';
+import { PagedList } from '../../components/searched-list.tsx';
+import { type AccountAction, AccountItem } from './account-row.tsx';
 import { ChangeDialog } from './change-dialog.tsx';
 import { HistoryDialog } from './history-dialog.tsx';
 import { PasswordDialog } from './password-dialog.tsx';
@@ -36,23 +36,23 @@ export function AccountsTab() {
           ...STATES.map((one) => ({ value: one, label: t(`webmail.state.${one}`) })),
         ]}
       />
-      <SearchedList
+      <PagedList
         key={state}
         title={t('webmail.accounts')}
         placeholder={t('webmail.placeholder')}
         queryKey={[...WEBMAIL_KEY, 'accounts', state]}
-        ask={(request) => api.webmail.accounts.query({ ...request, state: wanted })}
+        fetchPage={(request) => api.webmail.accounts.query({ ...request, state: wanted })}
         columns={[
           { label: t('list.address'), value: (row) => row.address, order: 'address' },
           { label: t('list.state'), value: (row) => t(`webmail.state.${row.state}`), order: 'state' },
         ]}
         line={(row) => (
-          <AccountLine key={row.address} row={row} onAction={(action) => setChosen({ row, action })} />
+          <AccountItem key={row.address} row={row} onAction={(action) => setChosen({ row, action })} />
         )}
         empty={
-          <Teaching icon={<IconMailbox />} title={t('webmail.none.title')}>
+          <EmptyState icon={<IconMailbox />} title={t('webmail.none.title')}>
             {t(state === '' ? 'webmail.none.text' : 'webmail.none.inState')}
-          </Teaching>
+          </EmptyState>
         }
       />
       <PasswordDialog action="reset" address={addressFor('reset')} onClose={close} />

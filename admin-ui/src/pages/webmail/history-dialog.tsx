@@ -3,9 +3,9 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Dialog } from '../../components/dialog.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Caption, LongText, RowTitle } from '../../components/text.tsx';
-import { fullTime } from '../../components/time.tsx';
+import { formatDateTime } from '../../components/time.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 /** `address` null: closed. */
@@ -18,21 +18,21 @@ export function HistoryDialog({ address, onClose }: { address: string | null; on
   });
   return (
     <Dialog opened={address !== null} onClose={onClose} title={t('webmail.historyOf', { address })}>
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {(events) => (
           <div>
             {events.map(({ version, atMs, kind, actor, reason }) => (
               <div key={version} className="sg-row">
                 <RowTitle>{t(`event.${kind}`, kind)}</RowTitle>
                 <Caption long>
-                  {fullTime(atMs, i18n.language)} · {actor.replace(/^(?:operator|partner|node)\//, '')}
+                  {formatDateTime(atMs, i18n.language)} · {actor.replace(/^(?:operator|partner|node)\//, '')}
                 </Caption>
                 {reason !== '' && <LongText>{reason}</LongText>}
               </div>
             ))}
           </div>
         )}
-      </Waiting>
+      </QueryResult>
     </Dialog>
   );
 }

@@ -6,7 +6,7 @@ import { api } from '../../api/client.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { ShownPassword } from '../../components/shown-password.tsx';
+import { RevealedSecret } from '../../components/shown-password.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 interface PasswordDialogProps {
@@ -42,7 +42,7 @@ export function PasswordDialog({ action, address, onClose }: PasswordDialogProps
       >
         <Stack>
           <Notice tone="calm">{t('webmail.shownText')}</Notice>
-          <ShownPassword password={shown?.password ?? ''} />
+          <RevealedSecret password={shown?.password ?? ''} />
         </Stack>
       </Dialog>
     </>

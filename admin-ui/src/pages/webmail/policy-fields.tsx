@@ -78,7 +78,7 @@ export function MailboxFields({ form }: FieldsProps) {
   );
 }
 
-export function AnswerFields({ form }: FieldsProps) {
+export function ReplyFields({ form }: FieldsProps) {
   return (
     <SimpleGrid cols={{ base: 1, sm: 2 }}>
       <PolicyNumber form={form} name="filesMax" range={[1, 100]} />

@@ -1,24 +1,24 @@
 /** What holds for all mailboxes: where partners find them, how long mails stay, what partners may send. */
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { PolicyForm } from '../../components/policy-form.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { AnswerFields, MailboxFields, PlaceFields } from './policy-fields.tsx';
+import { MailboxFields, PlaceFields, ReplyFields } from './policy-fields.tsx';
 import { useWebmailPolicy, WEBMAIL_KEY } from './use-webmail.ts';
 
 export function PolicyTab() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const query = useWebmailPolicy();
   return (
-    <Waiting query={query}>
+    <QueryResult query={query}>
       {(inForce) => (
         <PolicyForm
           key={JSON.stringify(inForce)}
           policy={inForce}
-          readOnly={!may('webmail.setPolicy')}
+          readOnly={!can('webmail.setPolicy')}
           action={t('webmail.policy.save')}
           explanation={t('webmail.policy.saveText')}
           saved={t('webmail.policy.saved')}
@@ -34,12 +34,12 @@ export function PolicyTab() {
                 <MailboxFields form={form} />
               </Surface>
               <Surface title={t('webmail.policy.answers')}>
-                <AnswerFields form={form} />
+                <ReplyFields form={form} />
               </Surface>
             </>
           )}
         </PolicyForm>
       )}
-    </Waiting>
+    </QueryResult>
   );
 }

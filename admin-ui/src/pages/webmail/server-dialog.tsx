@@ -11,7 +11,7 @@ import { useWebmailPolicy, WEBMAIL_KEY } from './use-webmail.ts';
 
 const LINK_PORT = 8446;
 /** `webmail` without settings (node/partners/webmail/start.ts). */
-const TRY_OUT = { command: 'node deploy/sealgate.mjs webmail', url: 'http://127.0.0.1:8445/' } as const;
+const DEMO = { command: 'node deploy/sealgate.mjs webmail', url: 'http://127.0.0.1:8445/' } as const;
 const START = 'sealgate webmail --config /etc/sealgate/sealgate.yaml';
 
 /** Else a long line of the file makes the step wider than a telephone. */
@@ -32,7 +32,7 @@ webmail:
 
 export function ServerDialog({ isFirst, onClose }: { isFirst: boolean; onClose(): void }) {
   const { t } = useTranslation();
-  const isTryOut = useSession().mailbox;
+  const isDemo = useSession().mailbox;
   const url = useWebmailPolicy().data?.url;
   const form = useForm({ name: isFirst ? 'dmz' : 'dmz-2', token: '' });
   const { name, token } = form.values;
@@ -46,11 +46,11 @@ export function ServerDialog({ isFirst, onClose }: { isFirst: boolean; onClose()
       success={t('webmail.server.added', { name })}
       invalidates={[WEBMAIL_KEY]}
     >
-      {isFirst && isTryOut && (
+      {isFirst && isDemo && (
         <Notice tone="calm" title={t('webmail.tryOut.title')}>
-          {t('webmail.tryOut.text', { url: TRY_OUT.url })}
+          {t('webmail.tryOut.text', { url: DEMO.url })}
           <Code block my="xs" className="sg-long" style={WRAPPED}>
-            {TRY_OUT.command}
+            {DEMO.command}
           </Code>
         </Notice>
       )}

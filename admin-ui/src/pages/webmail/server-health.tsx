@@ -1,33 +1,33 @@
 /** How a webmail server is, as this gateway finds it: in one word, then in figures. */
 import { useTranslation } from 'react-i18next';
 import type { WebmailServerRow } from '../../api/types.ts';
-import { Mark } from '../../components/mark.tsx';
+import { StatusBadge } from '../../components/mark.tsx';
 import { Caption } from '../../components/text.tsx';
-import { Ago, bytesText } from '../../components/time.tsx';
+import { formatBytes, RelativeTime } from '../../components/time.tsx';
 
 export function ServerHealth({ server: { health } }: { server: WebmailServerRow }) {
   const { t, i18n } = useTranslation();
-  if (health === null) return <Mark tone="calm">{t('webmail.health.new')}</Mark>;
+  if (health === null) return <StatusBadge tone="calm">{t('webmail.health.new')}</StatusBadge>;
   const { problem, seenAtMs, counts, behindSinceMs } = health;
   const facts = counts
     ? [
         t('webmail.health.items', { count: counts.items }),
-        t('webmail.health.free', { size: bytesText(counts.freeBytes, i18n.language) }),
+        t('webmail.health.free', { size: formatBytes(counts.freeBytes, i18n.language) }),
       ]
     : [];
   return (
     <>
       {problem === null ? (
-        <Mark tone="good">{t('webmail.health.well')}</Mark>
+        <StatusBadge tone="good">{t('webmail.health.well')}</StatusBadge>
       ) : (
-        <Mark tone="bad" wraps>
+        <StatusBadge tone="bad" wraps>
           {t(`webmail.problem.${problem.kind}`, { text: problem.text })}
-        </Mark>
+        </StatusBadge>
       )}
       {behindSinceMs !== null && (
-        <Mark tone="warn" wraps>
-          {t('webmail.health.behind')} <Ago atMs={behindSinceMs} />
-        </Mark>
+        <StatusBadge tone="warn" wraps>
+          {t('webmail.health.behind')} <RelativeTime atMs={behindSinceMs} />
+        </StatusBadge>
       )}
       {problem !== null && (
         <Caption>
@@ -35,7 +35,7 @@ export function ServerHealth({ server: { health } }: { server: WebmailServerRow 
             t('webmail.health.never')
           ) : (
             <>
-              {t('webmail.health.seen')} <Ago atMs={seenAtMs} />
+              {t('webmail.health.seen')} <RelativeTime atMs={seenAtMs} />
             </>
           )}
         </Caption>

@@ -7,12 +7,12 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { AT } from '../../api/past.ts';
 import type { WebmailServerRow } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { AddButton, SecondaryButton } from '../../components/buttons.tsx';
-import { Teaching } from '../../components/empty-state.tsx';
+import { EmptyState } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { Waiting } from '../../components/query-result.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Caption } from '../../components/text.tsx';
 import { toast } from '../../components/toast.tsx';
@@ -22,11 +22,11 @@ import { useWebmailServers, WEBMAIL_KEY } from './use-webmail.ts';
 
 export function ServersTab() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const query = useWebmailServers();
   const [adding, setAdding] = useState(false);
   const [leaving, setLeaving] = useState<WebmailServerRow | null>(null);
-  const add = may('webmail.addServer') && (
+  const add = can('webmail.addServer') && (
     <AddButton onClick={() => setAdding(true)}>{t('webmail.server.add')}</AddButton>
   );
   const remove = async (reason: string): Promise<void> => {
@@ -35,7 +35,7 @@ export function ServersTab() {
     toast(t('webmail.server.removed', { name: leaving.name }));
   };
   return (
-    <Waiting query={query}>
+    <QueryResult query={query}>
       {(servers) => (
         <>
           {servers.length === 1 && (
@@ -55,7 +55,7 @@ export function ServersTab() {
                   </Caption>
                   {AT === null && <ServerHealth server={server} />}
                 </Stack>
-                {may('webmail.removeServer') && (
+                {can('webmail.removeServer') && (
                   <SecondaryButton
                     size="xs"
                     leftSection={<IconTrash size={14} aria-hidden />}
@@ -68,9 +68,9 @@ export function ServersTab() {
               </Group>
             ))}
             {servers.length === 0 && (
-              <Teaching icon={<IconServer2 />} title={t('webmail.noServer.title')} action={add}>
+              <EmptyState icon={<IconServer2 />} title={t('webmail.noServer.title')} action={add}>
                 {t('webmail.noServer.text')}
-              </Teaching>
+              </EmptyState>
             )}
           </Surface>
           {adding && <ServerDialog isFirst={servers.length === 0} onClose={() => setAdding(false)} />}
@@ -88,6 +88,6 @@ export function ServersTab() {
           />
         </>
       )}
-    </Waiting>
+    </QueryResult>
   );
 }

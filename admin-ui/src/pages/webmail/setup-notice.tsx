@@ -4,8 +4,8 @@ import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { RuleBook } from '../../api/types.ts';
-import { useMay } from '../../auth/use-session.ts';
+import type { RuleSet } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { Notice } from '../../components/notice.tsx';
 import { useWebmailPolicy, useWebmailServers } from './use-webmail.ts';
 
@@ -44,16 +44,16 @@ export function SetupNotice({ tab, onTab }: SetupNoticeProps) {
 function useMissing(): 'servers' | 'policy' | 'rule' | null {
   const servers = useWebmailServers().data;
   const policy = useWebmailPolicy().data;
-  const may = useMay();
+  const can = useCan();
   const rules = useQuery({
     queryKey: ['policy', ''],
     queryFn: () => api.policy.state.query(),
-    enabled: may('policy.state'),
+    enabled: can('policy.state'),
   }).data;
   const pdf = useQuery({
     queryKey: ['pdf', 'policy'],
     queryFn: () => api.pdf.policy.query(),
-    enabled: may('pdf.policy'),
+    enabled: can('pdf.policy'),
   }).data;
   if (servers?.length === 0) return 'servers';
   if (policy?.url === null) return 'policy';
@@ -61,7 +61,7 @@ function useMissing(): 'servers' | 'policy' | 'rule' | null {
   return pdf.policy.readOnline || usesWebmail(rules.published.book) ? null : 'rule';
 }
 
-const usesWebmail = ({ rules }: RuleBook): boolean =>
+const usesWebmail = ({ rules }: RuleSet): boolean =>
   rules
     .flatMap(({ passes }) => passes.flatMap(({ actions }) => actions))
     .some((one) => one.do === 'linkFiles' || (one.do === 'encrypt' && one.methods.includes('webmail')));

@@ -1,7 +1,7 @@
 /** What several parts of the page ask for. */
 import { useQuery } from '@tanstack/react-query';
 import { api } from '../../api/client.ts';
-import { useMay } from '../../auth/use-session.ts';
+import { useCan } from '../../auth/use-session.ts';
 
 export const WEBMAIL_KEY = ['webmail'];
 const HEALTH_MS = 5_000;
@@ -9,7 +9,7 @@ const HEALTH_MS = 5_000;
 /** Never asked by who may not know them. */
 export const useWebmailServers = () =>
   useQuery({
-    enabled: useMay()('webmail.servers'),
+    enabled: useCan()('webmail.servers'),
     queryKey: [...WEBMAIL_KEY, 'servers'],
     queryFn: () => api.webmail.servers.query(),
     refetchInterval: HEALTH_MS,

@@ -4,8 +4,8 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Figure } from '../../components/figure.tsx';
-import { Waiting } from '../../components/query-result.tsx';
-import { bytesText } from '../../components/time.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { formatBytes } from '../../components/time.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 export function WebmailFigures() {
@@ -17,7 +17,7 @@ export function WebmailFigures() {
     queryFn: () => api.webmail.statistics.query(),
   });
   return (
-    <Waiting query={query}>
+    <QueryResult query={query}>
       {({ byState, items, itemsBytes, letters, readWithinDay, answered }) => (
         <SimpleGrid cols={{ base: 2, lg: 3 }} spacing={{ base: 'sm', sm: 'lg' }}>
           <Figure name={t('webmail.figure.inUse')} value={byState.chosen} />
@@ -25,12 +25,12 @@ export function WebmailFigures() {
           <Figure name={t('webmail.figure.items')} value={items ?? '–'} />
           <Figure
             name={t('webmail.figure.bytes')}
-            value={itemsBytes === null ? '–' : bytesText(itemsBytes, i18n.language)}
+            value={itemsBytes === null ? '–' : formatBytes(itemsBytes, i18n.language)}
           />
           <Figure name={t('webmail.figure.read')} value={shareOf(readWithinDay, letters)} />
           <Figure name={t('webmail.figure.answered')} value={shareOf(answered, letters)} />
         </SimpleGrid>
       )}
-    </Waiting>
+    </QueryResult>
   );
 }

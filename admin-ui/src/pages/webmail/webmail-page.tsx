@@ -2,8 +2,8 @@
 import { Stack, Tabs } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { useMay } from '../../auth/use-session.ts';
-import { PageHead } from '../../components/page-head.tsx';
+import { useCan } from '../../auth/use-session.ts';
+import { PageHeader } from '../../components/page-head.tsx';
 import { AccountsTab } from './accounts-tab.tsx';
 import { PolicyTab } from './policy-tab.tsx';
 import { ServersTab } from './servers-tab.tsx';
@@ -17,12 +17,12 @@ const TABS = [
 
 export function WebmailPage() {
   const { t } = useTranslation();
-  const may = useMay();
-  const tabs = TABS.filter(({ needs }) => may(needs));
+  const can = useCan();
+  const tabs = TABS.filter(({ needs }) => can(needs));
   const [tab, setTab] = useState<string | null>(tabs[0]?.name ?? null);
   return (
     <>
-      <PageHead title={t('webmail.title')} lead={t('webmail.lead')} />
+      <PageHeader title={t('webmail.title')} lead={t('webmail.lead')} />
       <SetupNotice tab={tab} onTab={setTab} />
       <Tabs value={tab} onChange={setTab} keepMounted={false}>
         <Tabs.List>

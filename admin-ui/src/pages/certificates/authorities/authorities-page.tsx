@@ -5,18 +5,18 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { KeyPages } from '../certificate-tabs.tsx';
-import { AuthorityLine } from './authority-row.tsx';
+import { CertificateTabs } from '../certificate-tabs.tsx';
+import { AuthorityItem } from './authority-row.tsx';
 import { CompanyRootCard } from './company-root-card.tsx';
 import { DomainKeysCard } from './domain-keys-card.tsx';
-import { ResidentKeysCard } from './hsm-keys-card.tsx';
+import { HsmKeysCard } from './hsm-keys-card.tsx';
 import { IssuersCard } from './issuers-card.tsx';
 import { ProfilesCard } from './profiles-card.tsx';
 import { ReissueCard } from './reissue-card.tsx';
@@ -25,22 +25,22 @@ import { UndecidedCard } from './undecided-card.tsx';
 
 export function AuthoritiesPage() {
   const { t } = useTranslation();
-  const may = useMay();
-  const [isMaking, setIsMaking] = useState(false);
+  const can = useCan();
+  const [creating, setCreating] = useState(false);
   const query = useQuery({ queryKey: ['authorities'], queryFn: () => api.authorities.list.query() });
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('authorities.title')}
         lead={t('authorities.lead')}
         actions={
-          may('authorities.createIssuing') && (
-            <AddButton onClick={() => setIsMaking(true)}>{t('authorities.make.action')}</AddButton>
+          can('authorities.createIssuing') && (
+            <AddButton onClick={() => setCreating(true)}>{t('authorities.make.action')}</AddButton>
           )
         }
       />
-      <KeyPages />
-      <Waiting query={query}>
+      <CertificateTabs />
+      <QueryResult query={query}>
         {(rows) => (
           <Stack gap="lg">
             <Surface flush>
@@ -52,26 +52,26 @@ export function AuthoritiesPage() {
                   { label: t('list.issuer'), value: (row) => row.issuer, filter: true },
                   { label: t('list.until'), value: (row) => row.notAfterMs, isTime: true },
                 ]}
-                line={(row) => <AuthorityLine key={row.authorityId} row={row} />}
+                line={(row) => <AuthorityItem key={row.authorityId} row={row} />}
               />
             </Surface>
             <UndecidedCard />
-            {may('domainKeys.list') && <DomainKeysCard />}
+            {can('domainKeys.list') && <DomainKeysCard />}
             <ProfilesCard />
             <IssuersCard />
             <ReissueCard authorities={rows} />
-            {may('residentKeys.read') && <ResidentKeysCard />}
-            {may('authorities.saveKey') && <RootKeyCard place={rows[0]?.key ?? 'here'} />}
-            {may('authorities.requestAuthority') && <CompanyRootCard />}
+            {can('residentKeys.read') && <HsmKeysCard />}
+            {can('authorities.saveKey') && <RootKeyCard place={rows[0]?.key ?? 'here'} />}
+            {can('authorities.requestAuthority') && <CompanyRootCard />}
           </Stack>
         )}
-      </Waiting>
+      </QueryResult>
       <ReasonDialog
-        opened={isMaking}
+        opened={creating}
         title={t('authorities.make.title')}
         explanation={t('authorities.make.text')}
         action={t('authorities.make.action')}
-        onClose={() => setIsMaking(false)}
+        onClose={() => setCreating(false)}
         onConfirm={(reason) => api.authorities.createIssuing.mutate({ reason })}
         success={t('authorities.make.done')}
         invalidates={[['authorities']]}

@@ -3,14 +3,14 @@ import { Group } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { AuthorityRow } from '../../../api/types.ts';
-import { Mark } from '../../../components/mark.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
-import { dayOf } from '../../../components/time.tsx';
+import { formatDate } from '../../../components/time.tsx';
 
-export function AuthorityLine({ row }: { row: AuthorityRow }) {
+export function AuthorityItem({ row }: { row: AuthorityRow }) {
   const { t, i18n } = useTranslation();
   const [technology = '', fingerprint = ''] = row.certificate.split('/');
-  const day = (atMs: number): string => dayOf(atMs, i18n.language);
+  const day = (atMs: number): string => formatDate(atMs, i18n.language);
   const facts = [
     row.purpose === 'root' ? t('authorities.root') : t('authorities.below', { name: row.issuer }),
     t('certificates.until', { day: day(row.notAfterMs) }),
@@ -36,9 +36,9 @@ export function AuthorityLine({ row }: { row: AuthorityRow }) {
 
 function AuthorityState({ row }: { row: AuthorityRow }) {
   const { t } = useTranslation();
-  if (row.revoked) return <Mark tone="bad">{t('authorities.state.revoked')}</Mark>;
-  if (row.key === 'away') return <Mark tone="good">{t('authorities.state.away')}</Mark>;
-  if (row.issues.length === 0) return <Mark tone="none">{t('authorities.state.rests')}</Mark>;
+  if (row.revoked) return <StatusBadge tone="bad">{t('authorities.state.revoked')}</StatusBadge>;
+  if (row.key === 'away') return <StatusBadge tone="good">{t('authorities.state.away')}</StatusBadge>;
+  if (row.issues.length === 0) return <StatusBadge tone="none">{t('authorities.state.rests')}</StatusBadge>;
   const what = row.issues.length > 1 ? 'all' : (row.issues[0] ?? 'people');
-  return <Mark tone="good">{t(`authorities.state.${what}`)}</Mark>;
+  return <StatusBadge tone="good">{t(`authorities.state.${what}`)}</StatusBadge>;
 }

@@ -6,14 +6,14 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { SharedKeys } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint, RowTitle } from '../../../components/text.tsx';
-import { dayOf } from '../../../components/time.tsx';
+import { formatDate } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
 const TECHNOLOGIES = ['smime', 'openpgp'] as const;
@@ -22,7 +22,7 @@ type Step = { readonly domain: string; readonly does: Technology | 'retire' };
 
 export function DomainKeysCard() {
   const { t } = useTranslation();
-  const mayChange = useMay()('domainKeys.renew');
+  const canEdit = useCan()('domainKeys.renew');
   const [step, setStep] = useState<Step | null>(null);
   const query = useQuery({ queryKey: ['domain-keys'], queryFn: () => api.domainKeys.list.query() });
   const confirm = async (reason: string): Promise<void> => {
@@ -43,9 +43,9 @@ export function DomainKeysCard() {
             <RowTitle>{domain}</RowTitle>
             {keys.length === 0 && <Hint>{t('domainKeys.none')}</Hint>}
             {keys.map((one) => (
-              <KeyLine key={one.id} shared={one} owner={domain} />
+              <KeyItem key={one.id} shared={one} owner={domain} />
             ))}
-            {mayChange && (
+            {canEdit && (
               <Group gap="xs" mt="xs">
                 {TECHNOLOGIES.map((does) => (
                   <RowButton key={does} onClick={() => setStep({ domain, does })}>
@@ -75,7 +75,7 @@ export function DomainKeysCard() {
         {company && (
           <div>
             <RowTitle>{t('domainKeys.company')}</RowTitle>
-            <KeyLine shared={company} owner={t('domainKeys.company')} />
+            <KeyItem shared={company} owner={t('domainKeys.company')} />
           </div>
         )}
       </Stack>
@@ -94,7 +94,7 @@ export function DomainKeysCard() {
 
 type SharedKey = SharedKeys['domains'][number]['keys'][number];
 
-function KeyLine({ shared, owner }: { shared: SharedKey; owner: string }) {
+function KeyItem({ shared, owner }: { shared: SharedKey; owner: string }) {
   const { t, i18n } = useTranslation();
   const { id, technology, endsAtMs } = shared;
   const format = technology === 'smime' ? 'pem' : 'openpgp-armored';
@@ -105,7 +105,7 @@ function KeyLine({ shared, owner }: { shared: SharedKey; owner: string }) {
       <Text size="sm">
         {endsAtMs === null
           ? t('domainKeys.noEnd', { technology: name })
-          : t('domainKeys.until', { technology: name, day: dayOf(endsAtMs, i18n.language) })}
+          : t('domainKeys.until', { technology: name, day: formatDate(endsAtMs, i18n.language) })}
       </Text>
       <Button
         variant="subtle"

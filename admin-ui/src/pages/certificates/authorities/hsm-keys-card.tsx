@@ -4,8 +4,8 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { ResidentKeys } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import type { HsmKeys } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
@@ -17,7 +17,7 @@ import { useAction } from '../../../components/use-action.ts';
 const KINDS = ['authorities', 'signing', 'decryption', 'dkim'] as const;
 
 /** Nothing where no HSM is in use. */
-export function ResidentKeysCard() {
+export function HsmKeysCard() {
   const { t } = useTranslation();
   const query = useQuery({ queryKey: ['resident-keys'], queryFn: () => api.residentKeys.read.query() });
   const found = query.data;
@@ -30,10 +30,10 @@ export function ResidentKeysCard() {
   );
 }
 
-function Choice({ found: { residence, keys } }: { found: ResidentKeys }) {
+function Choice({ found: { residence, keys } }: { found: HsmKeys }) {
   const { t } = useTranslation();
-  const may = useMay();
-  const [wanted, setWanted] = useState<ResidentKeys['residence'] | null>(null);
+  const can = useCan();
+  const [wanted, setWanted] = useState<HsmKeys['residence'] | null>(null);
   const [saving, setSaving] = useState(false);
   const shown = wanted ?? residence;
   const isChanged = KINDS.some((kind) => shown[kind] !== residence[kind]);
@@ -56,7 +56,7 @@ function Choice({ found: { residence, keys } }: { found: ResidentKeys }) {
           label={t(`residentKeys.${kind}`)}
           description={t(`residentKeys.${kind}Hint`)}
           checked={shown[kind]}
-          disabled={!may('residentKeys.choose')}
+          disabled={!can('residentKeys.choose')}
           onChange={({ currentTarget: { checked } }) => setWanted({ ...shown, [kind]: checked })}
         />
       ))}
@@ -87,9 +87,9 @@ function Choice({ found: { residence, keys } }: { found: ResidentKeys }) {
 /** After a token was copied or restored. */
 function Find() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const find = useAction(() => api.residentKeys.find.mutate(), { invalidates: [['resident-keys']] });
-  if (!may('residentKeys.find')) return null;
+  if (!can('residentKeys.find')) return null;
   const { data } = find;
   return (
     <Stack gap="sm" mt="sm">

@@ -5,26 +5,26 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { IssuerOutcome, IssuerRow } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
-import { dayOf, fullTime } from '../../../components/time.tsx';
-import { RequestFile } from '../signing-request.tsx';
+import { formatDate, formatDateTime } from '../../../components/time.tsx';
+import { SigningRequest } from '../signing-request.tsx';
 import { IssuerDialog } from './issuer-dialog.tsx';
 
 export function IssuersCard() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [edited, setEdited] = useState<IssuerRow | 'new' | null>(null);
   const [removed, setRemoved] = useState<string | null>(null);
-  const [asked, setAsked] = useState<string | null>(null);
+  const [testAddress, setTestAddress] = useState<string | null>(null);
   const [outcome, setOutcome] = useState<IssuerOutcome | null>(null);
   const query = useQuery({ queryKey: ['issuers'], queryFn: () => api.issuers.list.query() });
-  const mayChange = may('issuers.set');
+  const canEdit = can('issuers.set');
   return (
     <Surface title={t('issuers.title')}>
       <Text size="sm" mb="md">
@@ -43,45 +43,45 @@ export function IssuersCard() {
             },
           ]}
           line={(row) => (
-            <IssuerLine key={row.domain} row={row}>
-              {mayChange && (
+            <IssuerItem key={row.domain} row={row}>
+              {canEdit && (
                 <>
                   <RowButton onClick={() => setEdited(row)}>{t('issuers.change')}</RowButton>
                   <RowButton onClick={() => setRemoved(row.domain)}>{t('issuers.remove.action')}</RowButton>
                 </>
               )}
-            </IssuerLine>
+            </IssuerItem>
           )}
         />
         {outcome && <Outcome outcome={outcome} />}
-        {mayChange && (
+        {canEdit && (
           <Group>
-            <RequestFile />
+            <SigningRequest />
             <SecondaryButton onClick={() => setEdited('new')}>{t('issuers.connect')}</SecondaryButton>
             {(query.data?.length ?? 0) > 0 && (
-              <SecondaryButton onClick={() => setAsked('')}>{t('issuers.try.action')}</SecondaryButton>
+              <SecondaryButton onClick={() => setTestAddress('')}>{t('issuers.try.action')}</SecondaryButton>
             )}
           </Group>
         )}
       </Stack>
       {edited && <IssuerDialog row={edited === 'new' ? null : edited} onClose={() => setEdited(null)} />}
       <ReasonDialog
-        opened={asked !== null}
+        opened={testAddress !== null}
         title={t('issuers.try.title')}
         explanation={t('issuers.try.text')}
         action={t('issuers.try.action')}
-        blocked={asked?.trim() === ''}
-        onClose={() => setAsked(null)}
+        blocked={testAddress?.trim() === ''}
+        onClose={() => setTestAddress(null)}
         onConfirm={async (reason) => {
-          setOutcome(await api.issuers.request.mutate({ address: asked?.trim() ?? '', reason }));
+          setOutcome(await api.issuers.request.mutate({ address: testAddress?.trim() ?? '', reason }));
         }}
         invalidates={[['issuers']]}
       >
         <TextInput
           type="email"
           label={t('issuers.try.address')}
-          value={asked ?? ''}
-          onChange={(event) => setAsked(event.currentTarget.value)}
+          value={testAddress ?? ''}
+          onChange={(event) => setTestAddress(event.currentTarget.value)}
           required
         />
       </ReasonDialog>
@@ -98,7 +98,7 @@ export function IssuersCard() {
   );
 }
 
-function IssuerLine({ row, children }: { readonly row: IssuerRow; readonly children: ReactNode }) {
+function IssuerItem({ row, children }: { readonly row: IssuerRow; readonly children: ReactNode }) {
   const { t, i18n } = useTranslation();
   const { domain, url, issued, waiting, problems, identityUntilMs } = row;
   return (
@@ -107,7 +107,7 @@ function IssuerLine({ row, children }: { readonly row: IssuerRow; readonly child
       <LongText>{url}</LongText>
       <Caption>{t('issuers.counts', { issued, waiting })}</Caption>
       {identityUntilMs !== null && (
-        <Caption>{t('issuers.identityUntil', { day: dayOf(identityUntilMs, i18n.language) })}</Caption>
+        <Caption>{t('issuers.identityUntil', { day: formatDate(identityUntilMs, i18n.language) })}</Caption>
       )}
       {problems.map(({ address, why }) => (
         <LongText key={address}>{t('issuers.problem', { address, why })}</LongText>
@@ -123,12 +123,12 @@ function IssuerLine({ row, children }: { readonly row: IssuerRow; readonly child
 function Outcome({ outcome }: { readonly outcome: IssuerOutcome }) {
   const { t, i18n } = useTranslation();
   if (outcome.kind === 'issued') {
-    const day = dayOf(outcome.notAfterMs, i18n.language);
+    const day = formatDate(outcome.notAfterMs, i18n.language);
     return <Notice tone="good">{t('issuers.outcome.issued', { day })}</Notice>;
   }
   if (outcome.why !== '') {
     return <Notice tone="bad">{t(`issuers.outcome.${outcome.kind}`, { why: outcome.why })}</Notice>;
   }
-  const at = outcome.kind === 'waits' ? fullTime(outcome.askAtMs, i18n.language) : '';
+  const at = outcome.kind === 'waits' ? formatDateTime(outcome.askAtMs, i18n.language) : '';
   return <Notice tone="calm">{t('issuers.outcome.later', { at })}</Notice>;
 }

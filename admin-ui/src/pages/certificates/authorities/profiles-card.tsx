@@ -6,7 +6,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ProfileRow } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
@@ -34,12 +34,12 @@ const NO_ORGANIZATION = { name: '', identifier: '', country: '' };
 
 export function ProfilesCard() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [edited, setEdited] = useState<ProfileRow | null>(null);
   const [removed, setRemoved] = useState<string | null>(null);
   const query = useQuery({ queryKey: ['profiles'], queryFn: () => api.issuance.profiles.query() });
   const nameOf = (domain: string): string => (domain === '*' ? t('profiles.all') : domain);
-  const mayChange = may('issuance.setProfile');
+  const canEdit = can('issuance.setProfile');
   return (
     <Surface title={t('profiles.title')}>
       <Text size="sm" mb="md">
@@ -59,7 +59,7 @@ export function ProfilesCard() {
                 <RowTitle>{nameOf(row.domain)}</RowTitle>
                 <Caption long>{factsOf(row, t).join(' · ')}</Caption>
               </div>
-              {mayChange && (
+              {canEdit && (
                 <Group gap="xs" wrap="nowrap">
                   <RowButton onClick={() => setEdited(row)}>{t('profiles.change')}</RowButton>
                   <ActionIcon
@@ -74,7 +74,7 @@ export function ProfilesCard() {
             </Group>
           )}
         />
-        {mayChange && (
+        {canEdit && (
           <Group>
             <SecondaryButton onClick={() => setEdited(DEFAULT)}>{t('profiles.add')}</SecondaryButton>
           </Group>

@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { AuthorityRow, ReissueProgress } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
@@ -18,7 +18,7 @@ type Step = 'pause' | 'resume' | 'cancel';
 
 export function ReissueCard({ authorities }: { authorities: readonly AuthorityRow[] }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [isBeginning, setIsBeginning] = useState(false);
   const [step, setStep] = useState<Step | null>(null);
   const query = useQuery({
@@ -38,7 +38,7 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
       <Stack gap="md">
         <Text size="sm">{t('reissue.text')}</Text>
         {progress && <Report progress={progress} />}
-        {may('issuance.beginReissue') && (
+        {can('issuance.beginReissue') && (
           <Group>
             {isOpen ? (
               <>

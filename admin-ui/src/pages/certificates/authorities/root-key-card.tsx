@@ -9,7 +9,7 @@ import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
-import { fullTime } from '../../../components/time.tsx';
+import { formatDateTime } from '../../../components/time.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { KeyFileDialog } from './key-file-dialog.tsx';
@@ -94,7 +94,7 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
         onClose={close}
         onConfirm={async (request) => {
           const { untilMs } = await api.authorities.lendKey.mutate(request);
-          toast(t('authorities.key.lend.done', { time: fullTime(untilMs, i18n.language) }));
+          toast(t('authorities.key.lend.done', { time: formatDateTime(untilMs, i18n.language) }));
           await invalidate(['authorities']);
         }}
       />

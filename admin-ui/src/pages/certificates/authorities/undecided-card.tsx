@@ -6,13 +6,13 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { UndecidedAuthority } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
-import { Ago, dayOf } from '../../../components/time.tsx';
+import { formatDate, RelativeTime } from '../../../components/time.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { shortName } from '../short-name.ts';
 
@@ -67,13 +67,14 @@ export function UndecidedCard() {
 
 function Line({ row, onDecide }: { row: UndecidedAuthority; onDecide(one: Deciding): void }) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
-  const day = (atMs: number): string => dayOf(atMs, i18n.language);
+  const can = useCan();
+  const day = (atMs: number): string => formatDate(atMs, i18n.language);
   return (
     <section className="sg-row" aria-label={shortName(row.name)}>
       <RowTitle long>{row.name}</RowTitle>
       <Text size="sm">
-        {t('undecided.used', { count: row.mails, since: day(row.firstAtMs) })} <Ago atMs={row.lastAtMs} />
+        {t('undecided.used', { count: row.mails, since: day(row.firstAtMs) })}{' '}
+        <RelativeTime atMs={row.lastAtMs} />
       </Text>
       <LongText>{t('undecided.by', { addresses: row.addresses.join(', ') })}</LongText>
       <LongText>
@@ -84,7 +85,7 @@ function Line({ row, onDecide }: { row: UndecidedAuthority; onDecide(one: Decidi
         {t('import.valid', { from: day(row.notBeforeMs), until: day(row.notAfterMs) })}
       </LongText>
       <Fingerprint id={row.id} />
-      {may('authorities.decide') && (
+      {can('authorities.decide') && (
         <Group gap="xs" mt="xs">
           <Button size="compact-sm" onClick={() => onDecide({ row, trust: 'trusted' })}>
             {t('undecided.trusted.action')}

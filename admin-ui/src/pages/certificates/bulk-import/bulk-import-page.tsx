@@ -19,15 +19,15 @@ import { api } from '../../../api/client.ts';
 import type { ImportJob } from '../../../api/types.ts';
 import { RowButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { LongText } from '../../../components/text.tsx';
-import { fullTime } from '../../../components/time.tsx';
+import { formatDateTime } from '../../../components/time.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { ImportReportRows, SHOWN } from './import-report-rows.tsx';
 import { useImportJob } from './use-import-job.ts';
 
-export function ImportManyPage() {
+export function BulkImportPage() {
   const { t } = useTranslation();
   const job = useImportJob();
   const form = useForm({
@@ -47,7 +47,7 @@ export function ImportManyPage() {
   const isLook = job.order?.look === true;
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('importMany.title')}
         lead={
           <Anchor renderRoot={(props) => <Link to="/certificates" {...props} />}>
@@ -117,7 +117,7 @@ function Unfinished() {
     <Notice tone="warn" title={t('importMany.unfinished')}>
       {query.data.map(({ fileName, startedAtMs, files }) => (
         <LongText key={startedAtMs}>
-          {t('importMany.goOn', { fileName, count: files, at: fullTime(startedAtMs, i18n.language) })}
+          {t('importMany.goOn', { fileName, count: files, at: formatDateTime(startedAtMs, i18n.language) })}
         </LongText>
       ))}
     </Notice>

@@ -2,7 +2,7 @@
 import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ImportJob } from '../../../api/types.ts';
-import { Mark, type Tone } from '../../../components/mark.tsx';
+import { StatusBadge, type Tone } from '../../../components/mark.tsx';
 import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
 import { About } from '../report-list.tsx';
 
@@ -28,7 +28,7 @@ export function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
     <div className="sg-row" key={index}>
       <Group justify="space-between" gap="xs">
         <RowTitle long>{entry.name}</RowTitle>
-        <Mark tone={TONES[entry.outcome]}>{t(`importOutcome.${entry.outcome}`)}</Mark>
+        <StatusBadge tone={TONES[entry.outcome]}>{t(`importOutcome.${entry.outcome}`)}</StatusBadge>
       </Group>
       <Caption long>{entry.file}</Caption>
       {entry.about && <About about={entry.about} />}

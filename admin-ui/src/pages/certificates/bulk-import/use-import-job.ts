@@ -72,8 +72,8 @@ async function again<T>(send: () => Promise<T>): Promise<T> {
     try {
       return await send();
     } catch (error) {
-      const isLost = !(error as { data?: unknown }).data; // The server has not answered.
-      if (!isLost || attempt >= RETRIES) throw error;
+      const isNetworkError = !(error as { data?: unknown }).data; // The server has not answered.
+      if (!isNetworkError || attempt >= RETRIES) throw error;
       await new Promise((resolve) => setTimeout(resolve, attempt * FOLLOW_MS));
     }
   }

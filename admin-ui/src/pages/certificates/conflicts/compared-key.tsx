@@ -4,13 +4,13 @@ import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { CertificateRow } from '../../../api/types.ts';
 import { Caption, LongText } from '../../../components/text.tsx';
-import { dayOf } from '../../../components/time.tsx';
+import { formatDate } from '../../../components/time.tsx';
 import { shortName } from '../short-name.ts';
 
 export function ComparedKey({ title, row }: { title: string; row: CertificateRow | null }) {
   const { t, i18n } = useTranslation();
   const [technology = '', fingerprint = ''] = row?.id.split('/') ?? [];
-  const from = row ? dayOf(row.notBeforeMs, i18n.language) : '';
+  const from = row ? formatDate(row.notBeforeMs, i18n.language) : '';
   return (
     <div>
       <Caption>{title}</Caption>
@@ -39,7 +39,7 @@ export function ComparedKey({ title, row }: { title: string; row: CertificateRow
           <Text size="sm">
             {row.notAfterMs === null
               ? t('import.validFrom', { from })
-              : t('import.valid', { from, until: dayOf(row.notAfterMs, i18n.language) })}
+              : t('import.valid', { from, until: formatDate(row.notAfterMs, i18n.language) })}
           </Text>
           <Text size="sm">
             {t('certificate.origin')}: {t(`origin.${row.isAutocrypt ? 'autocrypt' : row.origin}`)}

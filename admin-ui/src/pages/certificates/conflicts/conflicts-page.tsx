@@ -5,12 +5,12 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { Conflict } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
-import { Teaching } from '../../../components/empty-state.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { SearchedList } from '../../../components/searched-list.tsx';
-import { KeyPages } from '../certificate-tabs.tsx';
+import { EmptyState } from '../../../components/empty-state.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { PagedList } from '../../../components/searched-list.tsx';
+import { CertificateTabs } from '../certificate-tabs.tsx';
 import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
 import { ComparedKey } from './compared-key.tsx';
 
@@ -24,25 +24,25 @@ export function ConflictsPage() {
   const [deciding, setDeciding] = useState<Deciding | null>(null);
   return (
     <>
-      <PageHead title={t('conflicts.title')} lead={t('conflicts.lead')} />
-      <KeyPages />
-      <SearchedList
+      <PageHeader title={t('conflicts.title')} lead={t('conflicts.lead')} />
+      <CertificateTabs />
+      <PagedList
         title={t('conflicts.list')}
         placeholder={t('conflicts.placeholder')}
         queryKey={['certificates', 'conflicts']}
-        ask={(request) => api.certificates.conflicts.query(request)}
+        fetchPage={(request) => api.certificates.conflicts.query(request)}
         columns={[
           { label: t('list.address'), value: (row) => row.address, order: 'address' },
           { label: t('conflicts.inUse'), value: (row) => row.inUse?.fingerprint ?? null },
           { label: t('conflicts.came'), value: (row) => row.came.fingerprint },
         ]}
         line={(conflict: Conflict) => (
-          <ConflictLine key={conflict.came.id} conflict={conflict} onDecide={setDeciding} />
+          <ConflictItem key={conflict.came.id} conflict={conflict} onDecide={setDeciding} />
         )}
         empty={
-          <Teaching icon={<IconCircleCheck />} title={t('conflicts.none.title')}>
+          <EmptyState icon={<IconCircleCheck />} title={t('conflicts.none.title')}>
             {t('conflicts.none.text')}
-          </Teaching>
+          </EmptyState>
         }
       />
       {deciding && (
@@ -56,9 +56,9 @@ export function ConflictsPage() {
   );
 }
 
-function ConflictLine({ conflict, onDecide }: { conflict: Conflict; onDecide(one: Deciding): void }) {
+function ConflictItem({ conflict, onDecide }: { conflict: Conflict; onDecide(one: Deciding): void }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { address, came, inUse } = conflict;
   return (
     <section className="sg-row" aria-label={address}>
@@ -69,7 +69,7 @@ function ConflictLine({ conflict, onDecide }: { conflict: Conflict; onDecide(one
         <ComparedKey title={t('conflicts.inUse')} row={inUse} />
         <ComparedKey title={t('conflicts.came')} row={came} />
       </SimpleGrid>
-      {may('certificates.setTrust') && (
+      {can('certificates.setTrust') && (
         <Group gap="xs">
           <Button size="compact-sm" onClick={() => onDecide({ conflict, decision: 'trusted' })}>
             {t('conflicts.use')}

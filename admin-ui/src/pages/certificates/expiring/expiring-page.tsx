@@ -5,38 +5,38 @@ import { IconCalendarCheck } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { EndingRow } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
-import { Teaching } from '../../../components/empty-state.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { SearchedList } from '../../../components/searched-list.tsx';
-import { KeyPages } from '../certificate-tabs.tsx';
+import type { ExpiringRow } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
+import { EmptyState } from '../../../components/empty-state.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { PagedList } from '../../../components/searched-list.tsx';
+import { CertificateTabs } from '../certificate-tabs.tsx';
 import { ImportDialog } from '../import-dialog.tsx';
-import { EndingLine } from './expiring-row.tsx';
+import { ExpiringItem } from './expiring-row.tsx';
 import { OwnerNotices } from './owner-notices.tsx';
 
 const DAYS = ['30', '90', '365'] as const;
 const WHOSE = ['all', 'ours', 'partners'] as const;
 
-export function EndingPage() {
+export function ExpiringPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [importing, setImporting] = useState(false);
   const [days, setDays] = useState('90');
   const [whose, setWhose] = useState<(typeof WHOSE)[number]>('all');
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('ending.title')}
         lead={t('ending.lead')}
         actions={
-          may('certificates.import') && (
+          can('certificates.import') && (
             <Button onClick={() => setImporting(true)}>{t('ending.import')}</Button>
           )
         }
       />
       <ImportDialog opened={importing} onClose={() => setImporting(false)} />
-      <KeyPages />
+      <CertificateTabs />
       <Group gap="sm">
         <SegmentedControl
           aria-label={t('ending.within')}
@@ -52,22 +52,22 @@ export function EndingPage() {
         />
       </Group>
       <OwnerNotices />
-      <SearchedList
+      <PagedList
         key={`${days} ${whose}`}
         title={t('ending.list')}
         placeholder={t('ending.placeholder')}
         queryKey={['certificates', 'endings', days, whose]}
-        ask={(request) => api.certificates.endings.query({ ...request, days: Number(days), whose })}
+        fetchPage={(request) => api.certificates.endings.query({ ...request, days: Number(days), whose })}
         columns={[
           { label: t('list.name'), value: (row) => row.name, order: 'name' },
           { label: t('list.what'), value: (row) => t(`ending.what.${row.what}.name`) },
           { label: t('list.until'), value: (row) => row.endsAtMs, isTime: true, order: 'endsAtMs' },
         ]}
-        line={(row: EndingRow) => <EndingLine key={`${row.what} ${row.id} ${row.name}`} row={row} />}
+        line={(row: ExpiringRow) => <ExpiringItem key={`${row.what} ${row.id} ${row.name}`} row={row} />}
         empty={
-          <Teaching icon={<IconCalendarCheck />} title={t('ending.none.title')}>
+          <EmptyState icon={<IconCalendarCheck />} title={t('ending.none.title')}>
             {t('ending.none.text')}
-          </Teaching>
+          </EmptyState>
         }
       />
     </>

@@ -4,11 +4,11 @@ import { Anchor, Group, Text } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { shownNowMs } from '../../../api/past.ts';
-import type { EndingRow } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
-import { Mark, type Tone } from '../../../components/mark.tsx';
+import type { ExpiringRow } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
+import { StatusBadge, type Tone } from '../../../components/mark.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
-import { dayOf } from '../../../components/time.tsx';
+import { formatDate } from '../../../components/time.tsx';
 
 const DAY_MS = 86_400_000;
 const SOON_DAYS = 30;
@@ -19,10 +19,10 @@ function toneOf(endsAtMs: number): Tone {
 }
 
 /** The way to the successor of what the gateway cannot renew. */
-function Remedy({ row: { what } }: { row: EndingRow }) {
+function Remedy({ row: { what } }: { row: ExpiringRow }) {
   const { t } = useTranslation();
-  const may = useMay();
-  if (what !== 'server-file' || !may('serverCertificates.list')) return null;
+  const can = useCan();
+  if (what !== 'server-file' || !can('serverCertificates.list')) return null;
   return (
     <Anchor
       size="sm"
@@ -34,7 +34,7 @@ function Remedy({ row: { what } }: { row: EndingRow }) {
   );
 }
 
-export function EndingLine({ row }: { row: EndingRow }) {
+export function ExpiringItem({ row }: { row: ExpiringRow }) {
   const { t, i18n } = useTranslation();
   const [technology = '', fingerprint = ''] = row.id?.split('/') ?? [];
   return (
@@ -58,7 +58,7 @@ export function EndingLine({ row }: { row: EndingRow }) {
             </Anchor>
           )}
         </RowTitle>
-        <Mark tone={toneOf(row.endsAtMs)}>{dayOf(row.endsAtMs, i18n.language)}</Mark>
+        <StatusBadge tone={toneOf(row.endsAtMs)}>{formatDate(row.endsAtMs, i18n.language)}</StatusBadge>
       </Group>
       <Caption>{t(`ending.what.${row.what}.name`)}</Caption>
       <Text size="sm">{t(`ending.what.${row.what}.next`)}</Text>

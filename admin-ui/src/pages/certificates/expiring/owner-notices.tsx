@@ -3,7 +3,7 @@ import { Switch } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
@@ -11,7 +11,7 @@ const KEY = ['certificates', 'owner-notices'];
 
 export function OwnerNotices() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const query = useQuery({ queryKey: KEY, queryFn: () => api.certificates.ownerNotices.query() });
   const choose = useAction((wanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted }), {
     invalidates: [KEY],
@@ -23,7 +23,7 @@ export function OwnerNotices() {
         label={t('ending.owners.label')}
         description={t('ending.owners.text')}
         checked={query.data.wanted}
-        disabled={!may('certificates.chooseOwnerNotices') || choose.isPending}
+        disabled={!can('certificates.chooseOwnerNotices') || choose.isPending}
         onChange={(event) => choose.mutate(event.currentTarget.checked)}
       />
       <ErrorNotice error={choose.error} />

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { FoundKey, SourceFindings } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
@@ -82,7 +82,7 @@ export function FindCard() {
 
 function Findings({ findings, onTake }: { findings: SourceFindings; onTake(key: FoundKey): void }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { source, problem, keys } = findings;
   return (
     <div>
@@ -99,7 +99,7 @@ function Findings({ findings, onTake }: { findings: SourceFindings; onTake(key: 
               {key.entry.about && <About about={key.entry.about} />}
               {key.entry.note !== '' && <Caption>{key.entry.note}</Caption>}
             </div>
-            {key.entry.outcome === 'new' && may('certificates.import') ? (
+            {key.entry.outcome === 'new' && can('certificates.import') ? (
               <RowButton onClick={() => onTake(key)}>{t('keyServers.import')}</RowButton>
             ) : (
               <Text size="xs">{t(`importOutcome.${key.entry.outcome}`)}</Text>

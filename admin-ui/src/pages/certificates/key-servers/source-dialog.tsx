@@ -3,8 +3,8 @@ import { PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { KeySource } from '../../../api/types.ts';
 import { FormDialog } from '../../../components/form-dialog.tsx';
-import { RadioChoice } from '../../../components/radio-choice.tsx';
-import { AuthorityField, changedUser, StartTlsField } from '../../../components/server-fields.tsx';
+import { RadioGroupField } from '../../../components/radio-choice.tsx';
+import { changedUser, StartTlsField, TrustedCaField } from '../../../components/server-fields.tsx';
 import type { Form } from '../../../components/use-form.ts';
 import { useForm } from '../../../components/use-form.ts';
 import { splitPatterns } from './new-source.ts';
@@ -61,13 +61,13 @@ export function SourceDialog({ source, taken, onClose, onDone }: SourceDialogPro
         placeholder="partner.example, .example.org"
         {...form.field('addressList')}
       />
-      <RadioChoice
+      <RadioGroupField
         label={t('keyServers.trust')}
         value={String(draft.vouches)}
         onChange={(value) => form.setValues({ vouches: value === 'true' })}
         choices={{ false: t('keyServers.checkedLong'), true: t('keyServers.believedLong') }}
       />
-      {'authority' in draft && <AuthorityField {...form.field('authority')} />}
+      {'authority' in draft && <TrustedCaField {...form.field('authority')} />}
     </FormDialog>
   );
 }

@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next';
 import type { KeySource } from '../../../api/types.ts';
 import { Caption, RowTitle } from '../../../components/text.tsx';
 
-interface SourceLineProps {
+interface SourceItemProps {
   readonly source: KeySource;
   /** Null: not possible, or not allowed. */
   readonly onEdit: (() => void) | null;
@@ -13,7 +13,7 @@ interface SourceLineProps {
   readonly onRemove: (() => void) | null;
 }
 
-export function SourceLine({ source, onEdit, onUp, onRemove }: SourceLineProps) {
+export function SourceItem({ source, onEdit, onUp, onRemove }: SourceItemProps) {
   const { t } = useTranslation();
   const { name, kind, addresses, vouches } = source;
   const facts = [

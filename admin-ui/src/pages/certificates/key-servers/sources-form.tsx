@@ -5,9 +5,9 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { KeySearchState, KeySource } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
-import { Teaching } from '../../../components/empty-state.tsx';
+import { EmptyState } from '../../../components/empty-state.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
@@ -17,7 +17,7 @@ import { Caption } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { newSource, SOURCE_KINDS, splitPatterns } from './new-source.ts';
 import { SourceDialog } from './source-dialog.tsx';
-import { SourceLine } from './source-row.tsx';
+import { SourceItem } from './source-row.tsx';
 
 /** Of the query that gives the state. */
 export const KEY_SEARCH = ['keySearch'];
@@ -26,13 +26,13 @@ const SECOND_MS = 1000;
 
 export function SourcesForm({ state }: { state: KeySearchState }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const form = useForm({ ...state.search, never: state.search.never.join(', ') });
   const draft = form.values;
   /** The place in the list; behind the last one: a new source. */
   const [editing, setEditing] = useState<{ at: number; source: KeySource } | null>(null);
   const [saving, setSaving] = useState(false);
-  const mayChange = may('keySearch.set');
+  const canEdit = can('keySearch.set');
   const wanted = { ...draft, never: splitPatterns(draft.never) };
   const isChanged = JSON.stringify(wanted) !== JSON.stringify(state.search);
   const { sources } = draft;
@@ -66,7 +66,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
   );
   return (
     <>
-      <Surface title={t('keyServers.order')} aside={mayChange && sources.length > 0 ? add : undefined} flush>
+      <Surface title={t('keyServers.order')} aside={canEdit && sources.length > 0 ? add : undefined} flush>
         <RowList
           name={t('keyServers.title')}
           rows={[...sources.entries()]}
@@ -81,23 +81,23 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
             { label: t('list.address'), value: ([, source]) => ('server' in source ? source.server : null) },
           ]}
           line={([at, source]) => (
-            <SourceLine
+            <SourceItem
               key={source.name}
               source={source}
-              onEdit={mayChange ? () => setEditing({ at, source }) : null}
-              onUp={mayChange && at > 0 ? () => move(at, at - 1) : null}
-              onRemove={mayChange ? () => put(sources.filter((_, i) => i !== at)) : null}
+              onEdit={canEdit ? () => setEditing({ at, source }) : null}
+              onUp={canEdit && at > 0 ? () => move(at, at - 1) : null}
+              onRemove={canEdit ? () => put(sources.filter((_, i) => i !== at)) : null}
             />
           )}
         />
         {sources.length === 0 && (
-          <Teaching
+          <EmptyState
             icon={<IconWorldSearch />}
             title={t('keyServers.none.title')}
-            action={mayChange ? add : undefined}
+            action={canEdit ? add : undefined}
           >
             {t('keyServers.none.text')}
-          </Teaching>
+          </EmptyState>
         )}
       </Surface>
       {sources.some(({ kind }) => kind === 'dane') && !state.hasResolver && (
@@ -110,7 +110,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
               label={t('keyServers.never')}
               description={t('keyServers.neverHelp')}
               {...form.field('never')}
-              disabled={!mayChange}
+              disabled={!canEdit}
             />
             <NumberField
               label={t('keyServers.wait')}
@@ -118,14 +118,14 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
               min={1}
               max={60}
               maw={280}
-              disabled={!mayChange}
+              disabled={!canEdit}
               value={draft.waitMs / SECOND_MS}
               onChange={(seconds) => form.setValues({ waitMs: seconds * SECOND_MS })}
             />
           </Stack>
         </Surface>
       )}
-      {mayChange && isChanged && (
+      {canEdit && isChanged && (
         <Group>
           <Button onClick={() => setSaving(true)}>{t('keyServers.save')}</Button>
           <SecondaryButton

@@ -8,7 +8,7 @@ import { ErrorNotice } from '../../../components/notice.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { useAction } from '../../../components/use-action.ts';
 
-export function SaveMany({ kind, search }: { kind: 'own' | 'partner'; search: string }) {
+export function BulkExport({ kind, search }: { kind: 'own' | 'partner'; search: string }) {
   const { t } = useTranslation();
   const saving = useAction(async () => saveFile(await api.certificates.exportMany.query({ kind, search })));
   return (

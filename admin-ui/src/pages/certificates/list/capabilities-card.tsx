@@ -4,15 +4,15 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { fullTime } from '../../../components/time.tsx';
+import { formatDateTime } from '../../../components/time.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
-type Abilities = CertificateDetail['abilities'][number];
-type Profile = Abilities['profile'];
+type Capabilities = CertificateDetail['abilities'][number];
+type Profile = Capabilities['profile'];
 
 const PROFILES: readonly Profile[] = [
   'automatic',
@@ -27,9 +27,9 @@ const BY_RULES = 'rules';
 const SIGN_FORMS = [BY_RULES, 'clear', 'opaque'] as const;
 const HEADERS = [BY_RULES, 'hidden'] as const;
 
-export function AbilitiesCard({ abilities: a }: { abilities: Abilities }) {
+export function CapabilitiesCard({ abilities: a }: { abilities: Capabilities }) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [opened, setOpened] = useState(false);
   const item = (label: string, value: string) => (
     <DataList.Item>
@@ -40,7 +40,7 @@ export function AbilitiesCard({ abilities: a }: { abilities: Abilities }) {
   const announced =
     a.announcedAtMs === null
       ? t('abilities.nothing')
-      : `${a.announced.join(', ')} (${fullTime(a.announcedAtMs, i18n.language)})`;
+      : `${a.announced.join(', ')} (${formatDateTime(a.announcedAtMs, i18n.language)})`;
   return (
     <Surface title={t('abilities.title', { address: a.address })}>
       <Stack gap="sm" align="flex-start">
@@ -53,7 +53,7 @@ export function AbilitiesCard({ abilities: a }: { abilities: Abilities }) {
           {item('signForm', t(`mailForm.${a.form.signForm ?? BY_RULES}`))}
           {item('headers', t(`mailForm.${a.form.headers ?? BY_RULES}`))}
         </DataList>
-        {may('certificates.chooseProfile') && (
+        {can('certificates.chooseProfile') && (
           <SecondaryButton onClick={() => setOpened(true)}>{t('abilities.choose')}</SecondaryButton>
         )}
       </Stack>
@@ -62,7 +62,7 @@ export function AbilitiesCard({ abilities: a }: { abilities: Abilities }) {
   );
 }
 
-function ProfileDialog(props: { abilities: Abilities; opened: boolean; onClose(): void }) {
+function ProfileDialog(props: { abilities: Capabilities; opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
   const { address } = props.abilities;
   const domain = address.slice(address.lastIndexOf('@') + 1);

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
 import { PrivateFileDialog } from '../private-file-dialog.tsx';
@@ -12,13 +12,13 @@ import { ExportMenu } from './export-menu.tsx';
 
 export function CertificateActions({ certificate }: { certificate: CertificateDetail }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [decision, setDecision] = useState<Decision | null>(null);
   const [exporting, setExporting] = useState(false);
   const { trust, kind, technology, revoked } = certificate;
   // The company key has no address: nobody encrypts to it.
   const isOwnOpenPgp = kind === 'own' && technology === 'openpgp' && certificate.addresses.length > 0;
-  const decides = may('certificates.setTrust') && !revoked;
+  const decides = can('certificates.setTrust') && !revoked;
   return (
     <>
       <ExportMenu
@@ -34,10 +34,10 @@ export function CertificateActions({ certificate }: { certificate: CertificateDe
           {t('decision.distrusted.action')}
         </SecondaryButton>
       )}
-      {may('certificates.renewKey') && !revoked && isOwnOpenPgp && (
+      {can('certificates.renewKey') && !revoked && isOwnOpenPgp && (
         <SecondaryButton onClick={() => setDecision('renew')}>{t('decision.renew.action')}</SecondaryButton>
       )}
-      {may('certificates.revoke') && !revoked && kind !== 'authority' && (
+      {can('certificates.revoke') && !revoked && kind !== 'authority' && (
         <SecondaryButton onClick={() => setDecision('revoke')}>{t('decision.revoke.action')}</SecondaryButton>
       )}
       <PrivateFileDialog

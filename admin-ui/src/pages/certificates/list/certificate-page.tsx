@@ -7,19 +7,19 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
 import { HistoryLink } from '../../../auth/history-link.tsx';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { Notice } from '../../../components/notice.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Caption, Hint, RowTitle } from '../../../components/text.tsx';
-import { dayOf, fullTime } from '../../../components/time.tsx';
-import { RequestFile } from '../signing-request.tsx';
-import { AbilitiesCard } from './capabilities-card.tsx';
+import { formatDate, formatDateTime } from '../../../components/time.tsx';
+import { SigningRequest } from '../signing-request.tsx';
+import { CapabilitiesCard } from './capabilities-card.tsx';
 import { CertificateActions } from './certificate-actions.tsx';
 import { CertificateState } from './certificate-state.tsx';
 import { LastUse } from './last-use.tsx';
-import { ReachCard } from './scope-card.tsx';
+import { ScopeCard } from './scope-card.tsx';
 
 const route = getRouteApi('/certificates/$technology/$fingerprint');
 
@@ -33,7 +33,7 @@ export function CertificatePage() {
   });
   return (
     <>
-      <PageHead
+      <PageHeader
         title={query.data?.addresses[0] ?? query.data?.name ?? t('certificate.title')}
         lead={
           <Anchor renderRoot={(props) => <Link to="/certificates" {...props} />}>
@@ -42,16 +42,16 @@ export function CertificatePage() {
         }
         actions={query.data && <CertificateActions certificate={query.data} />}
       />
-      <Waiting query={query}>{(certificate) => <Details certificate={certificate} />}</Waiting>
+      <QueryResult query={query}>{(certificate) => <Details certificate={certificate} />}</QueryResult>
     </>
   );
 }
 
-const MAILS_SHOWN = 3; // One for a company may name hundreds.
+const MESSAGES_SHOWN = 3; // One for a company may name hundreds.
 
 function Details({ certificate }: { certificate: CertificateDetail }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const isOwnSmime =
     certificate.kind === 'own' && certificate.technology === 'smime' && certificate.addresses.length > 0;
   return (
@@ -66,20 +66,20 @@ function Details({ certificate }: { certificate: CertificateDetail }) {
         </Notice>
       )}
       <Facts certificate={certificate} />
-      {isOwnSmime && may('authorities.requestForPerson') && (
+      {isOwnSmime && can('authorities.requestForPerson') && (
         <Group>
-          <RequestFile address={certificate.addresses[0]} />
+          <SigningRequest address={certificate.addresses[0]} />
         </Group>
       )}
       {certificate.abilities.map((abilities) => (
-        <AbilitiesCard key={abilities.address} abilities={abilities} />
+        <CapabilitiesCard key={abilities.address} abilities={abilities} />
       ))}
-      {certificate.kind !== 'authority' && <ReachCard certificate={certificate} />}
+      {certificate.kind !== 'authority' && <ScopeCard certificate={certificate} />}
       {certificate.chain.length > 1 && <Chain certificate={certificate} />}
       <History certificate={certificate} />
-      {may('mails.list') &&
+      {can('mails.list') &&
         certificate.addresses
-          .slice(0, MAILS_SHOWN)
+          .slice(0, MESSAGES_SHOWN)
           .map((address) => <LastUse key={address} address={address} technology={certificate.technology} />)}
     </Stack>
   );
@@ -117,15 +117,15 @@ function Facts({ certificate: c }: { certificate: CertificateDetail }) {
           {item('algorithm', c.algorithm)}
         </DataList>
         <DataList labelWidth={130}>
-          {item('from', dayOf(c.notBeforeMs, i18n.language))}
+          {item('from', formatDate(c.notBeforeMs, i18n.language))}
           {item(
             'until',
-            c.notAfterMs === null ? t('certificates.noEnd') : dayOf(c.notAfterMs, i18n.language),
+            c.notAfterMs === null ? t('certificates.noEnd') : formatDate(c.notAfterMs, i18n.language),
           )}
           {item('issuer', c.issuer || '–')}
           {item('trust', t(`trust.${c.trust}`))}
           {item('origin', t(`origin.${c.isAutocrypt ? 'autocrypt' : c.origin}`))}
-          {c.importedAtMs !== null && item('since', dayOf(c.importedAtMs, i18n.language))}
+          {c.importedAtMs !== null && item('since', formatDate(c.importedAtMs, i18n.language))}
         </DataList>
       </SimpleGrid>
       <DataList labelWidth={130} mt="xs">
@@ -135,7 +135,7 @@ function Facts({ certificate: c }: { certificate: CertificateDetail }) {
         {c.revokedAtMs !== null &&
           item(
             'revokedAt',
-            `${fullTime(c.revokedAtMs, i18n.language)} (${t(`revocation.${c.revocationReason}`, c.revocationReason)})`,
+            `${formatDateTime(c.revokedAtMs, i18n.language)} (${t(`revocation.${c.revocationReason}`, c.revocationReason)})`,
           )}
       </DataList>
     </Surface>
@@ -184,7 +184,7 @@ function History({ certificate }: { certificate: CertificateDetail }) {
           <div key={event.position}>
             <RowTitle>{t(`event.${event.kind}`, event.kind)}</RowTitle>
             <Caption long>
-              {fullTime(event.atMs, i18n.language)} · {event.actor}
+              {formatDateTime(event.atMs, i18n.language)} · {event.actor}
               {event.reason !== '' && ` · ${event.reason}`}
             </Caption>
           </div>

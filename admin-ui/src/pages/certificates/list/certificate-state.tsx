@@ -3,7 +3,7 @@
 import { useTranslation } from 'react-i18next';
 import { shownNowMs } from '../../../api/past.ts';
 import type { CertificateRow } from '../../../api/types.ts';
-import { Mark, type Tone } from '../../../components/mark.tsx';
+import { StatusBadge, type Tone } from '../../../components/mark.tsx';
 
 type State =
   | 'checking'
@@ -38,5 +38,5 @@ export function stateOf(row: CertificateRow, nowMs: number): State {
 export function CertificateState({ row }: { row: CertificateRow }) {
   const { t } = useTranslation();
   const state = stateOf(row, shownNowMs());
-  return <Mark tone={TONES[state]}>{t(`certificateState.${state}`)}</Mark>;
+  return <StatusBadge tone={TONES[state]}>{t(`certificateState.${state}`)}</StatusBadge>;
 }

@@ -9,26 +9,26 @@ import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateRow } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
-import { allPages } from '../../../components/all-pages.ts';
-import { Teaching } from '../../../components/empty-state.tsx';
+import { useCan } from '../../../auth/use-session.ts';
+import { fetchAllPages } from '../../../components/all-pages.ts';
+import { EmptyState } from '../../../components/empty-state.tsx';
 import { ExportButton } from '../../../components/export-button.tsx';
-import { OrderChoice } from '../../../components/order-choice.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
+import { SortSelect } from '../../../components/order-choice.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
 import { Pager } from '../../../components/pager.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { SearchField } from '../../../components/search-field.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
-import { dayOf } from '../../../components/time.tsx';
-import { KeyPages } from '../certificate-tabs.tsx';
+import { formatDate } from '../../../components/time.tsx';
+import { CertificateTabs } from '../certificate-tabs.tsx';
 import { ImportDialog } from '../import-dialog.tsx';
 import { shortName } from '../short-name.ts';
-import { SaveMany } from './bulk-export.tsx';
+import { BulkExport } from './bulk-export.tsx';
 import { certificateColumns } from './certificate-columns.ts';
 import { CertificateState } from './certificate-state.tsx';
 
-const TYPING_MS = 250;
+const DEBOUNCE_MS = 250;
 const PAGE_ROWS = 25;
 const CHECKED_MS = 2_000; // Until the servers of a CA have answered.
 const KINDS = ['', 'own', 'partner', 'authority'] as const;
@@ -36,11 +36,11 @@ const route = getRouteApi('/certificates');
 
 export function CertificatesPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const search = route.useSearch();
   const navigate = route.useNavigate();
   const [typed, setTyped] = useState(search.search ?? '');
-  const [settled] = useDebouncedValue(typed, TYPING_MS);
+  const [settled] = useDebouncedValue(typed, DEBOUNCE_MS);
   const [page, setPage] = useState(0);
   const [importing, { open, close }] = useDisclosure(false);
   const kind = KINDS.find((k) => k !== '' && k === search.kind) as CertificateRow['kind'] | undefined;
@@ -49,7 +49,7 @@ export function CertificatesPage() {
     void navigate({ search: (old) => ({ ...old, search: settled || undefined }), replace: true });
   }, [settled, navigate]);
   const [order, setOrder] = useState('');
-  const ask = (part: { page: number; pageRows: number }) =>
+  const fetchPage = (part: { page: number; pageRows: number }) =>
     api.certificates.list.query({
       search: settled,
       kind: kind ?? null,
@@ -58,7 +58,7 @@ export function CertificatesPage() {
     });
   const query = useQuery({
     queryKey: ['certificates', settled, kind, order, page],
-    queryFn: () => ask({ page, pageRows: PAGE_ROWS }),
+    queryFn: () => fetchPage({ page, pageRows: PAGE_ROWS }),
     placeholderData: keepPreviousData,
     refetchInterval: ({ state }) => (state.data?.rows.some((row) => row.isBeingChecked) ? CHECKED_MS : false),
   });
@@ -69,12 +69,12 @@ export function CertificatesPage() {
   );
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('certificates.title')}
         lead={t('certificates.lead')}
         actions={
           <>
-            {may('certificates.recoverable') && (
+            {can('certificates.recoverable') && (
               <Button
                 variant="default"
                 renderRoot={(props) => <Link to="/certificates/recovery" {...props} />}
@@ -82,11 +82,11 @@ export function CertificatesPage() {
                 {t('recovery.open')}
               </Button>
             )}
-            {may('certificates.import') && importButton}
+            {can('certificates.import') && importButton}
           </>
         }
       />
-      <KeyPages />
+      <CertificateTabs />
       <Group gap="sm" align="flex-end">
         <SearchField
           flex="3 1 220px"
@@ -94,7 +94,7 @@ export function CertificatesPage() {
           value={typed}
           onChange={setTyped}
         />
-        <OrderChoice
+        <SortSelect
           columns={certificateColumns(t)}
           value={order}
           onChange={(value) => {
@@ -114,21 +114,21 @@ export function CertificatesPage() {
           data={KINDS.map((k) => ({ value: k, label: t(`certificateKind.${k || 'every'}`) }))}
         />
       </div>
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {({ rows, total }) => (
           <Stack gap="md">
             <Surface flush>
               {rows.map((row) => (
-                <CertificateLine key={row.id} row={row} />
+                <CertificateItem key={row.id} row={row} />
               ))}
               {rows.length === 0 && (
-                <Teaching
+                <EmptyState
                   icon={<IconCertificate />}
                   title={t(settled ? 'certificates.notFound.title' : 'certificates.none.title')}
-                  action={may('certificates.import') ? importButton : undefined}
+                  action={can('certificates.import') ? importButton : undefined}
                 >
                   {t(settled ? 'certificates.notFound.text' : 'certificates.none.text')}
-                </Teaching>
+                </EmptyState>
               )}
             </Surface>
             <Group gap="sm">
@@ -139,20 +139,22 @@ export function CertificatesPage() {
                 <ExportButton
                   name={t('certificates.title')}
                   columns={certificateColumns(t)}
-                  rows={() => allPages(ask)}
+                  rows={() => fetchAllPages(fetchPage)}
                 />
               )}
             </Group>
-            {total > 0 && (kind === 'own' || kind === 'partner') && <SaveMany kind={kind} search={settled} />}
+            {total > 0 && (kind === 'own' || kind === 'partner') && (
+              <BulkExport kind={kind} search={settled} />
+            )}
           </Stack>
         )}
-      </Waiting>
+      </QueryResult>
       <ImportDialog opened={importing} onClose={close} />
     </>
   );
 }
 
-function CertificateLine({ row }: { row: CertificateRow }) {
+function CertificateItem({ row }: { row: CertificateRow }) {
   const { t, i18n } = useTranslation();
   const [technology = '', fingerprint = ''] = row.id.split('/');
   const first = row.addresses[0] ?? shortName(row.name);
@@ -164,7 +166,7 @@ function CertificateLine({ row }: { row: CertificateRow }) {
     row.usage.map((use) => t(`usage.${use}`)).join(', '), // Of a server: none.
     row.notAfterMs === null
       ? t('certificates.noEnd')
-      : t('certificates.until', { day: dayOf(row.notAfterMs, i18n.language) }),
+      : t('certificates.until', { day: formatDate(row.notAfterMs, i18n.language) }),
     row.kind === 'authority' ? '' : shortName(row.issuer),
   ];
   return (

@@ -4,7 +4,7 @@ import { IconDownload } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { useAction } from '../../../components/use-action.ts';
@@ -27,14 +27,14 @@ export function ExportMenu({
   onRevocation(): void;
 }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { id } = certificate;
   const saving = useAction(async (format: PublicFormat) =>
     saveFile(await api.certificates.export.query({ id, format })),
   );
   const formats = certificate.exports.filter(isPublic);
-  const secret = may('certificates.exportPrivate') && certificate.exports.find(isPrivate);
-  const revokes = may('certificates.exportRevocation') && certificate.exports.includes('openpgp-revocation');
+  const secret = can('certificates.exportPrivate') && certificate.exports.find(isPrivate);
+  const revokes = can('certificates.exportRevocation') && certificate.exports.includes('openpgp-revocation');
   return (
     <>
       <ErrorNotice error={saving.error} />

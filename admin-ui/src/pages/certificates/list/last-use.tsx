@@ -4,11 +4,11 @@ import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { CertificateRow, MailRow } from '../../../api/types.ts';
+import type { CertificateRow, MessageRow } from '../../../api/types.ts';
 import { Hint } from '../../../components/text.tsx';
-import { Ago } from '../../../components/time.tsx';
+import { RelativeTime } from '../../../components/time.tsx';
 
-const LOOKED_AT = 25; // The latest mails; who wants more looks at the list.
+const SEARCHED_ROWS = 25; // The latest mails; who wants more looks at the list.
 
 interface LastUseProps {
   readonly address: string;
@@ -19,7 +19,7 @@ export function LastUse({ address, technology }: LastUseProps) {
   const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['mails', 'last-use', address],
-    queryFn: () => api.mails.list.query({ search: address, limit: LOOKED_AT }),
+    queryFn: () => api.mails.list.query({ search: address, limit: SEARCHED_ROWS }),
   });
   const last = query.data?.rows.find((row) => isProtected(row, technology));
   return (
@@ -33,7 +33,8 @@ export function LastUse({ address, technology }: LastUseProps) {
       </Anchor>
       {last && (
         <Hint>
-          {t(last.zone === 'outside' ? 'certificate.lastIn' : 'certificate.lastOut')} <Ago atMs={last.atMs} />
+          {t(last.zone === 'outside' ? 'certificate.lastIn' : 'certificate.lastOut')}{' '}
+          <RelativeTime atMs={last.atMs} />
         </Hint>
       )}
     </div>
@@ -42,7 +43,7 @@ export function LastUse({ address, technology }: LastUseProps) {
 
 /** What came in tells only that it was protected, what left also how. */
 function isProtected(
-  { zone, verdict, protections }: MailRow,
+  { zone, verdict, protections }: MessageRow,
   technology: LastUseProps['technology'],
 ): boolean {
   if (zone !== 'outside') return protections.some((text) => text.startsWith(technology));

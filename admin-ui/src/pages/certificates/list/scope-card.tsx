@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
@@ -15,14 +15,14 @@ type Tags = CertificateDetail['reach']['tags'][number];
 const MARKS: readonly Tags['mark'][] = ['+', '-', 'none'];
 
 /** What the dialog is about. */
-type Asked = { kind: 'assign' } | { kind: 'unassign'; to: string } | ({ kind: 'tags' } & Tags);
+type ScopeEdit = { kind: 'assign' } | { kind: 'unassign'; to: string } | ({ kind: 'tags' } & Tags);
 
-export function ReachCard({ certificate }: { certificate: CertificateDetail }) {
+export function ScopeCard({ certificate }: { certificate: CertificateDetail }) {
   const { t } = useTranslation();
-  const may = useMay();
-  const [asked, setAsked] = useState<Asked | null>(null);
+  const can = useCan();
+  const [edit, setEdit] = useState<ScopeEdit | null>(null);
   const { assignedTo, tags } = certificate.reach;
-  const mayAssign = may('certificates.assign') && certificate.kind !== 'authority';
+  const canAssign = can('certificates.assign') && certificate.kind !== 'authority';
   return (
     <Surface title={t('reach.title')}>
       <Stack gap="sm" align="flex-start">
@@ -34,11 +34,11 @@ export function ReachCard({ certificate }: { certificate: CertificateDetail }) {
             <List.Item key={to}>
               <Group gap="xs">
                 {t('reach.assigned', { to })}
-                {mayAssign && (
+                {canAssign && (
                   <Button
                     size="compact-sm"
                     variant="subtle"
-                    onClick={() => setAsked({ kind: 'unassign', to })}
+                    onClick={() => setEdit({ kind: 'unassign', to })}
                   >
                     {t('reach.unassign')}
                   </Button>
@@ -50,11 +50,11 @@ export function ReachCard({ certificate }: { certificate: CertificateDetail }) {
             <List.Item key={one.domain}>
               <Group gap="xs">
                 {t(one.mark === 'none' ? 'reach.noTags' : 'reach.tags', one)}
-                {may('certificates.chooseTagMark') && (
+                {can('certificates.chooseTagMark') && (
                   <Button
                     size="compact-sm"
                     variant="subtle"
-                    onClick={() => setAsked({ kind: 'tags', ...one })}
+                    onClick={() => setEdit({ kind: 'tags', ...one })}
                   >
                     {t('reach.change')}
                   </Button>
@@ -63,47 +63,47 @@ export function ReachCard({ certificate }: { certificate: CertificateDetail }) {
             </List.Item>
           ))}
         </List>
-        {mayAssign && (
-          <SecondaryButton onClick={() => setAsked({ kind: 'assign' })}>{t('reach.assign')}</SecondaryButton>
+        {canAssign && (
+          <SecondaryButton onClick={() => setEdit({ kind: 'assign' })}>{t('reach.assign')}</SecondaryButton>
         )}
       </Stack>
-      {asked && <ReachDialog certificate={certificate} asked={asked} onClose={() => setAsked(null)} />}
+      {edit && <ScopeDialog certificate={certificate} edit={edit} onClose={() => setEdit(null)} />}
     </Surface>
   );
 }
 
-interface ReachDialogProps {
+interface ScopeDialogProps {
   certificate: CertificateDetail;
-  asked: Asked;
+  edit: ScopeEdit;
   onClose(): void;
 }
 
-function ReachDialog({ certificate: { id, kind }, asked, onClose }: ReachDialogProps) {
+function ScopeDialog({ certificate: { id, kind }, edit, onClose }: ScopeDialogProps) {
   const { t } = useTranslation();
-  const form = useForm({ to: '', mark: asked.kind === 'tags' ? asked.mark : '+' });
+  const form = useForm({ to: '', mark: edit.kind === 'tags' ? edit.mark : '+' });
   const { to, mark } = form.values;
   const change = async (reason: string): Promise<void> => {
-    if (asked.kind === 'assign') await api.certificates.assign.mutate({ id, to: to.trim(), reason });
-    if (asked.kind === 'unassign') await api.certificates.unassign.mutate({ id, to: asked.to, reason });
-    if (asked.kind === 'tags')
-      await api.certificates.chooseTagMark.mutate({ domain: asked.domain, mark, reason });
+    if (edit.kind === 'assign') await api.certificates.assign.mutate({ id, to: to.trim(), reason });
+    if (edit.kind === 'unassign') await api.certificates.unassign.mutate({ id, to: edit.to, reason });
+    if (edit.kind === 'tags')
+      await api.certificates.chooseTagMark.mutate({ domain: edit.domain, mark, reason });
   };
-  const explained = kind === 'own' && asked.kind !== 'tags' ? (`${asked.kind}Own` as const) : asked.kind;
+  const explained = kind === 'own' && edit.kind !== 'tags' ? (`${edit.kind}Own` as const) : edit.kind;
   return (
     <ReasonDialog
-      title={t(`reach.${asked.kind === 'tags' ? 'change' : asked.kind}`)}
+      title={t(`reach.${edit.kind === 'tags' ? 'change' : edit.kind}`)}
       explanation={t(`reach.explained.${explained}`)}
       action={t('reach.save')}
-      blocked={asked.kind === 'assign' && to.trim() === ''}
+      blocked={edit.kind === 'assign' && to.trim() === ''}
       onClose={onClose}
       onConfirm={change}
       success={t('reach.done')}
       invalidates={[['certificates']]}
     >
-      {asked.kind === 'assign' && <TextInput label={t('reach.to')} {...form.field('to')} required />}
-      {asked.kind === 'tags' && (
+      {edit.kind === 'assign' && <TextInput label={t('reach.to')} {...form.field('to')} required />}
+      {edit.kind === 'tags' && (
         <Select
-          label={asked.domain}
+          label={edit.domain}
           {...form.field('mark')}
           data={MARKS.map((value) => ({ value, label: t(`reach.mark.${value}`) }))}
         />

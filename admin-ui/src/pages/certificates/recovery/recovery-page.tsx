@@ -7,14 +7,14 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { RecoverableKey } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
-import { Teaching } from '../../../components/empty-state.tsx';
-import { Mark, type Tone } from '../../../components/mark.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { useCan } from '../../../auth/use-session.ts';
+import { EmptyState } from '../../../components/empty-state.tsx';
+import { StatusBadge, type Tone } from '../../../components/mark.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Caption } from '../../../components/text.tsx';
-import { dayOf } from '../../../components/time.tsx';
+import { formatDate } from '../../../components/time.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { PrivateFileDialog } from '../private-file-dialog.tsx';
 import { shortName } from '../short-name.ts';
@@ -33,7 +33,7 @@ export function RecoveryPage() {
   });
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('recovery.title')}
         lead={
           <Anchor renderRoot={(props) => <Link to="/certificates" {...props} />}>
@@ -64,7 +64,7 @@ export function RecoveryPage() {
 
 function KeysOf({ address }: { address: string }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const query = useQuery({
     queryKey: ['certificates', 'recoverable', address],
     queryFn: () => api.certificates.recoverable.query({ address }),
@@ -74,14 +74,14 @@ function KeysOf({ address }: { address: string }) {
   // A key of a whole domain opens everybody's mail: it goes along only when it is asked for.
   const isChosen = (key: RecoverableKey): boolean => changed.get(key.keyId) ?? key.reach !== 'domain';
   return (
-    <Waiting query={query}>
+    <QueryResult query={query}>
       {(keys) => {
         const chosen = keys.filter(isChosen);
         return (
           <Stack gap="md">
             <Surface title={t('recovery.found', { count: keys.length })} flush>
               {keys.map((key) => (
-                <KeyLine
+                <KeyItem
                   key={key.keyId}
                   row={key}
                   chosen={isChosen(key)}
@@ -89,12 +89,12 @@ function KeysOf({ address }: { address: string }) {
                 />
               ))}
               {keys.length === 0 && (
-                <Teaching icon={<IconKeyOff />} title={t('recovery.none.title')}>
+                <EmptyState icon={<IconKeyOff />} title={t('recovery.none.title')}>
                   {t('recovery.none.text')}
-                </Teaching>
+                </EmptyState>
               )}
             </Surface>
-            {keys.length > 0 && may('certificates.recover') && (
+            {keys.length > 0 && can('certificates.recover') && (
               <Group>
                 <Button
                   leftSection={<IconKey size={16} aria-hidden />}
@@ -123,20 +123,20 @@ function KeysOf({ address }: { address: string }) {
           </Stack>
         );
       }}
-    </Waiting>
+    </QueryResult>
   );
 }
 
-interface KeyLineProps {
+interface KeyItemProps {
   readonly row: RecoverableKey;
   readonly chosen: boolean;
   onChoose(on: boolean): void;
 }
 
-function KeyLine({ row, chosen, onChoose }: KeyLineProps) {
+function KeyItem({ row, chosen, onChoose }: KeyItemProps) {
   const { t, i18n } = useTranslation();
   const [technology = '', fingerprint = ''] = row.id.split('/');
-  const from = dayOf(row.fromMs, i18n.language);
+  const from = formatDate(row.fromMs, i18n.language);
   const notes = [
     row.reach === 'domain' ? t('recovery.ofDomain') : row.reach === 'address' ? t('recovery.assigned') : '',
     row.alsoFor.length > 0 ? t('recovery.alsoFor', { addresses: row.alsoFor.join(', ') }) : '',
@@ -165,13 +165,13 @@ function KeyLine({ row, chosen, onChoose }: KeyLineProps) {
           >
             {shortName(row.name)}
           </Anchor>
-          <Mark tone={TONES[row.state]}>{t(`recovery.state.${row.state}`)}</Mark>
+          <StatusBadge tone={TONES[row.state]}>{t(`recovery.state.${row.state}`)}</StatusBadge>
         </Group>
         <Caption>
           {t(`technology.${technology}`)} ·{' '}
           {row.untilMs === null
             ? t('import.validFrom', { from })
-            : t('import.valid', { from, until: dayOf(row.untilMs, i18n.language) })}
+            : t('import.valid', { from, until: formatDate(row.untilMs, i18n.language) })}
         </Caption>
         {notes
           .filter((note) => note !== '')

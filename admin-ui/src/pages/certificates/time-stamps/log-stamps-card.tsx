@@ -4,11 +4,11 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
 
@@ -19,7 +19,7 @@ const REFRESH_MS = 5000; // The first stamp comes within seconds.
 
 export function LogStampsCard() {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [chosen, setChosen] = useState<number | null>(null);
   const query = useQuery({
     queryKey: ['log-stamps'],
@@ -39,7 +39,7 @@ export function LogStampsCard() {
   };
   return (
     <Surface title={t('logStamps.title')}>
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {({ last, failure }) => (
           <Stack gap="sm">
             <Hint>{t('logStamps.text')}</Hint>
@@ -54,7 +54,7 @@ export function LogStampsCard() {
                 {t('alarm.log-not-stamped.do', failure)}
               </Notice>
             )}
-            {may('checkpointStamps.choose') && (
+            {can('checkpointStamps.choose') && (
               <Group>
                 <SecondaryButton onClick={() => setChosen(now || HOUR)}>
                   {t('logStamps.change')}
@@ -63,7 +63,7 @@ export function LogStampsCard() {
             )}
           </Stack>
         )}
-      </Waiting>
+      </QueryResult>
       <ReasonDialog
         opened={chosen !== null}
         title={t('logStamps.title')}

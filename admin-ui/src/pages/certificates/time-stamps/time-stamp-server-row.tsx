@@ -3,11 +3,11 @@ import { Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TimeStampServerRow } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { LongText, RowTitle } from '../../../components/text.tsx';
-import { dayOf, fullTime } from '../../../components/time.tsx';
+import { formatDate, formatDateTime } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
 interface LineProps {
@@ -16,16 +16,16 @@ interface LineProps {
   onRemove(): void;
 }
 
-export function TimeStampServerLine({ server, onEdit, onRemove }: LineProps) {
+export function TimeStampServerItem({ server, onEdit, onRemove }: LineProps) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { url, user, policy, trusted } = server;
   const trial = useAction(() => api.timeStamps.try.mutate({ url }));
   const facts = [
     ...(user === null ? [] : [t('timeStamps.signsIn', { user })]),
     ...(policy === null ? [] : [t('timeStamps.byPolicy', { policy })]),
     ...trusted.map(({ name, notAfterMs }) =>
-      t('timeStamps.trusts', { name, day: dayOf(notAfterMs, i18n.language) }),
+      t('timeStamps.trusts', { name, day: formatDate(notAfterMs, i18n.language) }),
     ),
   ];
   return (
@@ -40,7 +40,7 @@ export function TimeStampServerLine({ server, onEdit, onRemove }: LineProps) {
         <RowButton loading={trial.isPending} onClick={() => trial.mutate()}>
           {t('timeStamps.try')}
         </RowButton>
-        {may('timeStamps.set') && (
+        {can('timeStamps.set') && (
           <>
             <RowButton onClick={onEdit}>{t('timeStamps.edit')}</RowButton>
             <RowButton onClick={onRemove}>{t('timeStamps.remove.action')}</RowButton>
@@ -52,7 +52,7 @@ export function TimeStampServerLine({ server, onEdit, onRemove }: LineProps) {
           <Notice tone={trial.data.ok ? 'good' : 'bad'}>
             {trial.data.ok
               ? t('timeStamps.works', {
-                  at: fullTime(trial.data.atMs, i18n.language),
+                  at: formatDateTime(trial.data.atMs, i18n.language),
                   authority: trial.data.authority,
                 })
               : t('timeStamps.fails', { why: trial.data.why })}

@@ -7,36 +7,36 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TimeStampServerRow } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
-import { Teaching } from '../../../components/empty-state.tsx';
+import { EmptyState } from '../../../components/empty-state.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint } from '../../../components/text.tsx';
-import { KeyPages } from '../certificate-tabs.tsx';
+import { CertificateTabs } from '../certificate-tabs.tsx';
 import { LogStampsCard } from './log-stamps-card.tsx';
 import { TimeStampServerDialog } from './time-stamp-server-dialog.tsx';
-import { TimeStampServerLine } from './time-stamp-server-row.tsx';
+import { TimeStampServerItem } from './time-stamp-server-row.tsx';
 
 export function TimeStampsPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [editing, setEditing] = useState<TimeStampServerRow | 'new' | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
   const query = useQuery({ queryKey: ['time-stamps'], queryFn: () => api.timeStamps.servers.query() });
   const add = <AddButton onClick={() => setEditing('new')}>{t('timeStamps.add')}</AddButton>;
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('timeStamps.title')}
         lead={t('timeStamps.lead')}
-        actions={may('timeStamps.set') ? add : undefined}
+        actions={can('timeStamps.set') ? add : undefined}
       />
-      <KeyPages />
-      <Waiting query={query}>
+      <CertificateTabs />
+      <QueryResult query={query}>
         {(servers) => (
           <Stack gap="sm">
             <Surface flush>
@@ -45,7 +45,7 @@ export function TimeStampsPage() {
                 rows={servers}
                 columns={[{ label: t('list.address'), value: (row) => row.url }]}
                 line={(server) => (
-                  <TimeStampServerLine
+                  <TimeStampServerItem
                     key={server.url}
                     server={server}
                     onEdit={() => setEditing(server)}
@@ -54,20 +54,20 @@ export function TimeStampsPage() {
                 )}
               />
               {servers.length === 0 && (
-                <Teaching
+                <EmptyState
                   icon={<IconClockCheck />}
                   title={t('timeStamps.none.title')}
-                  action={may('timeStamps.set') ? add : undefined}
+                  action={can('timeStamps.set') ? add : undefined}
                 >
                   {t('timeStamps.none.text')}
-                </Teaching>
+                </EmptyState>
               )}
             </Surface>
             {servers.length > 0 && <Hint>{t('timeStamps.rules')}</Hint>}
           </Stack>
         )}
-      </Waiting>
-      {may('checkpointStamps.state') && <LogStampsCard />}
+      </QueryResult>
+      {can('checkpointStamps.state') && <LogStampsCard />}
       {editing !== null && (
         <TimeStampServerDialog server={editing === 'new' ? null : editing} onClose={() => setEditing(null)} />
       )}

@@ -2,7 +2,7 @@
 import { Group, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
@@ -33,7 +33,7 @@ export function BounceStep({ number, server: { name, settings, passed, certifica
 
 function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isReady: boolean }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const form = useForm({ address: '' });
   const send = useAction(
     () => api.cloud.sendBounce.mutate({ name, test, address: form.values.address.trim() }),
@@ -41,7 +41,7 @@ function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isRea
       invalidates: [CLOUD_KEY],
     },
   );
-  if (!may('cloud.sendBounce')) return null;
+  if (!can('cloud.sendBounce')) return null;
   const taken = send.data?.taken ? 'taken' : 'refused';
   return (
     <form onSubmit={form.onSubmit(() => send.mutate())} style={{ width: '100%' }}>

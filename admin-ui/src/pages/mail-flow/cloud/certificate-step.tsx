@@ -4,16 +4,16 @@ import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { invalidate } from '../../../api/query-client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { LongText } from '../../../components/text.tsx';
-import { dayOf } from '../../../components/time.tsx';
+import { formatDate } from '../../../components/time.tsx';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 import { CLOUD_KEY } from './use-cloud.ts';
 
 export function CertificateStep({ number, server: { name, certificate } }: StepProps) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const set = useMutation({
     async mutationFn(file: File) {
       await api.cloud.setCertificate.mutate({ name, pem: await file.text() });
@@ -31,11 +31,11 @@ export function CertificateStep({ number, server: { name, certificate } }: StepP
         <LongText>
           {t('cloud.certificate.is', {
             names: certificate.names.join(', '),
-            day: dayOf(certificate.notAfterMs, i18n.language),
+            day: formatDate(certificate.notAfterMs, i18n.language),
           })}
         </LongText>
       )}
-      {may('cloud.setCertificate') && (
+      {can('cloud.setCertificate') && (
         <Group gap="sm">
           <FileButton accept=".pem,.crt,.txt" onChange={(file) => file && set.mutate(file)}>
             {(props) => (

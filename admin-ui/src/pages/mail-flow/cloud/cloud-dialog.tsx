@@ -4,7 +4,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow, CloudSettings } from '../../../api/types.ts';
 import { FormDialog } from '../../../components/form-dialog.tsx';
-import { RadioChoice } from '../../../components/radio-choice.tsx';
+import { RadioGroupField } from '../../../components/radio-choice.tsx';
 import type { Form } from '../../../components/use-form.ts';
 import { splitList, useForm } from '../../../components/use-form.ts';
 import { CLOUD_KEY } from './use-cloud.ts';
@@ -70,7 +70,7 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
     >
       {server === null && (
         <>
-          <RadioChoice
+          <RadioGroupField
             label={t('cloud.which')}
             value={draft.kind}
             onChange={(kind) => form.setValues({ kind, host: '', relayHost: '' })}
@@ -118,7 +118,7 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
           }}
         />
       )}
-      <WayFields form={form} />
+      <RoutingFields form={form} />
       {server && (
         <TextInput
           label={t('reason.label')}
@@ -133,7 +133,7 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
   );
 }
 
-function WayFields({ form }: { form: Form<CloudValues> }) {
+function RoutingFields({ form }: { form: Form<CloudValues> }) {
   const { t } = useTranslation();
   const { setup, wayOut, user, kind } = form.values;
   const isExchange = kind === 'exchange-online';
@@ -143,12 +143,12 @@ function WayFields({ form }: { form: Form<CloudValues> }) {
   };
   return (
     <>
-      <RadioChoice
+      <RadioGroupField
         label={t('cloud.mx')}
         {...form.field('setup.mx')}
         choices={{ gateway: t('cloud.mxGateway'), cloud: t('cloud.mxCloud') }}
       />
-      <RadioChoice
+      <RadioGroupField
         label={t('cloud.wayOut')}
         {...form.field('wayOut')}
         choices={{ internet: t('cloud.wayInternet'), tenant: t('cloud.wayTenant') }}

@@ -8,51 +8,51 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
-import { Teaching } from '../../../components/empty-state.tsx';
-import { Mark } from '../../../components/mark.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { EmptyState } from '../../../components/empty-state.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint } from '../../../components/text.tsx';
-import { FlowPages } from '../mail-flow-tabs.tsx';
+import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
 import { CLOUD_KEY } from './use-cloud.ts';
 
 export function CloudPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const navigate = useNavigate();
   const [adding, setAdding] = useState(false);
   const query = useQuery({ queryKey: CLOUD_KEY, queryFn: () => api.cloud.list.query() });
-  const add = may('cloud.add') && <AddButton onClick={() => setAdding(true)}>{t('cloud.add')}</AddButton>;
+  const add = can('cloud.add') && <AddButton onClick={() => setAdding(true)}>{t('cloud.add')}</AddButton>;
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('cloud.title')}
         lead={t('cloud.lead')}
         actions={query.data && query.data.length > 0 && add}
       />
-      <FlowPages />
-      <Waiting query={query}>
+      <MailFlowTabs />
+      <QueryResult query={query}>
         {(servers) => (
           <Surface flush>
             <RowList
               name={t('cloud.title')}
               rows={servers}
               columns={[{ label: t('list.name'), value: (row) => row.name }]}
-              line={(server) => <CloudLine key={server.name} server={server} />}
+              line={(server) => <CloudItem key={server.name} server={server} />}
             />
             {servers.length === 0 && (
-              <Teaching icon={<IconCloud />} title={t('cloud.none.title')} action={add}>
+              <EmptyState icon={<IconCloud />} title={t('cloud.none.title')} action={add}>
                 {t('cloud.none.text')}
-              </Teaching>
+              </EmptyState>
             )}
           </Surface>
         )}
-      </Waiting>
+      </QueryResult>
       {adding && (
         <CloudDialog
           server={null}
@@ -64,7 +64,7 @@ export function CloudPage() {
   );
 }
 
-function CloudLine({ server: { name, settings, returns } }: { server: CloudServerRow }) {
+function CloudItem({ server: { name, settings, returns } }: { server: CloudServerRow }) {
   const { t } = useTranslation();
   return (
     <Link to="/mail-flow/cloud/$name" params={{ name }} className="sg-row-link">
@@ -77,7 +77,9 @@ function CloudLine({ server: { name, settings, returns } }: { server: CloudServe
             {t(`cloud.kind.${settings.kind}`)} · {settings.domains.join(', ')}
           </Hint>
         </div>
-        <Mark tone={returns ? 'good' : 'calm'}>{t(returns ? 'cloud.inUse' : 'cloud.beingSetUp')}</Mark>
+        <StatusBadge tone={returns ? 'good' : 'calm'}>
+          {t(returns ? 'cloud.inUse' : 'cloud.beingSetUp')}
+        </StatusBadge>
       </Group>
     </Link>
   );

@@ -6,27 +6,27 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { BounceStep } from './bounce-step.tsx';
 import { CertificateStep } from './certificate-step.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
-import { EndCard } from './end-card.tsx';
+import { DisconnectCard } from './end-card.tsx';
 import { ExchangeStep } from './exchange-step.tsx';
 import { GoogleStep } from './google-step.tsx';
 import { MailInStep, MailOutStep } from './mail-test-step.tsx';
 import { ReturnStep } from './return-step.tsx';
 import { StartStep } from './start-step.tsx';
 import { CLOUD_KEY } from './use-cloud.ts';
-import { WordsCard } from './words-card.tsx';
+import { SecretsCard } from './words-card.tsx';
 
 const route = getRouteApi('/mail-flow/cloud/$name');
 
 export function CloudServerPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { name } = route.useParams();
   const [changing, setChanging] = useState(false);
   const query = useQuery({ queryKey: CLOUD_KEY, queryFn: () => api.cloud.list.query() });
@@ -34,7 +34,7 @@ export function CloudServerPage() {
   if (query.data && !server) return <Navigate to="/mail-flow/cloud" replace />;
   return (
     <>
-      <PageHead
+      <PageHeader
         title={name}
         lead={
           <Anchor renderRoot={(props) => <Link to="/mail-flow/cloud" {...props} />}>
@@ -43,12 +43,12 @@ export function CloudServerPage() {
         }
         actions={
           server &&
-          may('cloud.change') && (
+          can('cloud.change') && (
             <SecondaryButton onClick={() => setChanging(true)}>{t('cloud.change')}</SecondaryButton>
           )
         }
       />
-      <Waiting query={query}>{() => server && <Steps server={server} />}</Waiting>
+      <QueryResult query={query}>{() => server && <Steps server={server} />}</QueryResult>
       {changing && server && (
         <CloudDialog server={server} onClose={() => setChanging(false)} onDone={() => setChanging(false)} />
       )}
@@ -63,7 +63,7 @@ function Steps({ server }: { server: CloudServerRow }) {
     queryFn: () => api.cloudGuide.get.query({ name }),
   });
   return (
-    <Waiting query={query}>
+    <QueryResult query={query}>
       {(guide) => {
         const isExchange = guide.kind === 'exchange-online';
         const about = { server, guide };
@@ -81,11 +81,11 @@ function Steps({ server }: { server: CloudServerRow }) {
               // biome-ignore lint/suspicious/noArrayIndexKey: the steps of a cloud never change their places.
               <Step key={at} number={at + 1} {...about} />
             ))}
-            <WordsCard server={server} />
-            <EndCard {...about} />
+            <SecretsCard server={server} />
+            <DisconnectCard {...about} />
           </Stack>
         );
       }}
-    </Waiting>
+    </QueryResult>
   );
 }

@@ -3,7 +3,7 @@ import { Stack } from '@mantine/core';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { CloudGuide, CloudServerRow } from '../../../api/types.ts';
-import { Mark } from '../../../components/mark.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { LongText } from '../../../components/text.tsx';
 
@@ -26,7 +26,7 @@ interface CloudStepProps {
 export function CloudStep({ number, title, text, done, children }: CloudStepProps) {
   const { t } = useTranslation();
   const mark = done !== null && (
-    <Mark tone={done ? 'good' : 'none'}>{t(done ? 'cloud.done' : 'cloud.toDo')}</Mark>
+    <StatusBadge tone={done ? 'good' : 'none'}>{t(done ? 'cloud.done' : 'cloud.toDo')}</StatusBadge>
   );
   return (
     <Surface title={`${number}. ${title}`} aside={mark}>

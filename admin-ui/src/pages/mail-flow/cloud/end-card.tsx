@@ -4,21 +4,21 @@ import { useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import type { StepProps } from './cloud-step.tsx';
 import { Commands, ScriptButton } from './script-button.tsx';
 import { CLOUD_KEY } from './use-cloud.ts';
 
-export function EndCard({ server: { name, settings }, guide }: Omit<StepProps, 'number'>) {
+export function DisconnectCard({ server: { name, settings }, guide }: Omit<StepProps, 'number'>) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const navigate = useNavigate();
   const [removing, setRemoving] = useState(false);
   const isExchange = settings.kind === 'exchange-online';
   const file = `.\\sealgate-${name}-undo.ps1`;
-  if (!may('cloud.remove')) return null;
+  if (!can('cloud.remove')) return null;
   return (
     <Surface title={t('cloud.end.title')}>
       <Stack gap="sm" align="flex-start">

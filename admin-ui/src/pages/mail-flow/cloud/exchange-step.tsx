@@ -1,14 +1,14 @@
 /** Sets up Exchange Online by a script; with a text for Microsoft Support, who may have to enable a connector. */
 import { Accordion, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { CopyTextButton } from '../../../components/copy-text-button.tsx';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 import { Commands, ScriptButton } from './script-button.tsx';
 
 export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { supportRequest, certificateName } = guide;
   const file = `.\\sealgate-${name}-connect.ps1`;
   return (
@@ -18,7 +18,7 @@ export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
       text={t('cloud.exchange.text', { name: certificateName ?? '…' })}
       done={null}
     >
-      {may('cloudGuide.script') && (
+      {can('cloudGuide.script') && (
         <ScriptButton name={name} what="connect" disabled={certificateName === null} />
       )}
       <Text size="sm">{t('cloud.exchange.run')}</Text>

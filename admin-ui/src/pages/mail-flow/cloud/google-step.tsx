@@ -2,7 +2,7 @@
 import { Button, Code, CopyButton, DataList, Group, Stack, Text, Title, UnstyledButton } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Hint } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
@@ -12,11 +12,11 @@ type GoogleSettings = Awaited<ReturnType<typeof api.cloudGuide.googleSteps.mutat
 
 export function GoogleStep({ number, server: { name } }: StepProps) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const steps = useAction(() => api.cloudGuide.googleSteps.mutate({ name }));
   return (
     <CloudStep number={number} title={t('cloud.google.title')} text={t('cloud.google.text')} done={null}>
-      {may('cloudGuide.googleSteps') && !steps.data && (
+      {can('cloudGuide.googleSteps') && !steps.data && (
         <Button loading={steps.isPending} onClick={() => steps.mutate()}>
           {t('cloud.google.show')}
         </Button>

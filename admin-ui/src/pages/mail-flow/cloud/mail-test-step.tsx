@@ -6,7 +6,7 @@ import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TestFinding } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { LongText } from '../../../components/text.tsx';
@@ -40,9 +40,9 @@ export const MailInStep = (props: StepProps) => <MailTestStep {...props} test="i
 function MailTestStep({ number, server, guide, test }: StepProps & { test: TestMail }) {
   const { t } = useTranslation();
   const form = useForm({ address: '' });
-  const [asked, setAsked] = useState<{ address: string; sinceMs: number } | null>(null);
+  const [search, setSearch] = useState<{ address: string; sinceMs: number } | null>(null);
   const submit = form.onSubmit(() => {
-    setAsked({ address: form.values.address.trim(), sinceMs: Date.now() - SENT_BEFORE_MS });
+    setSearch({ address: form.values.address.trim(), sinceMs: Date.now() - SENT_BEFORE_MS });
   });
   return (
     <CloudStep
@@ -67,7 +67,7 @@ function MailTestStep({ number, server, guide, test }: StepProps & { test: TestM
           <SecondaryButton type="submit">{t('cloud.test.look')}</SecondaryButton>
         </Group>
       </form>
-      {asked && <Found name={server.name} test={test} {...asked} isRecorded={'arrival' in server.passed} />}
+      {search && <Found name={server.name} test={test} {...search} isRecorded={'arrival' in server.passed} />}
     </CloudStep>
   );
 }
@@ -81,7 +81,7 @@ interface FoundProps {
 }
 
 function Found({ name, test, address, sinceMs, isRecorded }: FoundProps) {
-  const may = useMay();
+  const can = useCan();
   const query = useQuery({
     queryKey: ['test-mail', name, test, address, sinceMs],
     queryFn: () => api.cloudGuide.find.query({ name, test, address, sinceMs }),
@@ -92,7 +92,7 @@ function Found({ name, test, address, sinceMs, isRecorded }: FoundProps) {
   });
   const state = query.data?.state ?? 'nothing';
   const isProven = test === 'out' && state !== 'nothing' && state !== 'not-proven';
-  const isNew = isProven && !isRecorded && may('cloud.checkArrival');
+  const isNew = isProven && !isRecorded && can('cloud.checkArrival');
   useEffect(() => {
     if (isNew) record();
   }, [isNew, record]);

@@ -5,27 +5,27 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { ShownPassword } from '../../../components/shown-password.tsx';
+import { RevealedSecret } from '../../../components/shown-password.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { CLOUD_KEY } from './use-cloud.ts';
 
-type WordUse = CloudServerRow['oldWords'][number];
+type SecretUse = CloudServerRow['oldWords'][number];
 
-const USES: Readonly<Record<CloudServerRow['settings']['kind'], readonly WordUse[]>> = {
+const USES: Readonly<Record<CloudServerRow['settings']['kind'], readonly SecretUse[]>> = {
   'exchange-online': ['outgoing', 'incoming'],
   'google-workspace': ['proof', 'outgoing', 'incoming'],
 };
 
-export function WordsCard({ server: { name, settings, oldWords } }: { server: CloudServerRow }) {
+export function SecretsCard({ server: { name, settings, oldWords } }: { server: CloudServerRow }) {
   const { t } = useTranslation();
-  const may = useMay();
-  const [use, setUse] = useState<WordUse | null>(null);
+  const can = useCan();
+  const [use, setUse] = useState<SecretUse | null>(null);
   const words = useMutation({ mutationFn: () => api.cloud.words.mutate({ name }), gcTime: 0 });
-  if (!may('cloud.changeWord')) return null;
+  if (!can('cloud.changeWord')) return null;
   const isOld = use !== null && oldWords.includes(use);
   const act = t(isOld ? 'cloud.words.drop' : 'cloud.words.change');
   const confirm = async (reason: string): Promise<void> => {
@@ -41,14 +41,14 @@ export function WordsCard({ server: { name, settings, oldWords } }: { server: Cl
           <Group key={one} justify="space-between" gap="xs">
             <Stack gap={4}>
               <Text size="sm">{t(`cloud.words.${one}`)}</Text>
-              {words.data && <ShownPassword password={words.data[one]} />}
+              {words.data && <RevealedSecret password={words.data[one]} />}
             </Stack>
             <RowButton onClick={() => setUse(one)}>
               {t(oldWords.includes(one) ? 'cloud.words.drop' : 'cloud.words.change')}
             </RowButton>
           </Group>
         ))}
-        {may('cloud.words') && (
+        {can('cloud.words') && (
           <Group>
             <SecondaryButton
               loading={words.isPending}

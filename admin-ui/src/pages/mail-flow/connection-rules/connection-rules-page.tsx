@@ -2,31 +2,31 @@
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
-import { FlowPages } from '../mail-flow-tabs.tsx';
-import { DoorLimitsCard } from './limits-card.tsx';
-import { DoorRefusedCard } from './rejections-card.tsx';
-import { DoorRulesCard } from './rules-card.tsx';
-import { DoorTryCard } from './test-card.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { MailFlowTabs } from '../mail-flow-tabs.tsx';
+import { LimitsCard } from './limits-card.tsx';
+import { RejectionsCard } from './rejections-card.tsx';
+import { RulesCard } from './rules-card.tsx';
+import { TestCard } from './test-card.tsx';
 
-export function DoorPage() {
+export function ConnectionRulesPage() {
   const { t } = useTranslation();
   const query = useQuery({ queryKey: ['door'], queryFn: () => api.door.state.query() });
   return (
     <>
-      <PageHead title={t('door.title')} lead={t('door.lead')} />
-      <FlowPages />
-      <Waiting query={query}>
+      <PageHeader title={t('door.title')} lead={t('door.lead')} />
+      <MailFlowTabs />
+      <QueryResult query={query}>
         {(state) => (
           <>
-            <DoorRulesCard state={state} />
-            <DoorTryCard listeners={state.listeners.map(({ name }) => name)} />
-            <DoorLimitsCard limits={state.limits} />
+            <RulesCard state={state} />
+            <TestCard listeners={state.listeners.map(({ name }) => name)} />
+            <LimitsCard limits={state.limits} />
           </>
         )}
-      </Waiting>
-      <DoorRefusedCard />
+      </QueryResult>
+      <RejectionsCard />
     </>
   );
 }

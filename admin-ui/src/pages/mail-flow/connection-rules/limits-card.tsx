@@ -3,14 +3,14 @@ import { Group, NativeSelect, NumberInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { DoorState } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import type { ConnectionRulesState } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint, RowTitle } from '../../../components/text.tsx';
 
-type Limit = DoorState['limits'][number];
+type Limit = ConnectionRulesState['limits'][number];
 type Change = Parameters<typeof api.door.setLimits.mutate>[0]['limits'];
 
 const MB = 1024 * 1024;
@@ -20,9 +20,9 @@ const CHECKS = ['peerName', 'heloName', 'senderDomain', 'recipientDomain'] as co
 const FOLLOWS = ['off', 'later', 'refuse'] as const;
 const SESSION_LOGS = ['none', 'sessions', 'commands'] as const;
 
-export function DoorLimitsCard({ limits }: { limits: readonly Limit[] }) {
+export function LimitsCard({ limits }: { limits: readonly Limit[] }) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [editing, setEditing] = useState<Limit | null>(null);
   const number = new Intl.NumberFormat(i18n.language);
   const shown = ({ name, value }: Limit): string => {
@@ -42,7 +42,7 @@ export function DoorLimitsCard({ limits }: { limits: readonly Limit[] }) {
               </RowTitle>
               <Hint>{t(`door.from.${limit.from}`)}</Hint>
             </div>
-            {may('door.setLimits') && (
+            {can('door.setLimits') && (
               <RowButton
                 onClick={() => setEditing(limit)}
                 aria-label={`${t('door.change')}: ${t(`door.limit.${limit.name}`)}`}

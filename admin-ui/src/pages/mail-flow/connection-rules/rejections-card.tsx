@@ -4,17 +4,17 @@ import { Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { Waiting } from '../../../components/query-result.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint, LongText } from '../../../components/text.tsx';
-import { Ago } from '../../../components/time.tsx';
+import { RelativeTime } from '../../../components/time.tsx';
 
-export function DoorRefusedCard() {
+export function RejectionsCard() {
   const { t } = useTranslation();
   const query = useQuery({ queryKey: ['door', 'refused'], queryFn: () => api.door.refused.query() });
   return (
-    <Waiting query={query}>
+    <QueryResult query={query}>
       {(rows) => (
         <Surface title={t('door.refused')} flush>
           {rows.length === 0 && (
@@ -38,7 +38,7 @@ export function DoorRefusedCard() {
               <div key={Object.values(row).join(' ')} className="sg-row">
                 <LongText>{row.reply}</LongText>
                 <Hint long>
-                  <Ago atMs={row.atMs} /> ·{' '}
+                  <RelativeTime atMs={row.atMs} /> ·{' '}
                   {[row.peer, row.listener, row.sender, row.recipient].filter(Boolean).join(' · ')}
                   {row.rule !== null && ` · ${t('door.byRule', { rule: row.rule })}`}
                 </Hint>
@@ -47,6 +47,6 @@ export function DoorRefusedCard() {
           />
         </Surface>
       )}
-    </Waiting>
+    </QueryResult>
   );
 }

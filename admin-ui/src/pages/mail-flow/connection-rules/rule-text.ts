@@ -4,7 +4,7 @@ import type { ConnectionRule } from '../../../api/types.ts';
 
 const listed = (items: readonly (string | number)[]): string => items.join(', ');
 
-export function whomWords(rule: ConnectionRule, t: TFunction): string {
+export function describeMatch(rule: ConnectionRule, t: TFunction): string {
   const parts = [
     rule.peers && t('door.whom.peers', { list: listed(rule.peers) }),
     rule.listeners && t('door.whom.listeners', { list: listed(rule.listeners) }),
@@ -14,7 +14,7 @@ export function whomWords(rule: ConnectionRule, t: TFunction): string {
   return parts.length === 0 ? t('door.whom.all') : parts.join(' · ');
 }
 
-export function saysWords(rule: ConnectionRule, t: TFunction): string[] {
+export function describeEffects(rule: ConnectionRule, t: TFunction): string[] {
   const { senders = {}, recipients = {}, received = {}, dns = {}, perMinute = {} } = rule;
   const lists = [
     ['sendersAllowed', senders.allowed],

@@ -3,32 +3,32 @@ import { Group } from '@mantine/core';
 import { IconDoor } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import type { DoorState } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import type { ConnectionRulesState } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
-import { Teaching } from '../../../components/empty-state.tsx';
+import { EmptyState } from '../../../components/empty-state.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
-import { saysWords, whomWords } from './rule-text.ts';
-import { DoorRulesDialog } from './rules-dialog.tsx';
+import { describeEffects, describeMatch } from './rule-text.ts';
+import { RulesDialog } from './rules-dialog.tsx';
 
 interface CardProps {
-  readonly state: DoorState;
+  readonly state: ConnectionRulesState;
 }
 
-export function DoorRulesCard({ state }: CardProps) {
+export function RulesCard({ state }: CardProps) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [editing, setEditing] = useState(false);
-  const edit = may('door.setRules') ? (
+  const edit = can('door.setRules') ? (
     <RowButton onClick={() => setEditing(true)}>{t('door.edit')}</RowButton>
   ) : undefined;
   return (
     <Surface title={t('door.rules')} aside={edit} flush>
       {state.rules.length === 0 && (
-        <Teaching icon={<IconDoor />} title={t('door.none.title')}>
+        <EmptyState icon={<IconDoor />} title={t('door.none.title')}>
           {t('door.none.text')}
-        </Teaching>
+        </EmptyState>
       )}
       {state.rules.map((rule, place) => (
         <div key={rule.name} className="sg-row">
@@ -36,13 +36,13 @@ export function DoorRulesCard({ state }: CardProps) {
             <Hint>{place + 1}</Hint>
             <RowTitle long>{rule.name}</RowTitle>
           </Group>
-          <Hint long>{whomWords(rule, t)}</Hint>
-          {saysWords(rule, t).map((words) => (
+          <Hint long>{describeMatch(rule, t)}</Hint>
+          {describeEffects(rule, t).map((words) => (
             <LongText key={words}>{words}</LongText>
           ))}
         </div>
       ))}
-      {editing && <DoorRulesDialog state={state} onClose={() => setEditing(false)} />}
+      {editing && <RulesDialog state={state} onClose={() => setEditing(false)} />}
     </Surface>
   );
 }

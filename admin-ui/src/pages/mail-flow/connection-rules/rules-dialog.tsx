@@ -3,7 +3,7 @@ import { Checkbox, Group, Textarea } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { DoorChanged, DoorState } from '../../../api/types.ts';
+import type { ConnectionRulesState, RulesCheck } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
@@ -11,7 +11,7 @@ import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
 interface DialogProps {
-  readonly state: DoorState;
+  readonly state: ConnectionRulesState;
   onClose(): void;
 }
 
@@ -23,7 +23,7 @@ const EXAMPLE = `- name: Scanner in the hall
   connect: refuse
 `;
 
-export function DoorRulesDialog({ state, onClose }: DialogProps) {
+export function RulesDialog({ state, onClose }: DialogProps) {
   const { t } = useTranslation();
   const [source, setSource] = useState(state.source);
   const form = useForm({ anyway: false });
@@ -70,7 +70,7 @@ export function DoorRulesDialog({ state, onClose }: DialogProps) {
   );
 }
 
-function Found({ found: { problems, missed } }: { found: DoorChanged }) {
+function Found({ found: { problems, missed } }: { found: RulesCheck }) {
   const { t } = useTranslation();
   if (problems.length > 0)
     return (

@@ -2,7 +2,7 @@
 import { Group, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { DoorAnswer } from '../../../api/types.ts';
+import type { RulesTestResult } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
@@ -10,7 +10,7 @@ import { LongText, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
-export function DoorTryCard({ listeners }: { listeners: readonly string[] }) {
+export function TestCard({ listeners }: { listeners: readonly string[] }) {
   const { t } = useTranslation();
   const form = useForm({ peer: '', listener: '', sender: '', recipient: '' });
   const { peer, listener, sender, recipient } = form.values;
@@ -49,7 +49,7 @@ export function DoorTryCard({ listeners }: { listeners: readonly string[] }) {
           <ErrorNotice error={trial.error} />
           <div role="status">
             {trial.data?.map((answer) => (
-              <AnswerLines key={answer.listener} answer={answer} />
+              <TestResult key={answer.listener} answer={answer} />
             ))}
           </div>
         </Stack>
@@ -58,7 +58,7 @@ export function DoorTryCard({ listeners }: { listeners: readonly string[] }) {
   );
 }
 
-function AnswerLines({ answer: { listener, rule, steps, dns } }: { answer: DoorAnswer }) {
+function TestResult({ answer: { listener, rule, steps, dns } }: { answer: RulesTestResult }) {
   const { t } = useTranslation();
   return (
     <Stack gap={2} mb="sm">

@@ -2,7 +2,7 @@
 import type { TFunction } from 'i18next';
 import type { DeviceRow } from '../../../api/types.ts';
 
-export const certificateWords = (one: DeviceRow['certificates'][number], t: TFunction): string =>
+export const describeCertificate = (one: DeviceRow['certificates'][number], t: TFunction): string =>
   one.by === 'name'
     ? t('devices.proof.name', { name: one.name })
     : t('devices.proof.certificate', { id: one.sha256.slice(0, 16) });

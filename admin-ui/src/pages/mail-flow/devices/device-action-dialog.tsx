@@ -7,19 +7,26 @@ import type { DeviceRow } from '../../../api/types.ts';
 import { Dialog } from '../../../components/dialog.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
-import { ShownPassword } from '../../../components/shown-password.tsx';
+import { RevealedSecret } from '../../../components/shown-password.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { certificateWords } from './certificate-text.ts';
+import { describeCertificate } from './certificate-text.ts';
 
-export type DeviceAct = 'password' | 'certificate' | 'trust' | 'distrust' | 'disable' | 'enable' | 'remove';
+export type DeviceAction =
+  | 'password'
+  | 'certificate'
+  | 'trust'
+  | 'distrust'
+  | 'disable'
+  | 'enable'
+  | 'remove';
 
 interface ActProps {
-  readonly act: DeviceAct;
+  readonly act: DeviceAction;
   readonly device: DeviceRow;
   onClose(): void;
 }
 
-export function DeviceActDialog({ act, device, onClose }: ActProps) {
+export function DeviceActionDialog({ act, device, onClose }: ActProps) {
   const { t } = useTranslation();
   const { name } = device;
   const [password, setPassword] = useState<string | null>(null);
@@ -27,7 +34,7 @@ export function DeviceActDialog({ act, device, onClose }: ActProps) {
     ...(device.passwords.length > 0 ? [{ value: 'password', label: t('devices.proof.password') }] : []),
     ...device.certificates.map((one, index) => ({
       value: String(index),
-      label: certificateWords(one, t),
+      label: describeCertificate(one, t),
     })),
   ];
   const form = useForm({
@@ -62,7 +69,7 @@ export function DeviceActDialog({ act, device, onClose }: ActProps) {
       <Dialog opened onClose={onClose} title={t('devices.passwordTitle', { name })}>
         <Stack>
           <Text size="sm">{t('devices.passwordText', { name })}</Text>
-          <ShownPassword password={password} />
+          <RevealedSecret password={password} />
           <Group justify="flex-end">
             <Button onClick={onClose}>{t('close')}</Button>
           </Group>

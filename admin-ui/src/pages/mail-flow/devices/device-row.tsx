@@ -2,31 +2,31 @@
 import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DeviceRow } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
-import { Mark } from '../../../components/mark.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
 import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
-import { Ago, dayOf, fullTime } from '../../../components/time.tsx';
-import { certificateWords } from './certificate-text.ts';
-import type { DeviceAct } from './device-action-dialog.tsx';
+import { formatDate, formatDateTime, RelativeTime } from '../../../components/time.tsx';
+import { describeCertificate } from './certificate-text.ts';
+import type { DeviceAction } from './device-action-dialog.tsx';
 
 interface LineProps {
   readonly device: DeviceRow;
   onEdit(): void;
-  onAct(act: DeviceAct): void;
+  onAction(act: DeviceAction): void;
 }
 
-export function DeviceLine({ device, onEdit, onAct }: LineProps) {
+export function DeviceItem({ device, onEdit, onAction }: LineProps) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { name, settings, isOn, passwords, certificates, last } = device;
   const proofs = [
     ...passwords.map(({ untilMs }) =>
       untilMs === null
         ? t('devices.proof.password')
-        : t('devices.proof.oldPassword', { until: fullTime(untilMs, i18n.language) }),
+        : t('devices.proof.oldPassword', { until: formatDateTime(untilMs, i18n.language) }),
     ),
-    ...certificates.map((one) => certificateWords(one, t)),
+    ...certificates.map((one) => describeCertificate(one, t)),
     ...(settings.byAddress ? [t('devices.proof.address', { peers: settings.peers.join(', ') })] : []),
   ];
   const limits = [
@@ -36,10 +36,10 @@ export function DeviceLine({ device, onEdit, onAct }: LineProps) {
     ...(settings.mailsPerHour === null ? [] : [t('devices.perHour', { count: settings.mailsPerHour })]),
     ...(settings.endsAtMs === null
       ? []
-      : [t('devices.ends', { day: dayOf(settings.endsAtMs, i18n.language) })]),
+      : [t('devices.ends', { day: formatDate(settings.endsAtMs, i18n.language) })]),
     ...(settings.note === '' ? [] : [settings.note]),
   ];
-  const acts: DeviceAct[] = [
+  const acts: DeviceAction[] = [
     'password',
     'certificate',
     'trust',
@@ -51,9 +51,9 @@ export function DeviceLine({ device, onEdit, onAct }: LineProps) {
     <div className="sg-row">
       <Group gap="sm">
         <RowTitle long>{name}</RowTitle>
-        <Mark tone={!isOn ? 'calm' : proofs.length > 0 ? 'good' : 'warn'}>
+        <StatusBadge tone={!isOn ? 'calm' : proofs.length > 0 ? 'good' : 'warn'}>
           {t(!isOn ? 'devices.off' : proofs.length > 0 ? 'devices.on' : 'devices.noProof')}
-        </Mark>
+        </StatusBadge>
       </Group>
       <LongText>
         {t('devices.writesAs', {
@@ -64,14 +64,14 @@ export function DeviceLine({ device, onEdit, onAct }: LineProps) {
       {limits.length > 0 && <Caption long>{limits.join(' · ')}</Caption>}
       {last && (
         <Caption>
-          {t('devices.last', { peer: last.peer })} <Ago atMs={last.atMs} />
+          {t('devices.last', { peer: last.peer })} <RelativeTime atMs={last.atMs} />
         </Caption>
       )}
-      {may('devices.change') && (
+      {can('devices.change') && (
         <Group gap="xs" mt="sm">
           <RowButton onClick={onEdit}>{t('devices.edit')}</RowButton>
           {acts.map((act) => (
-            <RowButton key={act} onClick={() => onAct(act)}>
+            <RowButton key={act} onClick={() => onAction(act)}>
               {t(`devices.act.${act}.action`)}
             </RowButton>
           ))}

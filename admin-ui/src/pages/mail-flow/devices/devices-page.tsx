@@ -6,35 +6,35 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DeviceRow, DevicesState } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
-import { Teaching } from '../../../components/empty-state.tsx';
+import { EmptyState } from '../../../components/empty-state.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Caption, Hint, LongText, RowTitle } from '../../../components/text.tsx';
-import { Ago } from '../../../components/time.tsx';
-import { FlowPages } from '../mail-flow-tabs.tsx';
-import { type DeviceAct, DeviceActDialog } from './device-action-dialog.tsx';
+import { RelativeTime } from '../../../components/time.tsx';
+import { MailFlowTabs } from '../mail-flow-tabs.tsx';
+import { type DeviceAction, DeviceActionDialog } from './device-action-dialog.tsx';
 import { DeviceDialog } from './device-dialog.tsx';
-import { DeviceLine } from './device-row.tsx';
+import { DeviceItem } from './device-row.tsx';
 
 export function DevicesPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [editing, setEditing] = useState<DeviceRow | 'new' | null>(null);
-  const [act, setAct] = useState<{ act: DeviceAct; device: DeviceRow } | null>(null);
+  const [act, setAct] = useState<{ act: DeviceAction; device: DeviceRow } | null>(null);
   const query = useQuery({ queryKey: ['devices'], queryFn: () => api.devices.list.query() });
-  const add = may('devices.add') ? (
+  const add = can('devices.add') ? (
     <AddButton onClick={() => setEditing('new')}>{t('devices.add')}</AddButton>
   ) : undefined;
   return (
     <>
-      <PageHead title={t('devices.title')} lead={t('devices.lead')} actions={add} />
-      <FlowPages />
-      <Waiting query={query}>
+      <PageHeader title={t('devices.title')} lead={t('devices.lead')} actions={add} />
+      <MailFlowTabs />
+      <QueryResult query={query}>
         {({ devices, door, refused }) => (
           <>
             {door === null && <Notice tone="warn">{t('devices.noDoor')}</Notice>}
@@ -53,29 +53,29 @@ export function DevicesPage() {
                   { label: t('list.details'), value: (row) => row.settings.note },
                 ]}
                 line={(device) => (
-                  <DeviceLine
+                  <DeviceItem
                     key={device.name}
                     device={device}
                     onEdit={() => setEditing(device)}
-                    onAct={(chosen) => setAct({ act: chosen, device })}
+                    onAction={(chosen) => setAct({ act: chosen, device })}
                   />
                 )}
               />
               {devices.length === 0 && (
-                <Teaching icon={<IconPrinter />} title={t('devices.none.title')} action={add}>
+                <EmptyState icon={<IconPrinter />} title={t('devices.none.title')} action={add}>
                   {t('devices.none.text')}
-                </Teaching>
+                </EmptyState>
               )}
             </Surface>
             {door && <Hint>{t('devices.door', { host: door.host, ports: portsOf(door) })}</Hint>}
             {refused.length > 0 && <Refused refused={refused} />}
           </>
         )}
-      </Waiting>
+      </QueryResult>
       {editing !== null && (
         <DeviceDialog device={editing === 'new' ? null : editing} onClose={() => setEditing(null)} />
       )}
-      {act !== null && <DeviceActDialog {...act} onClose={() => setAct(null)} />}
+      {act !== null && <DeviceActionDialog {...act} onClose={() => setAct(null)} />}
     </>
   );
 }
@@ -107,7 +107,7 @@ function Refused({ refused }: Pick<DevicesState, 'refused'>) {
             </LongText>
             <Caption>
               {`${count}×, `}
-              <Ago atMs={atMs} />
+              <RelativeTime atMs={atMs} />
             </Caption>
           </div>
         )}

@@ -2,10 +2,10 @@
 import { Button, Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DkimState } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { DkimKeysLine, type DkimStep } from './dkim-keys-row.tsx';
+import { DkimKeysItem, type DkimStep } from './dkim-keys-row.tsx';
 
 interface CardProps {
   readonly row: DkimState['domains'][number];
@@ -14,7 +14,7 @@ interface CardProps {
 
 export function DkimDomainCard({ row: { domain, keys }, onStep }: CardProps) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const signs = keys.some(({ status }) => status === 'signing');
   const waits = keys.some(({ status }) => status === 'new');
   return (
@@ -25,9 +25,9 @@ export function DkimDomainCard({ row: { domain, keys }, onStep }: CardProps) {
         </Text>
       )}
       {keys.toReversed().map((one) => (
-        <DkimKeysLine key={one.name} keys={one} domain={domain} onStep={onStep} />
+        <DkimKeysItem key={one.name} keys={one} domain={domain} onStep={onStep} />
       ))}
-      {may('dkim.make') && (
+      {can('dkim.make') && (
         <Group gap="xs" p="md">
           {!waits && (
             <RowButton onClick={() => onStep({ does: 'make', domain })}>

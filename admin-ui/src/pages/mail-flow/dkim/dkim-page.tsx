@@ -4,13 +4,13 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { Teaching } from '../../../components/empty-state.tsx';
+import { EmptyState } from '../../../components/empty-state.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { FlowPages } from '../mail-flow-tabs.tsx';
+import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { DkimDomainCard } from './dkim-domain-card.tsx';
 import type { DkimStep } from './dkim-keys-row.tsx';
 import { MailChecksCard } from './mail-checks-card.tsx';
@@ -30,16 +30,16 @@ export function DkimPage() {
   const does = step?.does ?? 'stop';
   return (
     <>
-      <PageHead title={t('dkim.title')} lead={t('dkim.lead')} />
-      <FlowPages />
-      <Waiting query={query}>
+      <PageHeader title={t('dkim.title')} lead={t('dkim.lead')} />
+      <MailFlowTabs />
+      <QueryResult query={query}>
         {(state) => (
           <>
             {state.domains.length === 0 && (
               <Surface flush>
-                <Teaching icon={<IconSignature />} title={t('dkim.none.title')}>
+                <EmptyState icon={<IconSignature />} title={t('dkim.none.title')}>
                   {t('dkim.none.text')}
-                </Teaching>
+                </EmptyState>
               </Surface>
             )}
             <RowList
@@ -60,7 +60,7 @@ export function DkimPage() {
             <MailChecksCard state={state} />
           </>
         )}
-      </Waiting>
+      </QueryResult>
       <ReasonDialog
         opened={step !== null}
         title={t(`dkim.${does}.title`, { domain: step?.domain ?? '' })}

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DkimState } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
 
@@ -14,8 +14,8 @@ interface CardProps {
 
 export function MailChecksCard({ state }: CardProps) {
   const { t } = useTranslation();
-  const mayChange = useMay()('dkim.chooseChecks');
-  const [asks, setAsks] = useState(false);
+  const canEdit = useCan()('dkim.chooseChecks');
+  const [confirming, setConfirming] = useState(false);
   const [chosen, setChosen] = useState(state.checks);
   const { listeners, seals, sealer } = chosen;
   const checked = listeners === 'all' ? state.listeners : listeners;
@@ -29,7 +29,7 @@ export function MailChecksCard({ state }: CardProps) {
         <Checkbox.Group label={t('dkim.checks.listeners')} value={[...checked]} onChange={choose}>
           <Stack gap="xs" mt="xs">
             {state.listeners.map((name) => (
-              <Checkbox key={name} value={name} label={name} disabled={!mayChange} />
+              <Checkbox key={name} value={name} label={name} disabled={!canEdit} />
             ))}
           </Stack>
         </Checkbox.Group>
@@ -37,14 +37,14 @@ export function MailChecksCard({ state }: CardProps) {
           label={t('dkim.checks.seals')}
           description={t('dkim.checks.sealsHelp')}
           checked={seals}
-          disabled={!mayChange}
+          disabled={!canEdit}
           onChange={(event) => setChosen({ ...chosen, seals: event.currentTarget.checked })}
         />
         {seals && (
           <NativeSelect
             label={t('dkim.checks.sealer')}
             value={sealer ?? ''}
-            disabled={!mayChange}
+            disabled={!canEdit}
             onChange={(event) => setChosen({ ...chosen, sealer: event.currentTarget.value || null })}
             data={[
               { value: '', label: t('dkim.checks.recipient') },
@@ -52,10 +52,10 @@ export function MailChecksCard({ state }: CardProps) {
             ]}
           />
         )}
-        {mayChange && (
+        {canEdit && (
           <Group>
             <Button
-              onClick={() => setAsks(true)}
+              onClick={() => setConfirming(true)}
               disabled={JSON.stringify(chosen) === JSON.stringify(state.checks)}
             >
               {t('dkim.checks.save')}
@@ -64,11 +64,11 @@ export function MailChecksCard({ state }: CardProps) {
         )}
       </Stack>
       <ReasonDialog
-        opened={asks}
+        opened={confirming}
         title={t('dkim.checks.title')}
         explanation={t('dkim.checks.why')}
         action={t('dkim.checks.save')}
-        onClose={() => setAsks(false)}
+        onClose={() => setConfirming(false)}
         onConfirm={(reason) =>
           api.dkim.chooseChecks.mutate({
             ...chosen,

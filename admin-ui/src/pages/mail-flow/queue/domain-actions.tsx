@@ -3,22 +3,22 @@ import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { WordsForSender } from '../../../components/words-for-sender.tsx';
+import { BounceTextField } from '../../../components/words-for-sender.tsx';
 
 const ACTS = ['retry', 'stop', 'resume', 'giveBack', 'remove'] as const;
 type Act = (typeof ACTS)[number];
 
 export function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boolean }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [act, setAct] = useState<Act | null>(null);
   const form = useForm({ text: '' });
-  if (!may('queue.applyToDomain')) return null;
+  if (!can('queue.applyToDomain')) return null;
   const shown = act ?? 'retry';
   const perform = async (reason: string): Promise<void> => {
     const result = await api.queue.applyToDomain.mutate({
@@ -55,7 +55,7 @@ export function DomainActions({ domain, hasStopped }: { domain: string; hasStopp
         onConfirm={perform}
         invalidates={[['queue']]}
       >
-        {shown === 'giveBack' && <WordsForSender {...form.field('text')} />}
+        {shown === 'giveBack' && <BounceTextField {...form.field('text')} />}
       </ReasonDialog>
     </Group>
   );

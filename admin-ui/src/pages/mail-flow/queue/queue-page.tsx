@@ -7,54 +7,54 @@ import { Link, useSearch } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { QueuedList, QueuedRow } from '../../../api/types.ts';
-import { Teaching } from '../../../components/empty-state.tsx';
+import { EmptyState } from '../../../components/empty-state.tsx';
 import { FromTo } from '../../../components/from-to.tsx';
 import type { Column } from '../../../components/list-view.ts';
 import { Notice } from '../../../components/notice.tsx';
-import { OrderChoice } from '../../../components/order-choice.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { SortSelect } from '../../../components/order-choice.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { SearchField } from '../../../components/search-field.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Ago } from '../../../components/time.tsx';
-import { mailColumns } from '../../messages/message-columns.ts';
+import { RelativeTime } from '../../../components/time.tsx';
+import { messageColumns } from '../../messages/message-columns.ts';
 import { QueuedActions } from '../../messages/queued-actions.tsx';
 import { GapNotices, useWaitingPages, type WaitingPages, WaitingRows } from '../../messages/waiting-list.tsx';
-import { FlowPages } from '../mail-flow-tabs.tsx';
+import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { DomainActions } from './domain-actions.tsx';
 import { RouteCard } from './route-card.tsx';
 import '../../messages/messages.css';
 import { Caption, RowTitle } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
-const TYPING_MS = 250;
-const NOTHING = { search: '', domain: '', state: '', order: '' };
+const DEBOUNCE_MS = 250;
+const NO_FILTERS = { search: '', domain: '', state: '', order: '' };
 
 type Order = Parameters<typeof api.queue.queuedEverywhere.query>[0]['order'];
 
 export function QueuePage() {
   const { t } = useTranslation();
   const { search = '', state } = useSearch({ from: '/mail-flow/queue' });
-  const form = useForm({ ...NOTHING, search, state: state === 'stopped' ? state : '' });
-  const [asked] = useDebouncedValue(form.values, TYPING_MS);
-  const { query, pages } = useWaitingPages(['queue', asked], (page) =>
+  const form = useForm({ ...NO_FILTERS, search, state: state === 'stopped' ? state : '' });
+  const [filters] = useDebouncedValue(form.values, DEBOUNCE_MS);
+  const { query, pages } = useWaitingPages(['queue', filters], (page) =>
     api.queue.queuedEverywhere.query({
       ...page,
-      search: asked.search,
-      domain: asked.domain.trim(),
-      state: (asked.state || null) as 'waiting' | 'stopped' | null,
-      order: (asked.order || undefined) as Order,
+      search: filters.search,
+      domain: filters.domain.trim(),
+      state: (filters.state || null) as 'waiting' | 'stopped' | null,
+      order: (filters.order || undefined) as Order,
     }),
   );
   const columns: Column<QueuedRow>[] = [
-    ...mailColumns(t, 'queuedAtMs'),
+    ...messageColumns(t, 'queuedAtMs'),
     { label: t('list.answer'), value: (row) => row.lastAnswer, order: 'lastAnswer' },
   ];
   return (
     <>
-      <PageHead title={t('queue.title')} lead={t('queue.lead')} />
-      <FlowPages />
+      <PageHeader title={t('queue.title')} lead={t('queue.lead')} />
+      <MailFlowTabs />
       <SimpleGrid cols={{ base: 1, xs: 2, md: 4 }} spacing="md">
         <SearchField placeholder={t('queue.placeholder')} {...form.field('search')} />
         <TextInput label={t('queue.domain')} placeholder="example.org" {...form.field('domain')} />
@@ -69,9 +69,9 @@ export function QueuePage() {
             { value: 'stopped', label: t('queue.stopped') },
           ]}
         />
-        <OrderChoice columns={columns} {...form.field('order')} />
+        <SortSelect columns={columns} {...form.field('order')} />
       </SimpleGrid>
-      <Waiting query={query}>{(list) => <Lists {...{ list, pages, columns }} />}</Waiting>
+      <QueryResult query={query}>{(list) => <Lists {...{ list, pages, columns }} />}</QueryResult>
       <RouteCard />
     </>
   );
@@ -91,9 +91,9 @@ function Lists({ list, pages, columns }: ListsProps) {
       {list.fresh > 0 && <Notice tone="calm">{t('queue.fresh', { count: list.fresh })}</Notice>}
       {list.total === 0 ? (
         <Surface>
-          <Teaching icon={<IconMailCheck />} title={t('queue.none')}>
+          <EmptyState icon={<IconMailCheck />} title={t('queue.none')}>
             {t('queue.noneText')}
-          </Teaching>
+          </EmptyState>
         </Surface>
       ) : (
         <>
@@ -108,14 +108,14 @@ function Lists({ list, pages, columns }: ListsProps) {
                 { label: t('list.since'), value: (row) => row.oldestMs, isTime: true },
                 { label: t('list.answer'), value: (row) => row.lastAnswer },
               ]}
-              line={(row) => <DomainLine key={row.domain} row={row} />}
+              line={(row) => <DomainItem key={row.domain} row={row} />}
             />
           </Surface>
           <Surface title={t('mails.nav')} flush>
             <WaitingRows
               name={t('queue.title')}
               {...{ list, pages, columns }}
-              line={(row) => <MailLine key={`${row.gateway} ${row.queueId}`} row={row} />}
+              line={(row) => <MessageItem key={`${row.gateway} ${row.queueId}`} row={row} />}
             />
           </Surface>
         </>
@@ -124,7 +124,7 @@ function Lists({ list, pages, columns }: ListsProps) {
   );
 }
 
-function DomainLine({ row }: { row: QueuedList['domains'][number] }) {
+function DomainItem({ row }: { row: QueuedList['domains'][number] }) {
   const { t } = useTranslation();
   const stopped = row.stopped > 0 ? ` · ${t('queue.ofThemStopped', { count: row.stopped })}` : '';
   return (
@@ -133,7 +133,7 @@ function DomainLine({ row }: { row: QueuedList['domains'][number] }) {
         <RowTitle long>{row.domain}</RowTitle>
         <Caption>
           {t('queue.count', { count: row.mails })}
-          {stopped} · <Ago atMs={row.oldestMs} />
+          {stopped} · <RelativeTime atMs={row.oldestMs} />
         </Caption>
       </Group>
       <Caption long>{row.lastAnswer}</Caption>
@@ -142,7 +142,7 @@ function DomainLine({ row }: { row: QueuedList['domains'][number] }) {
   );
 }
 
-function MailLine({ row }: { row: QueuedRow }) {
+function MessageItem({ row }: { row: QueuedRow }) {
   const { t } = useTranslation();
   const state = row.nextAttemptMs === null ? t('queue.stopped') : '';
   const link = (className: string) => (

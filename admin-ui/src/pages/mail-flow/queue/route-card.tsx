@@ -14,38 +14,38 @@ export function RouteCard() {
   const { t } = useTranslation();
   const form = useForm({ address: '' });
   const { address } = form.values;
-  const ask = useAction(() => api.queue.explainRoute.query({ address: address.trim() }));
+  const lookup = useAction(() => api.queue.explainRoute.query({ address: address.trim() }));
   return (
     <Surface title={t('route.title')}>
       <Stack gap="sm">
-        <form onSubmit={form.onSubmit(() => ask.mutate())}>
+        <form onSubmit={form.onSubmit(() => lookup.mutate())}>
           <Group align="end" gap="sm">
             <TextInput label={t('route.address')} placeholder="jo@example.org" {...form.field('address')} />
-            <SecondaryButton type="submit" disabled={!address.includes('@')} loading={ask.isPending}>
+            <SecondaryButton type="submit" disabled={!address.includes('@')} loading={lookup.isPending}>
               {t('route.ask')}
             </SecondaryButton>
           </Group>
         </form>
-        <ErrorNotice error={ask.error} />
-        {ask.data && <Answer way={ask.data} />}
+        <ErrorNotice error={lookup.error} />
+        {lookup.data && <RouteResult route={lookup.data} />}
       </Stack>
     </Surface>
   );
 }
 
-function Answer({ way }: { way: RouteExplained }) {
+function RouteResult({ route }: { route: RouteExplained }) {
   const { t } = useTranslation();
-  const hops = way.hops.map(({ host, mx, port }) =>
+  const hops = route.hops.map(({ host, mx, port }) =>
     mx === null ? `${host}:${port}` : t('route.mx', { domain: mx }),
   );
   return (
     <div role="status">
       <RowTitle long>
-        {way.address} → {hops.join(t(way.takeTurns ? 'route.and' : 'route.else'))}
+        {route.address} → {hops.join(t(route.takeTurns ? 'route.and' : 'route.else'))}
       </RowTitle>
       <Hint>
-        {way.row === null ? t('route.dns') : t('route.row', { row: way.row, pattern: way.pattern })} TLS:{' '}
-        {way.tls}.
+        {route.row === null ? t('route.dns') : t('route.row', { row: route.row, pattern: route.pattern })}{' '}
+        TLS: {route.tls}.
       </Hint>
     </div>
   );

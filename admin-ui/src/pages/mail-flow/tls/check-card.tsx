@@ -2,16 +2,16 @@
 import { Group, Stack, Text, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { HostWay, WayCheck } from '../../../api/types.ts';
+import type { HostTls, TlsCheck } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
-import { Mark, type Tone } from '../../../components/mark.tsx';
+import { StatusBadge, type Tone } from '../../../components/mark.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Caption, Hint, LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
-const TONES: Readonly<Record<WayCheck['safety'], Tone>> = {
+const TONES: Readonly<Record<TlsCheck['safety'], Tone>> = {
   proven: 'good',
   named: 'calm',
   encrypted: 'calm',
@@ -46,23 +46,23 @@ export function CheckCard() {
           </Group>
         </form>
         <ErrorNotice error={check.error} />
-        <div aria-live="polite">{check.data && <Way way={check.data} />}</div>
+        <div aria-live="polite">{check.data && <CheckResult result={check.data} />}</div>
       </Stack>
     </Surface>
   );
 }
 
-function Way({ way }: { way: WayCheck }) {
+function CheckResult({ result }: { result: TlsCheck }) {
   const { t } = useTranslation();
-  const { domain, safety, problem, route, hosts, mtaSts, isSigned, reports } = way;
+  const { domain, safety, problem, route, hosts, mtaSts, isSigned, reports } = result;
   return (
     <Stack gap="sm">
       <Text fw={600} className="sg-long">
         {domain}
       </Text>
-      <Mark tone={TONES[safety]} wraps>
+      <StatusBadge tone={TONES[safety]} wraps>
         {t(`tlsOut.safety.${safety}`)}
-      </Mark>
+      </StatusBadge>
       {problem !== '' && <Text size="sm">{problem}</Text>}
       {route && (
         <LongText>
@@ -70,7 +70,7 @@ function Way({ way }: { way: WayCheck }) {
         </LongText>
       )}
       {hosts.map((host) => (
-        <Host key={host.host} way={host} />
+        <Host key={host.host} result={host} />
       ))}
       {route === null && (
         <Hint long>
@@ -85,15 +85,15 @@ function Way({ way }: { way: WayCheck }) {
   );
 }
 
-function Host({ way: { host, safety, by, tlsa, problem } }: { way: HostWay }) {
+function Host({ result: { host, safety, by, tlsa, problem } }: { result: HostTls }) {
   const { t } = useTranslation();
   return (
     <div>
       <LongText>{host}</LongText>
-      <Mark tone={TONES[safety]} wraps>
+      <StatusBadge tone={TONES[safety]} wraps>
         {t(`tlsOut.safety.${safety}`)}
         {by !== '' && ` (${t(`tlsOut.by.${by}`)})`}
-      </Mark>
+      </StatusBadge>
       {problem !== '' && <Text size="xs">{problem}</Text>}
       {tlsa.map((record) => (
         <Caption key={record} ff="monospace" long>

@@ -4,8 +4,8 @@ import { Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { Mark } from '../../../components/mark.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
@@ -22,7 +22,7 @@ export function ReportedCard() {
   const number = new Intl.NumberFormat(i18n.language);
   return (
     <Surface title={t('tlsOut.reported')} flush>
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {(ways) => (
           <>
             <Text size="sm" px="md" pb="md">
@@ -40,9 +40,9 @@ export function ReportedCard() {
               line={({ domain, succeeded, failed, faults, by, isUnproven }) => (
                 <div key={domain} className="sg-row">
                   <RowTitle long>{domain}</RowTitle>
-                  <Mark tone={failed > 0 ? 'bad' : 'good'}>
+                  <StatusBadge tone={failed > 0 ? 'bad' : 'good'}>
                     {t('tlsOut.counts', { good: number.format(succeeded), bad: number.format(failed) })}
-                  </Mark>
+                  </StatusBadge>
                   <Faults faults={faults} />
                   <Caption long>
                     {t('tlsOut.reportedBy', { names: by.join(', ') })} {isUnproven && t('tlsOut.unproven')}
@@ -52,7 +52,7 @@ export function ReportedCard() {
             />
           </>
         )}
-      </Waiting>
+      </QueryResult>
     </Surface>
   );
 }

@@ -5,15 +5,15 @@ import { IconLock } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { WayResults } from '../../../api/types.ts';
-import { Teaching } from '../../../components/empty-state.tsx';
-import { Mark } from '../../../components/mark.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import type { TlsResults } from '../../../api/types.ts';
+import { EmptyState } from '../../../components/empty-state.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
-import { FlowPages } from '../mail-flow-tabs.tsx';
+import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { CheckCard } from './check-card.tsx';
 import { Faults } from './faults.tsx';
 import { ReportedCard } from './reported-card.tsx';
@@ -29,16 +29,16 @@ export function TlsPage() {
   const number = new Intl.NumberFormat(i18n.language);
   return (
     <>
-      <PageHead title={t('tlsOut.title')} lead={t('tlsOut.lead')} />
-      <FlowPages />
+      <PageHeader title={t('tlsOut.title')} lead={t('tlsOut.lead')} />
+      <MailFlowTabs />
       <CheckCard />
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {({ succeeded, failed, domains, isCut, reports }) => (
           <Surface title={t('tlsOut.lastDays', { count: DAYS })} flush>
             {domains.length === 0 ? (
-              <Teaching icon={<IconLock />} title={t('tlsOut.none.title')}>
+              <EmptyState icon={<IconLock />} title={t('tlsOut.none.title')}>
                 {t('tlsOut.none.text')}
-              </Teaching>
+              </EmptyState>
             ) : (
               <>
                 <Text size="sm" px="md" pb="xs">
@@ -60,21 +60,21 @@ export function TlsPage() {
             <Caption p="md">{t(reports ? 'tlsOut.reportsOn' : 'tlsOut.reportsOff')}</Caption>
           </Surface>
         )}
-      </Waiting>
+      </QueryResult>
       <ReportedCard />
     </>
   );
 }
 
-function DomainRow({ row, number }: { row: WayResults; number: Intl.NumberFormat }) {
+function DomainRow({ row, number }: { row: TlsResults; number: Intl.NumberFormat }) {
   const { t } = useTranslation();
   const { domain, succeeded, failed, policies, faults } = row;
   return (
     <div className="sg-row">
       <RowTitle long>{domain}</RowTitle>
-      <Mark tone={failed > 0 ? 'bad' : 'good'}>
+      <StatusBadge tone={failed > 0 ? 'bad' : 'good'}>
         {t('tlsOut.counts', { good: number.format(succeeded), bad: number.format(failed) })}
-      </Mark>
+      </StatusBadge>
       <Caption>
         {policies.length === 0
           ? t('tlsOut.policy.none')

@@ -4,9 +4,9 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Mark } from '../../../components/mark.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
@@ -17,11 +17,12 @@ type Account = SignInState['accounts'][number];
 type Act = 'removeFactor' | 'bind';
 
 const hasFactor = (one: Account): boolean => one.appSinceMs !== null || one.passkeys.length > 0;
-const wayOf = (one: Account) => (one.subject !== null ? 'provider' : hasFactor(one) ? 'factor' : 'password');
+const signInMethod = (one: Account) =>
+  one.subject !== null ? 'provider' : hasFactor(one) ? 'factor' : 'password';
 
 export function AccountList({ state: { accounts, provider } }: { state: SignInState }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [open, setOpen] = useState<{ act: Act; account: Account } | null>(null);
   const detailsOf = (one: Account): string =>
     [
@@ -34,7 +35,7 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
       .flat()
       .join(' · ');
   const button = (act: Act, account: Account) =>
-    may(`signIn.${act}`) && (
+    can(`signIn.${act}`) && (
       <Button
         variant="subtle"
         size="compact-sm"
@@ -51,7 +52,7 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
         rows={accounts}
         columns={[
           { label: t('sessions.operator'), value: (one) => one.id },
-          { label: t('sessions.by'), value: (one) => t(`accounts.way.${wayOf(one)}`), filter: true },
+          { label: t('sessions.by'), value: (one) => t(`accounts.way.${signInMethod(one)}`), filter: true },
           { label: t('factors.title'), value: detailsOf },
         ]}
         line={(one) => (
@@ -61,9 +62,9 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
               <Caption>{detailsOf(one)}</Caption>
             </div>
             <Group gap="xs">
-              <Mark tone={wayOf(one) === 'password' ? 'warn' : 'calm'}>
-                {t(`accounts.way.${wayOf(one)}`)}
-              </Mark>
+              <StatusBadge tone={signInMethod(one) === 'password' ? 'warn' : 'calm'}>
+                {t(`accounts.way.${signInMethod(one)}`)}
+              </StatusBadge>
               {hasFactor(one) && button('removeFactor', one)}
               {provider && button('bind', one)}
             </Group>

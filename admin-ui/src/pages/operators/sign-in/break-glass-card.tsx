@@ -4,20 +4,20 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
-import { useMay, useSession } from '../../../auth/use-session.ts';
+import { useCan, useSession } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Mark } from '../../../components/mark.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { ShownPassword } from '../../../components/shown-password.tsx';
+import { RevealedSecret } from '../../../components/shown-password.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { fullTime } from '../../../components/time.tsx';
+import { formatDateTime } from '../../../components/time.tsx';
 import type { SignInState } from './sign-in-state.ts';
 
 export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: { state: SignInState }) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const isItself = useSession().method === 'break-glass';
   const [act, setAct] = useState<'make' | 'renew' | 'acknowledge' | null>(null);
   const [made, setMade] = useState<{ id: string; password: string } | null>(null);
@@ -26,11 +26,11 @@ export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: 
     if (act === 'acknowledge') await api.signIn.acknowledgeBreakGlass.mutate({ sessions, reason });
     else setMade(await api.signIn.makeBreakGlass.mutate({ reason }));
   };
-  const making = breakGlass?.enabled ? 'renew' : 'make';
+  const creating = breakGlass?.enabled ? 'renew' : 'make';
   const mark = (
-    <Mark tone={breakGlass?.enabled ? 'good' : 'none'}>
+    <StatusBadge tone={breakGlass?.enabled ? 'good' : 'none'}>
       {t(breakGlass?.enabled ? 'breakGlass.ready' : 'breakGlass.none')}
-    </Mark>
+    </StatusBadge>
   );
   return (
     <Surface title={t('breakGlass.title')} aside={mark}>
@@ -38,22 +38,22 @@ export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: 
         <Text size="sm">{t('breakGlass.lead')}</Text>
         {uses.map(({ id, address, openedAtMs }) => (
           <Notice key={id} tone="bad">
-            {t('breakGlass.used', { address, time: fullTime(openedAtMs, i18n.language) })}
+            {t('breakGlass.used', { address, time: formatDateTime(openedAtMs, i18n.language) })}
           </Notice>
         ))}
-        {may('signIn.makeBreakGlass') && !isItself && (
+        {can('signIn.makeBreakGlass') && !isItself && (
           <Group gap="sm">
             {uses.length > 0 && (
               <Button onClick={() => setAct('acknowledge')}>{t('breakGlass.acknowledge')}</Button>
             )}
-            <SecondaryButton onClick={() => setAct(making)}>{t(`breakGlass.${making}`)}</SecondaryButton>
+            <SecondaryButton onClick={() => setAct(creating)}>{t(`breakGlass.${creating}`)}</SecondaryButton>
           </Group>
         )}
       </Stack>
       <ReasonDialog
         opened={act !== null}
-        title={t(`breakGlass.${act ?? making}`)}
-        explanation={t(`breakGlass.${act ?? making}Text`)}
+        title={t(`breakGlass.${act ?? creating}`)}
+        explanation={t(`breakGlass.${act ?? creating}Text`)}
         onClose={() => setAct(null)}
         onConfirm={perform}
         invalidates={[ALL_QUERIES]}
@@ -61,7 +61,7 @@ export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: 
       <Dialog opened={made !== null} title={t('breakGlass.title')} onClose={() => setMade(null)}>
         <Stack>
           <Notice tone="warn">{t('breakGlass.shown', { id: made?.id })}</Notice>
-          <ShownPassword password={made?.password ?? ''} />
+          <RevealedSecret password={made?.password ?? ''} />
           <Button onClick={() => setMade(null)}>{t('factors.kept')}</Button>
         </Stack>
       </Dialog>

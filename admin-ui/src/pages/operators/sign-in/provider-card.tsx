@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
@@ -15,11 +15,11 @@ import { ROLES, rolesQuery } from '../own-roles.ts';
 import type { SignInState } from './sign-in-state.ts';
 
 type Provider = NonNullable<SignInState['provider']>;
-type Meanings = Provider['roles'];
+type RoleMappings = Provider['roles'];
 
 export function ProviderCard({ provider }: Pick<SignInState, 'provider'>) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [act, setAct] = useState<'set' | 'remove' | null>(null);
   const onClose = () => setAct(null);
   return (
@@ -33,7 +33,7 @@ export function ProviderCard({ provider }: Pick<SignInState, 'provider'>) {
             {provider.rolesClaim} = {value}: {t(`role.${role}`, role)}
           </Caption>
         ))}
-        {may('signIn.setProvider') && (
+        {can('signIn.setProvider') && (
           <Group gap="sm">
             <SecondaryButton onClick={() => setAct('set')}>
               {t(provider ? 'provider.change' : 'provider.add')}
@@ -69,7 +69,7 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
     pages: provider?.pages.join(' ') ?? location.origin,
   });
   const typed = form.values;
-  const [roles, setRoles] = useState<Meanings>(provider?.roles ?? []);
+  const [roles, setRoles] = useState<RoleMappings>(provider?.roles ?? []);
   const field = (name: keyof typeof NEW | 'secret' | 'pages') => ({
     label: t(`provider.field.${name}`),
     description: t(`provider.help.${name}`),
@@ -104,13 +104,19 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
       <TextInput {...field('scopes')} />
       <Textarea rows={2} {...field('trust')} />
       <TextInput {...field('rolesClaim')} />
-      {typed.rolesClaim.trim() !== '' && <RoleMeanings roles={roles} onChange={setRoles} />}
+      {typed.rolesClaim.trim() !== '' && <RoleMappingFields roles={roles} onChange={setRoles} />}
     </ReasonDialog>
   );
 }
 
 /** One line more than there are: typing into it makes another, and one that is emptied is left out. */
-function RoleMeanings({ roles, onChange }: { roles: Meanings; onChange(roles: Meanings): void }) {
+function RoleMappingFields({
+  roles,
+  onChange,
+}: {
+  roles: RoleMappings;
+  onChange(roles: RoleMappings): void;
+}) {
   const { t } = useTranslation();
   const own = useQuery(rolesQuery).data?.roles ?? [];
   const choices = [

@@ -6,12 +6,12 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
 import { SessionList } from '../../../auth/session-list.tsx';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
 import { PolicyForm } from '../../../components/policy-form.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { OperatorTabs } from '../operator-tabs.tsx';
@@ -25,9 +25,9 @@ export function SignInSettingsPage() {
   const query = useQuery({ queryKey: SIGN_IN_KEY, queryFn: () => api.signIn.state.query() });
   return (
     <>
-      <PageHead title={t('signInSettings.title')} lead={t('signInSettings.lead')} />
+      <PageHeader title={t('signInSettings.title')} lead={t('signInSettings.lead')} />
       <OperatorTabs />
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {(state) => (
           <>
             <Policy policy={state.policy} />
@@ -37,14 +37,14 @@ export function SignInSettingsPage() {
             <AllSessions />
           </>
         )}
-      </Waiting>
+      </QueryResult>
     </>
   );
 }
 
 function Policy({ policy }: Pick<SignInState, 'policy'>) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   return (
     <Surface title={t('signInSettings.policy')}>
       <Stack>
@@ -52,7 +52,7 @@ function Policy({ policy }: Pick<SignInState, 'policy'>) {
         <PolicyForm
           key={JSON.stringify(policy)}
           policy={policy}
-          readOnly={!may('signIn.setPolicy')}
+          readOnly={!can('signIn.setPolicy')}
           action={t('signInSettings.save')}
           explanation={t('signInSettings.saveText')}
           saved={t('signInSettings.saved')}
@@ -77,7 +77,7 @@ function Policy({ policy }: Pick<SignInState, 'policy'>) {
 
 function AllSessions() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [ending, setEnding] = useState<{ id: string; operator: string } | null>(null);
   const query = useQuery({
     queryKey: [...SIGN_IN_KEY, 'sessions'],
@@ -89,9 +89,9 @@ function AllSessions() {
   };
   return (
     <Surface title={t('sessions.title')} flush>
-      <Waiting query={query}>
-        {(rows) => <SessionList rows={rows} onEnd={may('signIn.endSession') ? setEnding : null} />}
-      </Waiting>
+      <QueryResult query={query}>
+        {(rows) => <SessionList rows={rows} onEnd={can('signIn.endSession') ? setEnding : null} />}
+      </QueryResult>
       <ReasonDialog
         opened={ending !== null}
         title={t('sessions.end')}

@@ -6,13 +6,13 @@ import { api } from '../../../api/client.ts';
 import { FormDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
-import { OrganisationChoice } from '../../../components/organisation-choice.tsx';
-import { RadioChoice } from '../../../components/radio-choice.tsx';
-import { ShownPassword } from '../../../components/shown-password.tsx';
+import { OrganisationSelect } from '../../../components/organisation-choice.tsx';
+import { RadioGroupField } from '../../../components/radio-choice.tsx';
+import { RevealedSecret } from '../../../components/shown-password.tsx';
 import type { Form } from '../../../components/use-form.ts';
 import { useForm } from '../../../components/use-form.ts';
 
-const DAYS_USUAL = 90;
+const DEFAULT_DAYS = 90;
 const DAYS_MAX = 366; // As the gateway has it.
 const SUGGESTIONS_MAX = 30;
 
@@ -24,13 +24,13 @@ interface TokenOptions {
   readonly organisation: string;
 }
 
-export function MakeTokenDialog({ onClose }: { onClose(): void }) {
+export function CreateTokenDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm<TokenOptions>({
     name: '',
     kind: 'read',
     chosen: [],
-    days: DAYS_USUAL,
+    days: DEFAULT_DAYS,
     organisation: '',
   });
   const { name, kind, chosen, days, organisation } = form.values;
@@ -49,7 +49,7 @@ export function MakeTokenDialog({ onClose }: { onClose(): void }) {
           <Notice tone="calm" title={t('tokens.onceTitle', { id })}>
             {t('tokens.onceText')}
           </Notice>
-          <ShownPassword password={token} />
+          <RevealedSecret password={token} />
           <Button onClick={onClose}>{t('close')}</Button>
         </Stack>
       )}
@@ -75,7 +75,7 @@ function TokenFields({ form }: { form: Form<TokenOptions> }) {
         required
         data-autofocus
       />
-      <RadioChoice
+      <RadioGroupField
         label={t('tokens.scope')}
         description={t('tokens.scopeHelp')}
         {...form.field('kind')}
@@ -91,7 +91,7 @@ function TokenFields({ form }: { form: Form<TokenOptions> }) {
         />
       )}
       <NumberField label={t('tokens.days')} min={1} max={DAYS_MAX} hideControls {...form.field('days')} />
-      <OrganisationChoice
+      <OrganisationSelect
         label={t('organisation.sees')}
         none={t('organisation.seesAll')}
         {...form.field('organisation')}

@@ -6,27 +6,27 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TokenRow } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
-import { Teaching } from '../../../components/empty-state.tsx';
+import { EmptyState } from '../../../components/empty-state.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import type { Column } from '../../../components/list-view.ts';
-import { Mark } from '../../../components/mark.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
-import { dayOf } from '../../../components/time.tsx';
+import { formatDate } from '../../../components/time.tsx';
 import { OperatorTabs } from '../operator-tabs.tsx';
-import { MakeTokenDialog } from './create-token-dialog.tsx';
+import { CreateTokenDialog } from './create-token-dialog.tsx';
 
 const makerOf = ({ maker }: TokenRow): string => maker.replace('operator/', '');
 
 export function TokensPage() {
   const { t } = useTranslation();
-  const may = useMay();
-  const [making, setMaking] = useState(false);
+  const can = useCan();
+  const [creating, setCreating] = useState(false);
   const [revoking, setRevoking] = useState<string | null>(null);
   const query = useQuery({ queryKey: ['tokens'], queryFn: () => api.tokens.list.query() });
   const columns: Column<TokenRow>[] = [
@@ -42,29 +42,29 @@ export function TokensPage() {
       <Anchor size="sm" href="/api/v1/openapi.json" download="sealgate-openapi.json">
         {t('tokens.describe')}
       </Anchor>
-      {may('tokens.make') && <Button onClick={() => setMaking(true)}>{t('tokens.make')}</Button>}
+      {can('tokens.make') && <Button onClick={() => setCreating(true)}>{t('tokens.make')}</Button>}
     </Group>
   );
   const line = (row: TokenRow) => (
-    <TokenLine key={row.id} row={row} onRevoke={may('tokens.revoke') ? setRevoking : null} />
+    <TokenItem key={row.id} row={row} onRevoke={can('tokens.revoke') ? setRevoking : null} />
   );
   const empty = (
-    <Teaching icon={<IconApi />} title={t('tokens.none')}>
+    <EmptyState icon={<IconApi />} title={t('tokens.none')}>
       {t('tokens.noneText')}
-    </Teaching>
+    </EmptyState>
   );
   return (
     <>
-      <PageHead title={t('tokens.title')} lead={t('tokens.lead')} actions={actions} />
+      <PageHeader title={t('tokens.title')} lead={t('tokens.lead')} actions={actions} />
       <OperatorTabs />
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {(rows) => (
           <Surface flush>
             <RowList name={t('tokens.title')} {...{ rows, columns, line, empty }} />
           </Surface>
         )}
-      </Waiting>
-      {making && <MakeTokenDialog onClose={() => setMaking(false)} />}
+      </QueryResult>
+      {creating && <CreateTokenDialog onClose={() => setCreating(false)} />}
       <ReasonDialog
         opened={revoking !== null}
         title={t('tokens.revoke')}
@@ -78,7 +78,7 @@ export function TokensPage() {
   );
 }
 
-function TokenLine({ row, onRevoke }: { row: TokenRow; onRevoke: ((id: string) => void) | null }) {
+function TokenItem({ row, onRevoke }: { row: TokenRow; onRevoke: ((id: string) => void) | null }) {
   const { t, i18n } = useTranslation();
   const isValid = row.state === 'valid';
   return (
@@ -88,14 +88,14 @@ function TokenLine({ row, onRevoke }: { row: TokenRow; onRevoke: ((id: string) =
         <Caption long>
           {t('tokens.line', {
             maker: makerOf(row),
-            day: dayOf(row.untilMs, i18n.language),
+            day: formatDate(row.untilMs, i18n.language),
             scope: row.scope.join(', '),
           })}
           {row.organisation !== null && ` · ${t('organisation.only', { name: row.organisation })}`}
         </Caption>
       </div>
       <Group gap="xs" wrap="nowrap">
-        <Mark tone={isValid ? 'good' : 'none'}>{t(`tokens.state.${row.state}`)}</Mark>
+        <StatusBadge tone={isValid ? 'good' : 'none'}>{t(`tokens.state.${row.state}`)}</StatusBadge>
         {isValid && onRevoke && (
           <RowButton aria-label={`${t('tokens.revoke')}: ${row.id}`} onClick={() => onRevoke(row.id)}>
             {t('tokens.revoke')}

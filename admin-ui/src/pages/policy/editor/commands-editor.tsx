@@ -2,7 +2,7 @@
 import { ActionIcon, Group, Stack, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
-import type { RuleBook } from '../../../api/types.ts';
+import type { RuleSet } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint, RowTitle } from '../../../components/text.tsx';
@@ -10,7 +10,7 @@ import { useForm } from '../../../components/use-form.ts';
 import { CommandWords } from './command-words.tsx';
 import { OwnCommands, useOwnCommands } from './own-commands.tsx';
 
-type Commands = RuleBook['commands'];
+type Commands = RuleSet['commands'];
 const WORD = /^[a-z][a-z0-9_]*$/; // The rule language's own rule for the word.
 
 export function CommandsEditor({

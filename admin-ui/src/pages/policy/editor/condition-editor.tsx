@@ -4,11 +4,11 @@ import { IconPlus, IconX } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { Condition } from '../../../api/types.ts';
 import {
-  askedBy,
   type Group as ConditionGroup,
   type ConditionKind,
   conditionOf,
   conditionText,
+  conditionValue,
   isGroup,
   kindOf,
   useConditionKinds,
@@ -31,7 +31,7 @@ export function ConditionEditor({ condition, commands, onChange, onRemove }: Con
   const { t } = useTranslation();
   const kind = kindOf(condition);
   const kinds = useConditionKinds();
-  const value = askedBy(condition);
+  const value = conditionValue(condition);
   const choose = (next: ConditionKind): void => {
     if (next === 'not') onChange({ not: FIRST });
     else if (next === 'time')

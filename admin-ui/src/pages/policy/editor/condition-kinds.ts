@@ -49,7 +49,7 @@ export function kindOf(condition: Condition): ConditionKind {
   return kind as ConditionKind; // A condition has exactly one key.
 }
 
-export function askedBy(condition: Condition): unknown {
+export function conditionValue(condition: Condition): unknown {
   return Object.values(condition)[0];
 }
 

@@ -4,7 +4,12 @@ import { useTranslation } from 'react-i18next';
 import { NumberField } from '../../../components/number-field.tsx';
 import { splitList } from '../../../components/use-form.ts';
 import { type ConditionField, conditionText, type SingleKind } from './condition-kinds.ts';
-import { type AskedAttribute, type AskedGroup, AttributeValue, GroupValue } from './directory-value.tsx';
+import {
+  type AttributeCondition,
+  AttributeValue,
+  type GroupCondition,
+  GroupValue,
+} from './directory-value.tsx';
 import { useListNames } from './rule-set-names.ts';
 import { type Time, TimeValue } from './time-value.tsx';
 
@@ -113,9 +118,9 @@ export function ConditionValue({ field, kind, value, commands, onChange }: Condi
         />
       );
     case 'group':
-      return <GroupValue value={value as AskedGroup} onChange={onChange} />;
+      return <GroupValue value={value as GroupCondition} onChange={onChange} />;
     case 'attribute':
-      return <AttributeValue value={value as AskedAttribute} onChange={onChange} />;
+      return <AttributeValue value={value as AttributeCondition} onChange={onChange} />;
     case 'attachment':
       return <AttachmentValue value={value as Attachment} onChange={onChange} />;
     case 'header':

@@ -9,20 +9,20 @@ import { useListNames } from './rule-set-names.ts';
 type Who = 'sender' | 'recipient';
 type Patterns = string | string[];
 
-export interface AskedGroup {
+export interface GroupCondition {
   readonly of: Who;
   readonly is: Patterns;
 }
 
-export interface AskedAttribute {
+export interface AttributeCondition {
   readonly of: Who;
   readonly name: string;
   readonly matches: Patterns;
 }
 
-interface ValueProps<Asked> {
-  readonly value: Asked;
-  onChange(value: Asked): void;
+interface ValueProps<Value> {
+  readonly value: Value;
+  onChange(value: Value): void;
 }
 
 const ANY = '*';
@@ -30,7 +30,7 @@ const ANY = '*';
 const useNames = () =>
   useQuery({ queryKey: ['directory', 'names'], queryFn: () => api.directory.names.query() }).data;
 
-export function GroupValue({ value, onChange }: ValueProps<AskedGroup>) {
+export function GroupValue({ value, onChange }: ValueProps<GroupCondition>) {
   const { t } = useTranslation();
   return (
     <Group gap="xs">
@@ -45,7 +45,7 @@ export function GroupValue({ value, onChange }: ValueProps<AskedGroup>) {
   );
 }
 
-export function AttributeValue({ value, onChange }: ValueProps<AskedAttribute>) {
+export function AttributeValue({ value, onChange }: ValueProps<AttributeCondition>) {
   const { t } = useTranslation();
   const attributes = useNames()?.attributes ?? [];
   const own = attributes.find(({ name }) => name.toLowerCase() === value.name.trim().toLowerCase());

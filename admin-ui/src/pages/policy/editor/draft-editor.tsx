@@ -1,17 +1,17 @@
 /** Editing a draft: as cards or as source, both the same book; saved as a whole. */
 import { Button, Group, SegmentedControl, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import type { RuleBook } from '../../../api/types.ts';
+import type { RuleSet } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { Hint } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
-import { BookCards } from './rule-set-cards.tsx';
+import { RuleSetCards } from './rule-set-cards.tsx';
 import { SourceEditor } from './source-editor.tsx';
 import { useDraft } from './use-draft.ts';
 
 interface DraftEditorProps {
-  readonly book: RuleBook;
+  readonly book: RuleSet;
   readonly version: number;
   onClose(): void;
 }
@@ -51,7 +51,7 @@ export function DraftEditor({ book, version, onClose }: DraftEditorProps) {
         <Notice tone="bad" title={t('rules.problems', { count: draft.problems.length })} />
       )}
       {draft.view === 'cards' ? (
-        <BookCards book={draft.book} problems={draft.problems} onChange={draft.setBook} />
+        <RuleSetCards book={draft.book} problems={draft.problems} onChange={draft.setBook} />
       ) : (
         <SourceEditor source={draft.source} problems={draft.problems} onChange={draft.setSource} />
       )}

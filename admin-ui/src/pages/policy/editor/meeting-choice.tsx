@@ -1,11 +1,11 @@
 /** What is left of the rules' protection for meeting requests: one choice for all rules. */
 import { NativeSelect, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import type { RuleBook } from '../../../api/types.ts';
+import type { RuleSet } from '../../../api/types.ts';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint } from '../../../components/text.tsx';
 
-type MeetingForm = NonNullable<RuleBook['meetingRequests']>;
+type MeetingForm = NonNullable<RuleSet['meetingRequests']>;
 const FORMS: readonly MeetingForm[] = ['encrypted', 'signed', 'untouched'];
 
 interface MeetingChoiceProps {

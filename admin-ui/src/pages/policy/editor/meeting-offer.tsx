@@ -1,7 +1,7 @@
 /** Offers the rule that lets meeting requests leave as they are, with the reason, while no rule asks for them. */
 import { Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import type { Rule, RuleBook } from '../../../api/types.ts';
+import type { Rule, RuleSet } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Notice } from '../../../components/notice.tsx';
 
@@ -11,14 +11,14 @@ const exception = (name: string): Rule => ({
   passes: [{ actions: [{ do: 'nothing' }] }],
 });
 
-function protectsRequests({ rules, meetingRequests }: RuleBook): boolean {
+function protectsRequests({ rules, meetingRequests }: RuleSet): boolean {
   if (meetingRequests !== undefined) return false; // Somebody has chosen.
   const actions = rules.flatMap(({ passes }) => passes.flatMap((pass) => pass.actions));
   const protects = actions.some((action) => action.do === 'encrypt' || action.do === 'sign');
   return protects && !JSON.stringify(rules.map(({ when }) => when)).includes('"isCalendar"');
 }
 
-export function MeetingOffer({ book, onAdd }: { book: RuleBook; onAdd(rule: Rule): void }) {
+export function MeetingOffer({ book, onAdd }: { book: RuleSet; onAdd(rule: Rule): void }) {
   const { t } = useTranslation();
   if (!protectsRequests(book)) return null;
   return (

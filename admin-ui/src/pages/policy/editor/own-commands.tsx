@@ -1,12 +1,12 @@
 /** Subject commands that the gateway has by itself: what each does, and what senders write for it. */
 import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import type { RuleBook } from '../../../api/types.ts';
+import type { RuleSet } from '../../../api/types.ts';
 import { Hint, RowTitle } from '../../../components/text.tsx';
 import { CommandWords } from './command-words.tsx';
 import { useConditionKinds } from './condition-kinds.ts';
 
-type Commands = RuleBook['commands'];
+type Commands = RuleSet['commands'];
 
 export function useOwnCommands(): readonly string[] {
   const { field } = useConditionKinds().command;

@@ -2,9 +2,9 @@
 import { createContext, useContext } from 'react';
 
 /** Undefined: the common one; for an operator of one organisation its own. */
-export const WhoseRules = createContext<string | undefined>(undefined);
+export const PolicyScope = createContext<string | undefined>(undefined);
 
-export const useWhoseRules = (): { readonly organisation?: string } => {
-  const organisation = useContext(WhoseRules);
+export const usePolicyScope = (): { readonly organisation?: string } => {
+  const organisation = useContext(PolicyScope);
   return organisation === undefined ? {} : { organisation };
 };

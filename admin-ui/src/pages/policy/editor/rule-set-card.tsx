@@ -4,7 +4,7 @@ import type { Rule } from '../../../api/types.ts';
 import { RuleCard } from './rule-card.tsx';
 import { type RuleTool, RuleTools } from './rule-tools.tsx';
 
-interface BookCardProps {
+interface RuleSetCardProps {
   readonly rule: Rule;
   readonly index: number;
   readonly isLast: boolean;
@@ -12,7 +12,13 @@ interface BookCardProps {
   onTool(tool: RuleTool, index: number): void;
 }
 
-export const BookCard = memo(function BookCard({ rule, index, isLast, problems, onTool }: BookCardProps) {
+export const RuleSetCard = memo(function RuleSetCard({
+  rule,
+  index,
+  isLast,
+  problems,
+  onTool,
+}: RuleSetCardProps) {
   const ends: RuleTool[] = [...(index === 0 ? ['up' as const] : []), ...(isLast ? ['down' as const] : [])];
   return (
     <RuleCard

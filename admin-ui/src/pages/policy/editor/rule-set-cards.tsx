@@ -3,44 +3,44 @@ import { Group, Stack } from '@mantine/core';
 import { useCallback, useMemo, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { useTranslation } from 'react-i18next';
-import type { Rule, RuleBook, SourceProblem } from '../../../api/types.ts';
+import type { Rule, RuleSet, SourceProblem } from '../../../api/types.ts';
 import { AddButton } from '../../../components/buttons.tsx';
 import { CommandsEditor } from './commands-editor.tsx';
 import { MeetingChoice } from './meeting-choice.tsx';
 import { MeetingOffer } from './meeting-offer.tsx';
 import { NamesEditor } from './names-editor.tsx';
 import { RuleEditor } from './rule-editor.tsx';
-import { BookCard } from './rule-set-card.tsx';
-import { NamesOfBookProvider } from './rule-set-names.ts';
-import { BookSwitch } from './rule-set-switch.tsx';
+import { RuleSetCard } from './rule-set-card.tsx';
+import { RuleSetNamesProvider } from './rule-set-names.ts';
+import { RuleSetSwitch } from './rule-set-switch.tsx';
 import type { RuleTool } from './rule-tools.tsx';
 import { WeakCiphersEditor } from './weak-ciphers-editor.tsx';
 import { WinmailChoice } from './winmail-choice.tsx';
 
-interface BookCardsProps {
-  readonly book: RuleBook;
+interface RuleSetCardsProps {
+  readonly book: RuleSet;
   readonly problems: readonly SourceProblem[];
-  onChange(change: (book: RuleBook) => RuleBook): void;
+  onChange(change: (book: RuleSet) => RuleSet): void;
 }
 
-function freeName(book: RuleBook, wanted: string): string {
+function freeName(book: RuleSet, wanted: string): string {
   const names = new Set(book.rules.map((rule) => rule.name));
   let name = wanted;
   for (let n = 2; names.has(name); n++) name = `${wanted} ${n}`;
   return name;
 }
 
-const NOTHING_SAID: readonly string[] = [];
+const NO_PROBLEMS: readonly string[] = [];
 
 function problemsByRule(problems: readonly SourceProblem[]): ReadonlyMap<number, readonly string[]> {
-  const said = new Map<number, string[]>();
+  const ruleProblems = new Map<number, string[]>();
   for (const { path, message } of problems) {
     const [part, index, ...place] = path.split('.');
     if (part !== 'rules' || index === undefined) continue;
-    const known = said.get(Number(index)) ?? [];
-    said.set(Number(index), [...known, `${place.join(' ')}: ${message}`]);
+    const known = ruleProblems.get(Number(index)) ?? [];
+    ruleProblems.set(Number(index), [...known, `${place.join(' ')}: ${message}`]);
   }
-  return said;
+  return ruleProblems;
 }
 
 const problemsOf = (part: 'lists' | 'days', problems: readonly SourceProblem[]): string[] =>
@@ -50,7 +50,7 @@ const problemsOf = (part: 'lists' | 'days', problems: readonly SourceProblem[]):
   });
 
 /** A book without names stays one that older gateways read. */
-function withNames(book: RuleBook, part: 'lists' | 'days', named: Record<string, string[]>): RuleBook {
+function withNames(book: RuleSet, part: 'lists' | 'days', named: Record<string, string[]>): RuleSet {
   const { [part]: _, ...others } = book;
   return Object.keys(named).length === 0 ? others : { ...others, [part]: named };
 }
@@ -62,7 +62,7 @@ const newRule = (name: string): Rule => ({
 });
 
 /** What a tool of the card at `index` makes of the rules. */
-function toolUsed(book: RuleBook, tool: RuleTool, index: number): Rule[] {
+function toolUsed(book: RuleSet, tool: RuleTool, index: number): Rule[] {
   const { rules } = book;
   const rule = rules[index]!;
   const without = rules.toSpliced(index, 1);
@@ -78,12 +78,12 @@ function follow(card: Element | undefined, tool: RuleTool): void {
   (button(tool) ?? button('edit'))?.focus();
 }
 
-export function BookCards({ book, problems, onChange }: BookCardsProps) {
+export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
   const { t } = useTranslation();
   const [open, setOpen] = useState<number | null>(null);
   const list = useRef<HTMLOListElement>(null);
   const { rules } = book;
-  const said = useMemo(() => problemsByRule(problems), [problems]);
+  const ruleProblems = useMemo(() => problemsByRule(problems), [problems]);
   // The same function each time: a key typed into one rule must not draw a thousand others again.
   const use = useCallback(
     (tool: RuleTool, index: number): void => {
@@ -114,28 +114,28 @@ export function BookCards({ book, problems, onChange }: BookCardsProps) {
         <RuleEditor
           rule={rule}
           commands={Object.keys(book.commands)}
-          problems={said.get(index) ?? NOTHING_SAID}
+          problems={ruleProblems.get(index) ?? NO_PROBLEMS}
           onChange={(changed) => onChange((now) => ({ ...now, rules: now.rules.with(index, changed) }))}
           onDone={() => setOpen(null)}
         />
       </li>
     ) : (
-      <BookCard
+      <RuleSetCard
         key={index}
         rule={rule}
         index={index}
         isLast={index === rules.length - 1}
-        problems={said.get(index) ?? NOTHING_SAID}
+        problems={ruleProblems.get(index) ?? NO_PROBLEMS}
         onTool={use}
       />
     );
   return (
     <Stack gap="md">
-      <NamesOfBookProvider value={book}>
+      <RuleSetNamesProvider value={book}>
         <ol className="sg-rules" ref={list}>
           {rules.map(card)}
         </ol>
-      </NamesOfBookProvider>
+      </RuleSetNamesProvider>
       <Group>
         {addAt(rules.length, t('rules.add'))}
         {addAt(0, t('rules.addFirst'))}
@@ -152,7 +152,7 @@ export function BookCards({ book, problems, onChange }: BookCardsProps) {
         commands={book.commands}
         onChange={(commands) => onChange((now) => ({ ...now, commands }))}
       />
-      <BookSwitch
+      <RuleSetSwitch
         texts="commandsMayUnprotect"
         isOn={book.commandsMayUnprotect ?? false}
         onChange={(commandsMayUnprotect) => onChange((now) => ({ ...now, commandsMayUnprotect }))}
@@ -169,12 +169,12 @@ export function BookCards({ book, problems, onChange }: BookCardsProps) {
         problems={problemsOf('days', problems)}
         onChange={(days) => onChange((now) => withNames(now, 'days', days))}
       />
-      <BookSwitch
+      <RuleSetSwitch
         texts="autocrypt"
         isOn={book.autocrypt ?? true}
         onChange={(autocrypt) => onChange((now) => ({ ...now, autocrypt }))}
       />
-      <BookSwitch
+      <RuleSetSwitch
         texts="detachKeys"
         isOn={book.detachKeys ?? false}
         onChange={(detachKeys) => onChange((now) => ({ ...now, detachKeys }))}

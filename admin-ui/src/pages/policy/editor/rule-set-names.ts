@@ -1,12 +1,12 @@
 /** Names that the book under edit defines, for the fields of conditions that use them. */
 import { createContext, useContext } from 'react';
-import type { RuleBook } from '../../../api/types.ts';
+import type { RuleSet } from '../../../api/types.ts';
 
-const NamesOfBook = createContext<Pick<RuleBook, 'lists' | 'days'>>({});
+const RuleSetNames = createContext<Pick<RuleSet, 'lists' | 'days'>>({});
 
-export const NamesOfBookProvider = NamesOfBook.Provider;
+export const RuleSetNamesProvider = RuleSetNames.Provider;
 
 export const useListNames = (): string[] =>
-  Object.keys(useContext(NamesOfBook).lists ?? {}).map((name) => `list:${name}`);
+  Object.keys(useContext(RuleSetNames).lists ?? {}).map((name) => `list:${name}`);
 
-export const useDayNames = (): string[] => Object.keys(useContext(NamesOfBook).days ?? {});
+export const useDayNames = (): string[] => Object.keys(useContext(RuleSetNames).days ?? {});

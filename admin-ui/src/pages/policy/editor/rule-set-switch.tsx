@@ -4,13 +4,13 @@ import { useTranslation } from 'react-i18next';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint } from '../../../components/text.tsx';
 
-interface BookSwitchProps {
+interface RuleSetSwitchProps {
   readonly texts: 'autocrypt' | 'detachKeys' | 'commandsMayUnprotect';
   readonly isOn: boolean;
   onChange(isOn: boolean): void;
 }
 
-export function BookSwitch({ texts, isOn, onChange }: BookSwitchProps) {
+export function RuleSetSwitch({ texts, isOn, onChange }: RuleSetSwitchProps) {
   const { t } = useTranslation();
   return (
     <Surface title={t(`${texts}.title`)}>

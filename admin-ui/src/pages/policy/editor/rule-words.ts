@@ -2,10 +2,10 @@
 import i18next, { type TFunction } from 'i18next';
 import type { Action, Condition, Pass } from '../../../api/types.ts';
 import {
-  askedBy,
   type ConditionField,
   type ConditionKinds,
   conditionText,
+  conditionValue,
   kindOf,
   type SingleKind,
 } from './condition-kinds.ts';
@@ -24,7 +24,7 @@ export function conditionWords(c: Condition, kinds: ConditionKinds, t: TFunction
   if ('any' in c) return c.any.length === 0 ? t('words.never') : joined(c.any, t('words.or'));
   if ('not' in c) return t('words.not', { condition: conditionWords(c.not, kinds, t, true) });
   const kind = kindOf(c) as SingleKind;
-  return singleWords(kind, kinds[kind].field, askedBy(c), t);
+  return singleWords(kind, kinds[kind].field, conditionValue(c), t);
 }
 
 const MEGABYTE = 1024 ** 2;

@@ -3,21 +3,21 @@ import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { api } from '../../../api/client.ts';
 import { invalidate } from '../../../api/query-client.ts';
-import type { RuleBook, SourceProblem } from '../../../api/types.ts';
+import type { RuleSet, SourceProblem } from '../../../api/types.ts';
 import { useAction } from '../../../components/use-action.ts';
-import { useWhoseRules } from './policy-scope.ts';
+import { usePolicyScope } from './policy-scope.ts';
 
 type View = 'cards' | 'source';
 
-export function useDraft(start: RuleBook, version: number, onSaved: () => void) {
-  const whose = useWhoseRules();
+export function useDraft(start: RuleSet, version: number, onSaved: () => void) {
+  const whose = usePolicyScope();
   const [view, setView] = useState<View>('cards');
   const [book, setBook] = useState(start);
   const [source, setSource] = useState('');
   const [problems, setProblems] = useState<readonly SourceProblem[]>([]);
 
   /** The book that the source says; null with its problems shown. */
-  const readSource = async (): Promise<RuleBook | null> => {
+  const readSource = async (): Promise<RuleSet | null> => {
     const answer = await api.policy.checkSource.mutate({ source });
     setProblems([...answer.problems, ...answer.doubts]);
     if (answer.book !== null) setBook(answer.book);

@@ -1,11 +1,11 @@
 /** The switch for S/MIME mail in ciphers that protect nobody any more: which of them are opened. */
 import { Checkbox, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import type { RuleBook } from '../../../api/types.ts';
+import type { RuleSet } from '../../../api/types.ts';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint } from '../../../components/text.tsx';
 
-type WeakCiphers = NonNullable<RuleBook['weakCiphers']>;
+type WeakCiphers = NonNullable<RuleSet['weakCiphers']>;
 
 const CIPHERS: WeakCiphers = ['3des', 'rc2', 'rc4', 'des'];
 

@@ -1,11 +1,11 @@
 /** What becomes of Outlook's `winmail.dat`, for all mails. */
 import { Radio, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import type { RuleBook } from '../../../api/types.ts';
+import type { RuleSet } from '../../../api/types.ts';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint } from '../../../components/text.tsx';
 
-type Chosen = RuleBook['unpackWinmail'];
+type Chosen = RuleSet['unpackWinmail'];
 
 interface WinmailChoiceProps {
   readonly chosen: Chosen;

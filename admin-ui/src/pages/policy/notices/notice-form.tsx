@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { NoticeKind, NoticeTemplate, NoticeWords } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Hint } from '../../../components/text.tsx';
@@ -27,7 +27,7 @@ interface NoticeFormProps {
 export function NoticeForm(props: NoticeFormProps) {
   const { domain, own, words, kind, language, setKind, setLanguage } = props;
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const kinds = Object.keys(words) as NoticeKind[];
   const [draft, setDraft] = useState(() => own ?? emptyTemplate(kinds));
   const effects = { success: t('notices.saved'), invalidates: [['notices', 'templates']] };
@@ -41,7 +41,7 @@ export function NoticeForm(props: NoticeFormProps) {
     });
   return (
     <SimpleGrid cols={{ base: 1, lg: 2 }} spacing="xl">
-      <fieldset disabled={!may('notices.setTemplate')} className="sg-fieldset">
+      <fieldset disabled={!can('notices.setTemplate')} className="sg-fieldset">
         <Stack>
           <SimpleGrid cols={{ base: 1, sm: 2 }}>
             <NativeSelect
@@ -85,7 +85,7 @@ export function NoticeForm(props: NoticeFormProps) {
             ))}
           </ul>
           <ErrorNotice error={save.error ?? remove.error} />
-          {may('notices.setTemplate') && (
+          {can('notices.setTemplate') && (
             <Group>
               <Button onClick={() => save.mutate()} loading={save.isPending}>
                 {t('notices.save')}

@@ -7,10 +7,10 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { NoticeKind, NoticeTemplate } from '../../../api/types.ts';
 import { Notice } from '../../../components/notice.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { Hint, LongText } from '../../../components/text.tsx';
 
-const TYPING_MS = 400;
+const DEBOUNCE_MS = 400;
 
 interface NoticePreviewProps {
   readonly domain: string;
@@ -22,7 +22,7 @@ interface NoticePreviewProps {
 export function NoticePreview({ domain, template, language, kind }: NoticePreviewProps) {
   const { t } = useTranslation();
   const id = useId();
-  const [settled] = useDebouncedValue(template, TYPING_MS);
+  const [settled] = useDebouncedValue(template, DEBOUNCE_MS);
   const query = useQuery({
     queryKey: ['notices', 'preview', domain, language, kind, settled],
     queryFn: () => api.notices.preview.mutate({ domain, language, kind, template: settled }),
@@ -34,7 +34,7 @@ export function NoticePreview({ domain, template, language, kind }: NoticePrevie
       <Title order={3} id={id} mb="xs">
         {t('pdf.template.preview.title')}
       </Title>
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {({ subject, text, problems }) => (
           <Stack gap="sm">
             {problems.length > 0 && (
@@ -63,7 +63,7 @@ export function NoticePreview({ domain, template, language, kind }: NoticePrevie
             </div>
           </Stack>
         )}
-      </Waiting>
+      </QueryResult>
     </section>
   );
 }

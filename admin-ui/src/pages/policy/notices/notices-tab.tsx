@@ -4,8 +4,8 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { MailLanguage, NoticeKind } from '../../../api/types.ts';
-import { Waiting } from '../../../components/query-result.tsx';
-import { TemplateChoice } from '../../../components/template-choice.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { TemplateEditor } from '../../../components/template-choice.tsx';
 import { NoticeForm } from './notice-form.tsx';
 
 export function NoticesTab() {
@@ -18,9 +18,9 @@ export function NoticesTab() {
     queryFn: async () => (await api.notices.templates.query()).words,
   });
   return (
-    <Waiting query={words}>
+    <QueryResult query={words}>
       {(known) => (
-        <TemplateChoice
+        <TemplateEditor
           title={t('notices.title')}
           queryKey={['notices', 'templates']}
           load={async () => (await api.notices.templates.query()).templates}
@@ -33,7 +33,7 @@ export function NoticesTab() {
           )}
         />
       )}
-    </Waiting>
+    </QueryResult>
   );
 }
 

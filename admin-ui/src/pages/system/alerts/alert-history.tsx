@@ -3,46 +3,46 @@ import { Group, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { Mark } from '../../../components/mark.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
-import { fullTime } from '../../../components/time.tsx';
+import { formatDateTime } from '../../../components/time.tsx';
 import { AlarmLink, alarmWords } from './alert-words.tsx';
 
-type PastAlarm = Awaited<ReturnType<typeof api.alarms.history.query>>[number];
+type PastAlert = Awaited<ReturnType<typeof api.alarms.history.query>>[number];
 
 const REFRESH_MS = 15_000;
 
-export function AlarmHistory() {
+export function AlertHistory() {
   const { t, i18n } = useTranslation();
   const query = useQuery({
     queryKey: ['alarms', 'history'],
     queryFn: () => api.alarms.history.query(),
     refetchInterval: REFRESH_MS,
   });
-  const stateOf = ({ endedAtMs, severity }: PastAlarm): string =>
+  const stateOf = ({ endedAtMs, severity }: PastAlert): string =>
     t(`alarms.state.${endedAtMs === null ? severity : 'ended'}`);
   const columns = [
-    { label: t('alarms.column.since'), value: (row: PastAlarm) => row.sinceMs, isTime: true },
-    { label: t('alarms.column.until'), value: (row: PastAlarm) => row.endedAtMs, isTime: true },
+    { label: t('alarms.column.since'), value: (row: PastAlert) => row.sinceMs, isTime: true },
+    { label: t('alarms.column.until'), value: (row: PastAlert) => row.endedAtMs, isTime: true },
     { label: t('alarms.column.state'), value: stateOf, filter: true },
-    { label: t('alarms.column.code'), value: (row: PastAlarm) => row.code, filter: true },
-    { label: t('alarms.column.what'), value: (row: PastAlarm) => alarmWords(row, t).what },
+    { label: t('alarms.column.code'), value: (row: PastAlert) => row.code, filter: true },
+    { label: t('alarms.column.what'), value: (row: PastAlert) => alarmWords(row, t).what },
   ];
-  const line = (row: PastAlarm) => {
+  const line = (row: PastAlert) => {
     const { what, todo } = alarmWords(row, t);
     const times = [row.sinceMs, row.endedAtMs].flatMap((atMs) =>
-      atMs === null ? [] : fullTime(atMs, i18n.language),
+      atMs === null ? [] : formatDateTime(atMs, i18n.language),
     );
     return (
       <div className="sg-row" key={`${row.sinceMs} ${row.code} ${row.sentence}`}>
         <Group justify="space-between" gap="xs">
           <RowTitle long>{what}</RowTitle>
-          <Mark tone={row.endedAtMs !== null ? 'none' : row.severity === 'red' ? 'bad' : 'warn'}>
+          <StatusBadge tone={row.endedAtMs !== null ? 'none' : row.severity === 'red' ? 'bad' : 'warn'}>
             {stateOf(row)}
-          </Mark>
+          </StatusBadge>
         </Group>
         <Caption>
           {times.join(' – ')} · {row.code}
@@ -62,9 +62,9 @@ export function AlarmHistory() {
   );
   return (
     <Surface title={t('alarms.history')} flush>
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {(rows) => <RowList name={t('alarms.history')} {...{ rows, columns, line, empty }} />}
-      </Waiting>
+      </QueryResult>
     </Surface>
   );
 }

@@ -4,7 +4,7 @@ import { Link } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { Alarm } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 
 /** What a page is empty without, by how its address begins; the first that fits counts. */
 const NEEDS: Readonly<Record<string, string>> = {
@@ -34,9 +34,9 @@ export function alarmWords(
 /** Nothing for an operator who could not see that page. */
 export function AlarmLink({ page }: Pick<Alarm, 'page'>) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const needs = Object.entries(NEEDS).find(([start]) => page.startsWith(start))?.[1];
-  if (page === '/' || (needs !== undefined && !may(needs))) return null;
+  if (page === '/' || (needs !== undefined && !can(needs))) return null;
   return (
     <Anchor inherit underline="always" c="inherit" renderRoot={(props) => <Link to={page} {...props} />}>
       {t('alarms.open')}

@@ -5,24 +5,24 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
-import { Teaching } from '../../../components/empty-state.tsx';
+import { EmptyState } from '../../../components/empty-state.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
-import { AlarmHistory } from './alert-history.tsx';
+import { AlertHistory } from './alert-history.tsx';
 import { ChannelDialog } from './channel-dialog.tsx';
-import { type Channel, ChannelLine } from './channel-row.tsx';
+import { type Channel, ChannelItem } from './channel-row.tsx';
 
 const REFRESH_MS = 15_000;
 
-export function AlarmsPage() {
+export function AlertsPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [editing, setEditing] = useState<Channel | 'new' | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
   const query = useQuery({
@@ -30,7 +30,7 @@ export function AlarmsPage() {
     queryFn: () => api.alarms.channels.query(),
     refetchInterval: REFRESH_MS,
   });
-  const add = may('alarms.setChannel') ? (
+  const add = can('alarms.setChannel') ? (
     <AddButton onClick={() => setEditing('new')}>{t('alarms.add')}</AddButton>
   ) : undefined;
   const columns = [
@@ -39,7 +39,7 @@ export function AlarmsPage() {
     { label: t('alarms.field.target'), value: ({ target }: Channel) => target },
   ];
   const line = (one: Channel) => (
-    <ChannelLine
+    <ChannelItem
       key={one.name}
       channel={one}
       onEdit={() => setEditing(one)}
@@ -47,21 +47,21 @@ export function AlarmsPage() {
     />
   );
   const empty = (
-    <Teaching icon={<IconBell />} title={t('alarms.none.title')}>
+    <EmptyState icon={<IconBell />} title={t('alarms.none.title')}>
       {t('alarms.none.text')}
-    </Teaching>
+    </EmptyState>
   );
   return (
     <>
-      <PageHead title={t('alarms.title')} lead={t('alarms.lead')} actions={add} />
+      <PageHeader title={t('alarms.title')} lead={t('alarms.lead')} actions={add} />
       <SystemTabs />
       <Stack gap="lg">
         <Surface title={t('alarms.channels')} flush>
-          <Waiting query={query}>
+          <QueryResult query={query}>
             {(rows) => <RowList name={t('alarms.channels')} {...{ rows, columns, line, empty }} />}
-          </Waiting>
+          </QueryResult>
         </Surface>
-        {may('alarms.history') && <AlarmHistory />}
+        {can('alarms.history') && <AlertHistory />}
       </Stack>
       {editing !== null && (
         <ChannelDialog

@@ -3,7 +3,7 @@ import { FileInput, PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { RadioChoice } from '../../../components/radio-choice.tsx';
+import { RadioGroupField } from '../../../components/radio-choice.tsx';
 import { fileAsBase64 } from '../../../components/save-file.ts';
 import { useForm } from '../../../components/use-form.ts';
 import type { Channel } from './channel-row.tsx';
@@ -61,7 +61,7 @@ export function ChannelDialog({ channel, taken, onClose }: DialogProps) {
         required
       />
       {channel === null && (
-        <RadioChoice<Channel['kind']>
+        <RadioGroupField<Channel['kind']>
           label={t('alarms.field.kind')}
           {...form.field('kind')}
           choices={kinds}
@@ -92,7 +92,7 @@ export function ChannelDialog({ channel, taken, onClose }: DialogProps) {
           clearable
         />
       )}
-      <RadioChoice<Channel['least']>
+      <RadioGroupField<Channel['least']>
         label={t('alarms.field.least')}
         {...form.field('least')}
         choices={{ amber: t('alarms.least.amber'), red: t('alarms.least.red') }}

@@ -2,11 +2,11 @@
 import { Button, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { useMay } from '../../../auth/use-session.ts';
-import { Mark } from '../../../components/mark.tsx';
+import { useCan } from '../../../auth/use-session.ts';
+import { StatusBadge } from '../../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { LongText, RowTitle } from '../../../components/text.tsx';
-import { fullTime } from '../../../components/time.tsx';
+import { formatDateTime } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
 export type Channel = Awaited<ReturnType<typeof api.alarms.channels.query>>[number];
@@ -17,13 +17,13 @@ interface LineProps {
   onRemove(): void;
 }
 
-export function ChannelLine({ channel, onEdit, onRemove }: LineProps) {
+export function ChannelItem({ channel, onEdit, onRemove }: LineProps) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { name, kind, target, least, sentAtMs, failure } = channel;
   const test = useAction(() => api.alarms.test.mutate({ name }), { invalidates: [['alarms', 'channels']] });
   const button = (needs: string, text: string, onClick: () => void, loading = false) =>
-    may(needs) && (
+    can(needs) && (
       <Button size="compact-sm" variant="default" aria-label={`${text}: ${name}`} {...{ onClick, loading }}>
         {text}
       </Button>
@@ -33,14 +33,17 @@ export function ChannelLine({ channel, onEdit, onRemove }: LineProps) {
       <RowTitle>{name}</RowTitle>
       <LongText>{[t(`alarms.kind.${kind}`), target, t(`alarms.least.${least}`)].join(' · ')}</LongText>
       {failure !== null && (
-        <Mark tone="bad" wraps>
-          {t('alarms.fails', { time: fullTime(failure.sinceMs, i18n.language), problem: failure.problem })}
-        </Mark>
+        <StatusBadge tone="bad" wraps>
+          {t('alarms.fails', {
+            time: formatDateTime(failure.sinceMs, i18n.language),
+            problem: failure.problem,
+          })}
+        </StatusBadge>
       )}
       {failure === null && sentAtMs !== null && (
-        <Mark tone="none" wraps>
-          {t('alarms.lastSent', { time: fullTime(sentAtMs, i18n.language) })}
-        </Mark>
+        <StatusBadge tone="none" wraps>
+          {t('alarms.lastSent', { time: formatDateTime(sentAtMs, i18n.language) })}
+        </StatusBadge>
       )}
       <Group gap="xs" my={4}>
         {button('alarms.test', t('alarms.test'), () => test.mutate(), test.isPending)}

@@ -2,9 +2,9 @@
 import { Anchor } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { Waiting } from '../../../components/query-result.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { BackupStanding } from './backup-status.tsx';
+import { BackupStatus } from './backup-status.tsx';
 import { useBackups } from './use-backups.ts';
 
 export function BackupCard() {
@@ -16,7 +16,7 @@ export function BackupCard() {
   );
   return (
     <Surface title={t('backup.title')} aside={more}>
-      <Waiting query={useBackups()}>{(state) => <BackupStanding state={state} />}</Waiting>
+      <QueryResult query={useBackups()}>{(state) => <BackupStatus state={state} />}</QueryResult>
     </Surface>
   );
 }

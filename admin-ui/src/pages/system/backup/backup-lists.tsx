@@ -4,12 +4,12 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { RowButton } from '../../../components/buttons.tsx';
-import { Mark, type Tone } from '../../../components/mark.tsx';
+import { StatusBadge, type Tone } from '../../../components/mark.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint, RowTitle } from '../../../components/text.tsx';
-import { bytesText, fullTime } from '../../../components/time.tsx';
+import { formatBytes, formatDateTime } from '../../../components/time.tsx';
 import { detailOf } from './backup-status.tsx';
 import type { BackupRun } from './use-backups.ts';
 
@@ -30,12 +30,16 @@ export function RunList({ runs }: { runs: readonly BackupRun[] }) {
   const wordOf = (run: BackupRun): string => t(`backup.outcome.${outcomeOf(run)}`);
   const line = (run: BackupRun) => {
     const size = sizeOf(run);
-    const facts = [fullTime(run.begunAt, i18n.language), run.gateway, size && bytesText(size, i18n.language)];
+    const facts = [
+      formatDateTime(run.begunAt, i18n.language),
+      run.gateway,
+      size && formatBytes(size, i18n.language),
+    ];
     return (
       <div key={run.name} className="sg-row">
         <Group justify="space-between" gap="xs">
           <RowTitle>{facts.filter(Boolean).join(' · ')}</RowTitle>
-          <Mark tone={TONES[outcomeOf(run)]}>{wordOf(run)}</Mark>
+          <StatusBadge tone={TONES[outcomeOf(run)]}>{wordOf(run)}</StatusBadge>
         </Group>
         <Hint long>{detailOf(run, t)}</Hint>
       </div>
@@ -92,7 +96,7 @@ export function StoredList() {
         ]}
         line={({ name, sizeBytes }) => (
           <Text key={name} size="sm" className="sg-row sg-long">
-            {name} · {bytesText(sizeBytes, i18n.language)}
+            {name} · {formatBytes(sizeBytes, i18n.language)}
           </Text>
         )}
         empty={note(t(query.data ? 'backup.stored.none' : 'backup.stored.text'))}

@@ -4,31 +4,31 @@ import { IconArchive } from '@tabler/icons-react';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { CopyTextButton } from '../../../components/copy-text-button.tsx';
-import { Teaching } from '../../../components/empty-state.tsx';
+import { EmptyState } from '../../../components/empty-state.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
 import { LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { SystemTabs } from '../system-tabs.tsx';
 import { RunList, StoredList } from './backup-lists.tsx';
-import { BackupStanding } from './backup-status.tsx';
+import { BackupStatus } from './backup-status.tsx';
 import { PlanDialog } from './plan-dialog.tsx';
 import { BACKUPS_KEY, type BackupPlan, useBackups } from './use-backups.ts';
 
 export function BackupPage() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const query = useBackups();
   const [open, setOpen] = useState<'plan' | 'start' | null>(null);
   const plan = query.data?.plan ?? null;
-  const edit = may('backups.set') && (
+  const edit = can('backups.set') && (
     <Button {...(plan && { variant: 'default', size: 'compact-sm' })} onClick={() => setOpen('plan')}>
       {t(plan ? 'backup.change' : 'backup.setUp')}
     </Button>
@@ -40,36 +40,36 @@ export function BackupPage() {
   );
   return (
     <>
-      <PageHead
+      <PageHeader
         title={t('backup.title')}
         lead={t('backup.lead')}
-        actions={plan && may('backups.start') ? start : undefined}
+        actions={plan && can('backups.start') ? start : undefined}
       />
       <SystemTabs />
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {(state) => (
           <Stack gap="lg">
             {plan ? (
               <>
                 <Surface title={t('backup.of', { gateway: state.gateway })}>
-                  <BackupStanding state={state} />
+                  <BackupStatus state={state} />
                 </Surface>
                 <PlanCard plan={plan} edit={edit} />
                 {state.signer !== null && <RestoreCard plan={plan} signer={state.signer} />}
                 {state.runs.length > 0 && <RunList runs={state.runs} />}
-                {may('backups.stored') && <StoredList />}
+                {can('backups.stored') && <StoredList />}
               </>
             ) : (
               <Surface flush>
-                <Teaching icon={<IconArchive />} title={t('backup.none.title')} action={edit || undefined}>
+                <EmptyState icon={<IconArchive />} title={t('backup.none.title')} action={edit || undefined}>
                   {t('backup.none.text')}
-                </Teaching>
+                </EmptyState>
               </Surface>
             )}
-            {may('backups.supportBundle') && <SupportCard />}
+            {can('backups.supportBundle') && <SupportCard />}
           </Stack>
         )}
-      </Waiting>
+      </QueryResult>
       {open === 'plan' && <PlanDialog plan={plan} onClose={() => setOpen(null)} />}
       <ReasonDialog
         opened={open === 'start'}

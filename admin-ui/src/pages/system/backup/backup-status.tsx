@@ -2,9 +2,9 @@
 import { Progress, Stack, Text } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { Mark } from '../../../components/mark.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
 import { Hint } from '../../../components/text.tsx';
-import { Ago, bytesText, fullTime } from '../../../components/time.tsx';
+import { formatBytes, formatDateTime, RelativeTime } from '../../../components/time.tsx';
 import type { BackupRun, BackupState } from './use-backups.ts';
 
 /** What the test has found, or why the backup failed. */
@@ -14,28 +14,29 @@ export function detailOf({ end }: BackupRun, t: TFunction): string {
   return `${t('backup.proof', { position: end.position, mails: end.mails })} ${t(`backup.key.${end.key}`)}`;
 }
 
-export function BackupStanding({ state }: { state: BackupState }) {
+export function BackupStatus({ state }: { state: BackupState }) {
   const { t, i18n } = useTranslation();
   const { plan, lastTested, failed, running, isOld, nextAtMs } = state;
   return (
     <Stack gap="xs">
       {failed && (
         <Text size="sm" component="div" className="sg-long">
-          <Mark tone="bad">{t(`backup.outcome.${failed.end?.outcome}`)}</Mark> <Ago atMs={failed.begunAt} />
+          <StatusBadge tone="bad">{t(`backup.outcome.${failed.end?.outcome}`)}</StatusBadge>{' '}
+          <RelativeTime atMs={failed.begunAt} />
           <div>{detailOf(failed, t)}</div>
         </Text>
       )}
       <Text size="sm" component="div">
-        <Mark tone={lastTested && !isOld && !failed ? 'good' : 'warn'} wraps>
+        <StatusBadge tone={lastTested && !isOld && !failed ? 'good' : 'warn'} wraps>
           {t(lastTested ? 'backup.lastTested' : plan ? 'backup.noneTested' : 'backup.none.title')}
-        </Mark>{' '}
-        {lastTested && <Ago atMs={lastTested.begunAt} />}
+        </StatusBadge>{' '}
+        {lastTested && <RelativeTime atMs={lastTested.begunAt} />}
         {lastTested && <div>{detailOf(lastTested, t)}</div>}
       </Text>
       {running && (
         <div role="status">
           <Text size="sm">
-            {t(`backup.step.${running.step}`, { done: bytesText(running.doneBytes, i18n.language) })}
+            {t(`backup.step.${running.step}`, { done: formatBytes(running.doneBytes, i18n.language) })}
           </Text>
           {running.sizeBytes !== null && (
             <Progress
@@ -49,7 +50,7 @@ export function BackupStanding({ state }: { state: BackupState }) {
         <Hint>
           {nextAtMs === null
             ? t('backup.every.0')
-            : t('backup.next', { at: fullTime(nextAtMs, i18n.language) })}
+            : t('backup.next', { at: formatDateTime(nextAtMs, i18n.language) })}
         </Hint>
       )}
     </Stack>

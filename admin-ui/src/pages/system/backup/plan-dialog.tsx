@@ -8,7 +8,7 @@ import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
-import { RadioChoice } from '../../../components/radio-choice.tsx';
+import { RadioGroupField } from '../../../components/radio-choice.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { type Form, useForm } from '../../../components/use-form.ts';
 import { newAgeKey } from './age-key.ts';
@@ -139,7 +139,7 @@ function TargetFields({ form, hasSecret }: FieldsProps & { hasSecret: boolean })
   });
   return (
     <>
-      <RadioChoice
+      <RadioGroupField
         label={t('backup.field.kind')}
         {...form.field('kind')}
         choices={{ folder: t('backup.kind.folder'), s3: t('backup.kind.s3') }}

@@ -3,13 +3,13 @@ import { Button, Group, SimpleGrid, Stack, Text } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { api } from '../../../api/client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
-import { Mark } from '../../../components/mark.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Caption, Hint, LongText, RowTitle } from '../../../components/text.tsx';
-import { Ago, bytesText, fullTime } from '../../../components/time.tsx';
+import { formatBytes, formatDateTime, RelativeTime } from '../../../components/time.tsx';
 import { type MachineAct, MachineDialog } from './machine-dialog.tsx';
 
 type MachineRow = Awaited<ReturnType<typeof api.system.machines.query>>[number];
@@ -20,23 +20,26 @@ const LEVELS = ['running', 'draining', 'stopped'] as const;
 
 export function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [act, setAct] = useState<MachineAct | null>(null);
   const { name, isThis, state } = row;
   const title = isThis ? t('machines.this', { name }) : name;
   if (state === null)
     return (
-      <Surface title={title} aside={<Mark tone="bad">{t('machines.silent')}</Mark>}>
+      <Surface title={title} aside={<StatusBadge tone="bad">{t('machines.silent')}</StatusBadge>}>
         <Text size="sm">{t('machines.silentText')}</Text>
       </Surface>
     );
   const level = state.runLevel?.level ?? 'running';
   return (
-    <Surface title={title} aside={<Mark tone={TONES[level]}>{t(`machines.level.${level}.name`)}</Mark>}>
+    <Surface
+      title={title}
+      aside={<StatusBadge tone={TONES[level]}>{t(`machines.level.${level}.name`)}</StatusBadge>}
+    >
       <Stack gap="md">
         <Facts state={state} />
         <Group gap="xs">
-          {may('system.setRunLevel') &&
+          {can('system.setRunLevel') &&
             LEVELS.filter((to) => to !== level).map((to) => (
               <Button
                 key={to}
@@ -46,11 +49,11 @@ export function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): 
                 {t(`machines.level.${to}.action`)}
               </Button>
             ))}
-          {may('system.setLogLevel') && (
+          {can('system.setLogLevel') && (
             <SecondaryButton onClick={() => setAct('log')}>{t('machines.log.action')}</SecondaryButton>
           )}
         </Group>
-        <Processes state={state} onRestart={state.isSupervised && may('system.restart') ? setAct : null} />
+        <Processes state={state} onRestart={state.isSupervised && can('system.restart') ? setAct : null} />
       </Stack>
       {act !== null && (
         <MachineDialog gateway={name} act={act} onClose={() => setAct(null)} onDone={onChanged} />
@@ -70,17 +73,17 @@ function Facts({ state }: { state: MachineState }) {
     t('machines.about', {
       hostname: state.hostname,
       version: state.version,
-      at: fullTime(state.bootedAtMs, language),
+      at: formatDateTime(state.bootedAtMs, language),
     }),
     t('machines.room', {
       load: state.load.toLocaleString(language, { maximumFractionDigits: 1 }),
       processors: state.processors,
-      free: bytesText(state.freeMemoryBytes, language),
-      memory: bytesText(state.memoryBytes, language),
-      disk: bytesText(state.freeDiskBytes, language),
+      free: formatBytes(state.freeMemoryBytes, language),
+      memory: formatBytes(state.memoryBytes, language),
+      disk: formatBytes(state.freeDiskBytes, language),
     }),
     ...(logLevel
-      ? [t('machines.log.until', { level: logLevel.level, at: fullTime(logLevel.untilMs, language) })]
+      ? [t('machines.log.until', { level: logLevel.level, at: formatDateTime(logLevel.untilMs, language) })]
       : []),
   ];
   return (
@@ -95,7 +98,7 @@ function Facts({ state }: { state: MachineState }) {
           }
         >
           {t('machines.since', {
-            at: fullTime(runLevel.sinceMs, language),
+            at: formatDateTime(runLevel.sinceMs, language),
             actor: runLevel.actor,
             reason: runLevel.reason,
           })}
@@ -128,12 +131,14 @@ function Processes({
                 {sinceMs !== null && (
                   <>
                     {' · '}
-                    <Ago atMs={sinceMs} />
+                    <RelativeTime atMs={sinceMs} />
                   </>
                 )}
               </Caption>
             </Stack>
-            <Mark tone={isUp ? 'good' : 'bad'}>{t(isUp ? 'processState.ready' : 'processState.down')}</Mark>
+            <StatusBadge tone={isUp ? 'good' : 'bad'}>
+              {t(isUp ? 'processState.ready' : 'processState.down')}
+            </StatusBadge>
             {onRestart && (
               <RowButton
                 aria-label={`${t('machines.restart.action')}: ${name}`}

@@ -3,7 +3,7 @@ import { NativeSelect } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { durationText } from '../../../components/time.tsx';
+import { formatDuration } from '../../../components/time.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
 type RunLevel = Parameters<typeof api.system.setRunLevel.mutate>[0]['level'];
@@ -73,7 +73,7 @@ function LogLevelDialog({ gateway, ...ends }: DialogProps) {
           {...form.parsed('minutes', Number)}
           data={MINUTES.map((one) => ({
             value: String(one),
-            label: durationText(one * 60e6, i18n.language),
+            label: formatDuration(one * 60e6, i18n.language),
           }))}
         />
       )}

@@ -2,8 +2,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
 import { MachineCard } from './machine-card.tsx';
 
@@ -18,13 +18,13 @@ export function MachinesPage() {
   });
   return (
     <>
-      <PageHead title={t('machines.title')} lead={t('machines.lead')} />
+      <PageHeader title={t('machines.title')} lead={t('machines.lead')} />
       <SystemTabs />
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {(rows) =>
           rows.map((row) => <MachineCard key={row.name} row={row} onChanged={() => void query.refetch()} />)
         }
-      </Waiting>
+      </QueryResult>
     </>
   );
 }

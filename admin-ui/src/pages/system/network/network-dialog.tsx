@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { durationText } from '../../../components/time.tsx';
+import { formatDuration } from '../../../components/time.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
 export type NetworkView = Awaited<ReturnType<typeof api.network.view.query>>;
@@ -94,7 +94,7 @@ export function NetworkDialog(props: DialogProps) {
       <NativeSelect
         label={t('network.time')}
         {...form.parsed('seconds', Number)}
-        data={SECONDS.map((one) => ({ value: String(one), label: durationText(one * 1e6, i18n.language) }))}
+        data={SECONDS.map((one) => ({ value: String(one), label: formatDuration(one * 1e6, i18n.language) }))}
       />
     </ReasonDialog>
   );

@@ -4,15 +4,15 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
-import { Mark } from '../../../components/mark.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { LongText } from '../../../components/text.tsx';
-import { fullTime } from '../../../components/time.tsx';
+import { formatDateTime } from '../../../components/time.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
 import { type LinkState, NetworkDialog, type NetworkView } from './network-dialog.tsx';
 
@@ -20,7 +20,7 @@ const POLL_MS = 2000;
 
 export function NetworkPage() {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [editing, setEditing] = useState<LinkState | 'names' | null>(null);
   const query = useQuery({
     queryKey: ['network'],
@@ -30,7 +30,7 @@ export function NetworkPage() {
   const changed = (): void => void query.refetch();
   const { readOnly, trial, last } = query.data ?? {};
   const changeButton = (what: LinkState | 'names', name: string) =>
-    may('network.try') &&
+    can('network.try') &&
     readOnly === null &&
     !trial && (
       <SecondaryButton
@@ -44,16 +44,19 @@ export function NetworkPage() {
     );
   return (
     <>
-      <PageHead title={t('network.title')} lead={t('network.lead')} />
+      <PageHeader title={t('network.title')} lead={t('network.lead')} />
       <SystemTabs />
       {readOnly && <Notice tone="calm">{t(`network.readOnly.${readOnly}`)}</Notice>}
       {trial && <TrialNotice trial={trial} untilMs={query.dataUpdatedAt + trial.leftMs} onEnded={changed} />}
       {last && !trial && (
         <Notice tone={last.end === 'kept' ? 'good' : 'warn'}>
-          {t(`network.end.${last.end}`, { at: fullTime(last.atMs, i18n.language), problem: last.problem })}
+          {t(`network.end.${last.end}`, {
+            at: formatDateTime(last.atMs, i18n.language),
+            problem: last.problem,
+          })}
         </Notice>
       )}
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {({ state }) => (
           <>
             <Surface title={t('network.names')}>
@@ -73,9 +76,9 @@ export function NetworkPage() {
                 key={link.name}
                 title={link.name}
                 aside={
-                  <Mark tone={link.isUp ? 'good' : 'none'}>
+                  <StatusBadge tone={link.isUp ? 'good' : 'none'}>
                     {t(link.isUp ? 'network.up' : 'network.down')}
-                  </Mark>
+                  </StatusBadge>
                 }
               >
                 <Stack gap={4}>
@@ -99,7 +102,7 @@ export function NetworkPage() {
             )}
           </>
         )}
-      </Waiting>
+      </QueryResult>
     </>
   );
 }
@@ -124,7 +127,7 @@ interface TrialProps {
 
 function TrialNotice({ trial: { id, stage, change }, untilMs, onEnded }: TrialProps) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const keep = useMutation({ mutationFn: () => api.network.keep.mutate({ id }), onSuccess: onEnded });
   const undo = useMutation({ mutationFn: () => api.network.undo.mutate({ id }), onSuccess: onEnded });
   const addresses =
@@ -135,7 +138,7 @@ function TrialNotice({ trial: { id, stage, change }, untilMs, onEnded }: TrialPr
     <>
       <Notice tone="warn" title={t(`network.stage.${stage}`, { at })}>
         {addresses.length > 0 && t('network.elsewhere', { addresses: addresses.join(', ') })}
-        {stage !== 'undoing' && may('network.keep') && (
+        {stage !== 'undoing' && can('network.keep') && (
           <Group gap="xs" mt="xs">
             <Button disabled={stage !== 'waits'} loading={keep.isPending} onClick={() => keep.mutate()}>
               {t('network.keep')}

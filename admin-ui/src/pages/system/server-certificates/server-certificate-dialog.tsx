@@ -8,11 +8,11 @@ import { toast } from '../../../components/toast.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
 export type ServerRow = Awaited<ReturnType<typeof api.serverCertificates.list.query>>['rows'][number];
-export type Way = 'upload' | 'acme' | 'own' | 'stop';
+export type CertificateMethod = 'upload' | 'acme' | 'own' | 'stop';
 
 interface DialogProps {
   readonly row: ServerRow;
-  readonly way: Way;
+  readonly method: CertificateMethod;
   readonly hostname: string;
   onClose(): void;
   onDone(): void;
@@ -21,16 +21,16 @@ interface DialogProps {
 const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory';
 
 /** What all four say and do alike. */
-function useFrame({ row, way, onClose, onDone }: DialogProps) {
+function useFrame({ row, method, onClose, onDone }: DialogProps) {
   const { t } = useTranslation();
   return {
     opened: true,
-    title: `${t(`servers.name.${row.server}`)}: ${t(`servers.${way}.action`)}`,
-    explanation: t(`servers.${way}.text`),
-    action: t(`servers.${way}.confirm`),
+    title: `${t(`servers.name.${row.server}`)}: ${t(`servers.${method}.action`)}`,
+    explanation: t(`servers.${method}.text`),
+    action: t(`servers.${method}.confirm`),
     onClose,
     onDone() {
-      if (way === 'upload' || way === 'own') toast(t('servers.inUse'));
+      if (method === 'upload' || method === 'own') toast(t('servers.inUse'));
       onDone();
     },
   };
@@ -38,11 +38,11 @@ function useFrame({ row, way, onClose, onDone }: DialogProps) {
 
 export function ServerCertificateDialog(props: DialogProps) {
   const frame = useFrame(props);
-  if (props.way === 'upload') return <UploadDialog {...props} />;
-  if (props.way === 'acme') return <AcmeDialog {...props} />;
+  if (props.method === 'upload') return <UploadDialog {...props} />;
+  if (props.method === 'acme') return <AcmeDialog {...props} />;
   const { server } = props.row;
   const confirm = (reason: string): Promise<unknown> =>
-    props.way === 'own'
+    props.method === 'own'
       ? api.serverCertificates.useOwnAuthority.mutate({ server, reason })
       : api.serverCertificates.stopOrdering.mutate({ server, reason });
   return <ReasonDialog {...frame} onConfirm={confirm} />;

@@ -4,24 +4,28 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
-import { Mark } from '../../../components/mark.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { LongText } from '../../../components/text.tsx';
-import { dayOf, fullTime } from '../../../components/time.tsx';
+import { formatDate, formatDateTime } from '../../../components/time.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
-import { ServerCertificateDialog, type ServerRow, type Way } from './server-certificate-dialog.tsx';
+import {
+  type CertificateMethod,
+  ServerCertificateDialog,
+  type ServerRow,
+} from './server-certificate-dialog.tsx';
 
 const POLL_MS = 3000; // An order by ACME takes seconds.
 const SOON_MS = 14 * 86_400_000; // As the alarm.
 
 export function ServerCertificatesPage() {
   const { t } = useTranslation();
-  const [open, setOpen] = useState<{ row: ServerRow; way: Way } | null>(null);
+  const [open, setOpen] = useState<{ row: ServerRow; method: CertificateMethod } | null>(null);
   const [hasChangedPage, setHasChangedPage] = useState(false);
   const query = useQuery({
     queryKey: ['server-certificates'],
@@ -30,23 +34,27 @@ export function ServerCertificatesPage() {
   });
   return (
     <>
-      <PageHead title={t('servers.title')} lead={t('servers.lead')} />
+      <PageHeader title={t('servers.title')} lead={t('servers.lead')} />
       <SystemTabs />
       {hasChangedPage && (
         <Notice tone="calm">{t('servers.byHttps', { address: `https://${location.host}/` })}</Notice>
       )}
-      <Waiting query={query}>
+      <QueryResult query={query}>
         {({ rows }) =>
-          rows.map((row) => <ServerCard key={row.server} row={row} onWay={(way) => setOpen({ row, way })} />)
+          rows.map((row) => (
+            <ServerCard key={row.server} row={row} onMethod={(method) => setOpen({ row, method })} />
+          ))
         }
-      </Waiting>
+      </QueryResult>
       {open && (
         <ServerCertificateDialog
           {...open}
           hostname={query.data?.hostname ?? ''}
           onClose={() => setOpen(null)}
           onDone={() => {
-            setHasChangedPage(open.row.server === 'web' && open.row.source === 'none' && open.way !== 'stop');
+            setHasChangedPage(
+              open.row.server === 'web' && open.row.source === 'none' && open.method !== 'stop',
+            );
             void query.refetch();
           }}
         />
@@ -55,27 +63,27 @@ export function ServerCertificatesPage() {
   );
 }
 
-function ServerCard({ row, onWay }: { row: ServerRow; onWay(way: Way): void }) {
+function ServerCard({ row, onMethod }: { row: ServerRow; onMethod(method: CertificateMethod): void }) {
   const { t, i18n } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { server, source, certificate, acme } = row;
   const leftMs = (certificate?.notAfterMs ?? 0) - Date.now();
-  const ways: [Way, boolean][] = [
-    ['upload', may('serverCertificates.upload')],
-    ['acme', may('serverCertificates.order')],
-    ['own', may('serverCertificates.useOwnAuthority') && row.mayUseOwnAuthority && source !== 'own-ca'],
-    ['stop', may('serverCertificates.stopOrdering') && acme !== null],
+  const ways: [CertificateMethod, boolean][] = [
+    ['upload', can('serverCertificates.upload')],
+    ['acme', can('serverCertificates.order')],
+    ['own', can('serverCertificates.useOwnAuthority') && row.mayUseOwnAuthority && source !== 'own-ca'],
+    ['stop', can('serverCertificates.stopOrdering') && acme !== null],
   ];
   const mark = certificate ? (
-    <Mark tone={leftMs < 0 ? 'bad' : leftMs < SOON_MS ? 'warn' : 'good'}>
+    <StatusBadge tone={leftMs < 0 ? 'bad' : leftMs < SOON_MS ? 'warn' : 'good'}>
       {t(leftMs < 0 ? 'servers.ended' : 'servers.until', {
-        day: dayOf(certificate.notAfterMs, i18n.language),
+        day: formatDate(certificate.notAfterMs, i18n.language),
       })}
-    </Mark>
+    </StatusBadge>
   ) : (
-    <Mark tone={source === 'none' ? 'none' : 'bad'}>{t('servers.none')}</Mark>
+    <StatusBadge tone={source === 'none' ? 'none' : 'bad'}>{t('servers.none')}</StatusBadge>
   );
-  const order = acme && { directory: acme.directory, at: fullTime(acme.dueAtMs, i18n.language) };
+  const order = acme && { directory: acme.directory, at: formatDateTime(acme.dueAtMs, i18n.language) };
   return (
     <Surface title={t(`servers.name.${server}`)} aside={mark}>
       <Stack gap="xs">
@@ -98,10 +106,10 @@ function ServerCard({ row, onWay }: { row: ServerRow; onWay(way: Way): void }) {
           </Notice>
         )}
         <Group gap="xs">
-          {ways.flatMap(([way, isOpen]) =>
+          {ways.flatMap(([method, isOpen]) =>
             isOpen ? (
-              <SecondaryButton key={way} onClick={() => onWay(way)}>
-                {t(`servers.${way}.action`)}
+              <SecondaryButton key={method} onClick={() => onMethod(method)}>
+                {t(`servers.${method}.action`)}
               </SecondaryButton>
             ) : (
               []

@@ -1,7 +1,7 @@
 /** How the last change of the settings goes, or why it was undone. */
 import { useTranslation } from 'react-i18next';
 import { Notice } from '../../../components/notice.tsx';
-import { fullTime } from '../../../components/time.tsx';
+import { formatDateTime } from '../../../components/time.tsx';
 import type { SettingsState } from './use-settings.ts';
 
 export function RestartNotice({ state: { isRestarting, last } }: { state: SettingsState }) {
@@ -16,7 +16,11 @@ export function RestartNotice({ state: { isRestarting, last } }: { state: Settin
   const names = last.entries.map(({ name }) => name).join(', ');
   return (
     <Notice tone="bad" title={t('settings.putBack.title')}>
-      {t('settings.putBack.text', { names, at: fullTime(last.atMs, i18n.language), problem: last.problem })}
+      {t('settings.putBack.text', {
+        names,
+        at: formatDateTime(last.atMs, i18n.language),
+        problem: last.problem,
+      })}
     </Notice>
   );
 }

@@ -2,12 +2,12 @@
 import { Group, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
-import { Mark } from '../../../components/mark.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
@@ -23,12 +23,12 @@ export function SettingsPage() {
   const query = useSettings();
   return (
     <>
-      <PageHead title={t('settings.title')} lead={t('settings.lead')} />
+      <PageHeader title={t('settings.title')} lead={t('settings.lead')} />
       <SystemTabs />
       {query.data?.isRestarting ? (
         <RestartNotice state={query.data} />
       ) : (
-        <Waiting query={query}>{(state) => <Entries state={state} />}</Waiting>
+        <QueryResult query={query}>{(state) => <Entries state={state} />}</QueryResult>
       )}
     </>
   );
@@ -36,7 +36,7 @@ export function SettingsPage() {
 
 function Entries({ state }: { state: SettingsState }) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [chosen, setChosen] = useState<SettingsEntry | null>(null);
   const { node, file, problem, pending, isWritable } = state;
   if (problem !== null)
@@ -61,8 +61,8 @@ function Entries({ state }: { state: SettingsState }) {
         </pre>
         <Caption>{[who(entry), ...(entry.isWritten ? [] : [t('settings.default')])].join(' · ')}</Caption>
       </div>
-      {pending.includes(entry.name) && <Mark tone="warn">{t('settings.waits')}</Mark>}
-      {isWritable && entry.keeper !== null && may(PROCEDURES[entry.keeper]) && (
+      {pending.includes(entry.name) && <StatusBadge tone="warn">{t('settings.waits')}</StatusBadge>}
+      {isWritable && entry.keeper !== null && can(PROCEDURES[entry.keeper]) && (
         <SecondaryButton
           size="xs"
           aria-label={t('settings.changeOf', { name: entry.name })}

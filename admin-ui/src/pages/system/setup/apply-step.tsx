@@ -6,8 +6,8 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES, invalidate } from '../../../api/query-client.ts';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
-import { RadioChoice } from '../../../components/radio-choice.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { RadioGroupField } from '../../../components/radio-choice.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { RestartNotice } from '../settings/restart-notice.tsx';
 import { SettingsDifference } from '../settings/settings-difference.tsx';
@@ -71,8 +71,10 @@ export function ApplyStep({ state, onNext }: StepProps) {
   const modes = { stay: t('setup.mode.stay'), leave: t('setup.mode.leave') };
   return (
     <Stack>
-      {state.tryOut && <RadioChoice label={t('setup.mode.label')} {...form.field('mode')} choices={modes} />}
-      <Waiting query={plan}>{(known) => <Changes plan={known} />}</Waiting>
+      {state.tryOut && (
+        <RadioGroupField label={t('setup.mode.label')} {...form.field('mode')} choices={modes} />
+      )}
+      <QueryResult query={plan}>{(known) => <Changes plan={known} />}</QueryResult>
       <TextInput
         label={t('reason.label')}
         description={t('reason.help')}

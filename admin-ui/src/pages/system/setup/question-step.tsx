@@ -7,11 +7,11 @@ import { api } from '../../../api/client.ts';
 import { invalidate } from '../../../api/query-client.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { RadioChoice } from '../../../components/radio-choice.tsx';
+import { RadioGroupField } from '../../../components/radio-choice.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { Findings } from './findings.tsx';
 import { CHOICES, QUESTIONS, type StepValues } from './questions.ts';
-import { type Answers, type Asked, SETUP_KEY, type StepProps } from './use-setup.ts';
+import { type Answers, type QuestionName, SETUP_KEY, type StepProps } from './use-setup.ts';
 
 function Field({ name, value, onChange }: { name: string; value: string; onChange(value: string): void }) {
   const { t } = useTranslation();
@@ -19,7 +19,7 @@ function Field({ name, value, onChange }: { name: string; value: string; onChang
   const choices = CHOICES[name];
   if (choices) {
     const words = Object.fromEntries(choices.map((one) => [one, t(`setup.choice.${one}`)]));
-    return <RadioChoice label={label} value={value} choices={words} onChange={onChange} />;
+    return <RadioGroupField label={label} value={value} choices={words} onChange={onChange} />;
   }
   return (
     <TextInput
@@ -41,7 +41,7 @@ const isTestable = ({ mailServer, authority, rules }: Answers): boolean =>
   !(mailServer && !('host' in mailServer)) &&
   (authority === undefined || authority?.kind === 'own');
 
-export function QuestionStep({ name, state, onNext }: StepProps & { name: Asked }) {
+export function QuestionStep({ name, state, onNext }: StepProps & { name: QuestionName }) {
   const { t } = useTranslation();
   const question = QUESTIONS[name];
   const [form, setForm] = useState<StepValues>(() => question.begin(state));

@@ -1,5 +1,5 @@
 /** The questions of the first run: what their fields begin with, which are shown, and the answer that they make. */
-import type { Answers, Asked, SetupState } from './use-setup.ts';
+import type { Answers, QuestionName, SetupState } from './use-setup.ts';
 
 /** The fields as they are typed. A field's texts are `setup.field.<name>` and `setup.help.<name>`. */
 export type StepValues = Readonly<Record<string, string>>;
@@ -33,7 +33,7 @@ const serverOf = ({ host = '', port, tls }: StepValues) => ({
   tls: tls as Server['tls'],
 });
 
-export const QUESTIONS: Readonly<Record<Asked, Question>> = {
+export const QUESTIONS: Readonly<Record<QuestionName, Question>> = {
   hostname: {
     begin: ({ answers, tryOut, hostname }) => ({ hostname: answers.hostname ?? (tryOut ? '' : hostname) }),
     shown: () => ['hostname'],

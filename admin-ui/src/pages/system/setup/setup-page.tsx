@@ -5,15 +5,15 @@ import { getRouteApi } from '@tanstack/react-router';
 import { useEffect, useRef } from 'react';
 import { useTranslation } from 'react-i18next';
 import { Notice } from '../../../components/notice.tsx';
-import { PageHead } from '../../../components/page-head.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { PageHeader } from '../../../components/page-head.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
 import { ApplyStep } from './apply-step.tsx';
 import { ConnectStep } from './connect-step.tsx';
 import { QuestionStep } from './question-step.tsx';
 import { TestStep } from './test-step.tsx';
-import { ASKED, type SetupState, STEPS, type Step, type StepProps, useSetup } from './use-setup.ts';
+import { QUESTION_NAMES, type SetupState, STEPS, type Step, type StepProps, useSetup } from './use-setup.ts';
 
 const route = getRouteApi('/system/setup');
 
@@ -21,9 +21,9 @@ export function SetupPage() {
   const { t } = useTranslation();
   return (
     <>
-      <PageHead title={t('setup.title')} lead={t('setup.lead')} />
+      <PageHeader title={t('setup.title')} lead={t('setup.lead')} />
       <SystemTabs />
-      <Waiting query={useSetup()}>{(state) => <Steps state={state} />}</Waiting>
+      <QueryResult query={useSetup()}>{(state) => <Steps state={state} />}</QueryResult>
     </>
   );
 }
@@ -39,7 +39,9 @@ function Steps({ state }: { state: SetupState }) {
   const { t } = useTranslation();
   const navigate = route.useNavigate();
   const wanted = route.useSearch().step;
-  const begin = useRef(ASKED.find((name) => state.answers[name] === undefined) ?? ('apply' as const)).current;
+  const begin = useRef(
+    QUESTION_NAMES.find((name) => state.answers[name] === undefined) ?? ('apply' as const),
+  ).current;
   const step = STEPS.find((name) => name === wanted) ?? begin;
   const number = STEPS.indexOf(step) + 1;
   const go = (to: Step | undefined): void => void navigate({ search: { step: to } });
@@ -47,7 +49,8 @@ function Steps({ state }: { state: SetupState }) {
   useEffect(() => {
     if (wanted !== undefined) heading.current?.focus();
   }, [wanted]);
-  const isAnswered = (name: Step): boolean => ASKED.some((one) => one === name && state.answers[one]);
+  const isAnswered = (name: Step): boolean =>
+    QUESTION_NAMES.some((one) => one === name && state.answers[one]);
   return (
     <Stack gap="lg">
       <Notice tone="calm">{t(state.tryOut ? 'setup.isTryOut' : 'setup.isReal')}</Notice>

@@ -4,10 +4,10 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { getRouteApi, Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { MailTrace } from '../../../api/types.ts';
+import type { MessageTrace } from '../../../api/types.ts';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { RecipientCard } from '../../messages/recipient-card.tsx';
-import { StageLine } from '../../messages/stage-progress.tsx';
+import { StageProgress } from '../../messages/stage-progress.tsx';
 import { Findings } from './findings.tsx';
 import type { StepProps } from './use-setup.ts';
 import '../../messages/messages.css';
@@ -18,7 +18,7 @@ const route = getRouteApi('/system/setup');
 const TONES = { protected: 'good', kept: 'calm', going: 'calm', clear: 'warn', stopped: 'bad' } as const;
 
 /** Good only for a mail that the gateway has encrypted and that a real server has taken. */
-function verdictOf(mail: MailTrace, tryOut: boolean): keyof typeof TONES {
+function verdictOf(mail: MessageTrace, tryOut: boolean): keyof typeof TONES {
   if (mail.state === 'in-line' || mail.state === 'sending') return 'going';
   if (mail.state !== 'sent') return 'stopped';
   const copies = mail.decision?.recipients.flatMap((one) => one.copies) ?? [];
@@ -28,7 +28,17 @@ function verdictOf(mail: MailTrace, tryOut: boolean): keyof typeof TONES {
   return tryOut ? 'kept' : 'protected';
 }
 
-function Way({ from, to, sinceMs, tryOut }: { from: string; to: string; sinceMs: number; tryOut: boolean }) {
+function TestTrace({
+  from,
+  to,
+  sinceMs,
+  tryOut,
+}: {
+  from: string;
+  to: string;
+  sinceMs: number;
+  tryOut: boolean;
+}) {
   const { t } = useTranslation();
   const { data: mail, error } = useQuery({
     queryKey: ['test-mail', from, to, sinceMs],
@@ -45,7 +55,7 @@ function Way({ from, to, sinceMs, tryOut }: { from: string; to: string; sinceMs:
   return (
     <>
       <Notice tone={TONES[verdict]}>{t(`setup.test.${verdict}`)}</Notice>
-      <StageLine mail={mail} />
+      <StageProgress mail={mail} />
       {mail.decision?.recipients.map((one, index) => (
         <RecipientCard key={one.recipient} spoolId={spoolId} trace={one} answer={mail.answers[index]} />
       ))}
@@ -94,7 +104,7 @@ export function TestStep({ state }: StepProps) {
       </form>
       <ErrorNotice error={send.error} />
       <Findings findings={send.data && [send.data.finding]} />
-      {from && to && since && <Way from={from} to={to} sinceMs={since} tryOut={state.tryOut} />}
+      {from && to && since && <TestTrace from={from} to={to} sinceMs={since} tryOut={state.tryOut} />}
     </Stack>
   );
 }

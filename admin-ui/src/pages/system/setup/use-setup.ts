@@ -10,7 +10,7 @@ export const SETUP_KEY = ['setup'];
 
 export const useSetup = () => useQuery({ queryKey: SETUP_KEY, queryFn: () => api.setup.state.query() });
 
-export const ASKED = [
+export const QUESTION_NAMES = [
   'hostname',
   'domains',
   'mailServer',
@@ -19,8 +19,8 @@ export const ASKED = [
   'authority',
   'rules',
 ] as const;
-export const STEPS = [...ASKED, 'apply', 'connect', 'test'] as const;
-export type Asked = (typeof ASKED)[number];
+export const STEPS = [...QUESTION_NAMES, 'apply', 'connect', 'test'] as const;
+export type QuestionName = (typeof QUESTION_NAMES)[number];
 export type Step = (typeof STEPS)[number];
 
 export interface StepProps {

@@ -1,7 +1,7 @@
 /** What becomes of certificates in the entries of a directory. */
 import { Checkbox } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { RadioChoice } from '../../../components/radio-choice.tsx';
+import { RadioGroupField } from '../../../components/radio-choice.tsx';
 import type { StepProps } from './server-steps.tsx';
 
 export function CertificatesStep({ form }: StepProps) {
@@ -14,7 +14,7 @@ export function CertificatesStep({ form }: StepProps) {
         description={t('directories.certificates.readHelp')}
         {...form.checkbox('readsCertificates')}
       />
-      <RadioChoice
+      <RadioGroupField
         label={t('directories.published.label')}
         description={t('directories.published.help')}
         {...form.field('publishes')}

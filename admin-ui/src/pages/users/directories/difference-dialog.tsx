@@ -6,12 +6,12 @@ import { api } from '../../../api/client.ts';
 import type { ClientCertificatesPreview, PublishedPreview, SeatsPreview } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowTitle } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { haltWords } from './directory-row.tsx';
-import { ImportPreviewView, Some } from './import-preview.tsx';
-import { NotAsked } from './test-result.tsx';
+import { describeHalt } from './directory-row.tsx';
+import { ImportPreviewView, SampleList } from './import-preview.tsx';
+import { SkippedReferrals } from './test-result.tsx';
 
 export function DifferenceDialog({ name, onClose }: { name: string; onClose(): void }) {
   const { t } = useTranslation();
@@ -40,20 +40,20 @@ export function DifferenceDialog({ name, onClose }: { name: string; onClose(): v
       success={t('directories.done', { name })}
       invalidates={[['directories'], ['directory'], ['people'], ['certificates']]}
     >
-      <Waiting query={preview}>
+      <QueryResult query={preview}>
         {({ people, groups, seats, certificates, published, notAsked }) => (
           <Stack gap="sm">
             {halts.length > 0 && (
               <Notice tone="warn" title={t('directories.muchVanishes')}>
                 {halts.map((reason) => (
-                  <div key={`${reason.what} ${reason.name}`}>{haltWords(reason, t)}</div>
+                  <div key={`${reason.what} ${reason.name}`}>{describeHalt(reason, t)}</div>
                 ))}
                 {halts.some(({ what }) => what === 'rule') && (
                   <RowTitle>{t('directories.ruleFirst')}</RowTitle>
                 )}
               </Notice>
             )}
-            <NotAsked hosts={notAsked} />
+            <SkippedReferrals hosts={notAsked} />
             <Text fw={600}>{t('directories.people', { count: people.size })}</Text>
             <ImportPreviewView preview={people} />
             {groups && (
@@ -68,7 +68,7 @@ export function DifferenceDialog({ name, onClose }: { name: string; onClose(): v
             {halts.length > 0 && <Checkbox label={t('directory.confirm')} {...form.checkbox('confirmed')} />}
           </Stack>
         )}
-      </Waiting>
+      </QueryResult>
     </ReasonDialog>
   );
 }
@@ -79,15 +79,15 @@ function Seats({ seats }: { seats: SeatsPreview }) {
   return (
     <>
       <Text fw={600}>{t('directories.seats', { count: size })}</Text>
-      <Some title={t('directories.given')} lines={given.first} count={given.count} />
-      <Some title={t('directories.retired')} lines={retired.first} count={retired.count} />
-      <Some
+      <SampleList title={t('directories.given')} lines={given.first} count={given.count} />
+      <SampleList title={t('directories.retired')} lines={retired.first} count={retired.count} />
+      <SampleList
         title={t('directories.renamed')}
         lines={renamed.first.map(({ from, to }) => `${from} → ${to}`)}
         count={renamed.count}
       />
-      <Some title={t('directories.operators')} lines={operators.first} count={operators.count} />
-      <Some title={t('directories.emptyGroups')} lines={emptyGroups} count={emptyGroups.length} />
+      <SampleList title={t('directories.operators')} lines={operators.first} count={operators.count} />
+      <SampleList title={t('directories.emptyGroups')} lines={emptyGroups} count={emptyGroups.length} />
       {strangers > 0 && <Text size="sm">{t('directories.strangers', { count: strangers })}</Text>}
     </>
   );
@@ -99,9 +99,9 @@ function Certificates({ certificates }: { certificates: ClientCertificatesPrevie
   return (
     <>
       <Text fw={600}>{t('directories.certificates.size', { count: size })}</Text>
-      <Some title={t('directories.certificates.taken')} lines={taken.first} count={taken.count} />
-      <Some title={t('directories.certificates.gone')} lines={gone.first} count={gone.count} />
-      <Some
+      <SampleList title={t('directories.certificates.taken')} lines={taken.first} count={taken.count} />
+      <SampleList title={t('directories.certificates.gone')} lines={gone.first} count={gone.count} />
+      <SampleList
         title={t('directories.certificates.passedOver')}
         lines={passedOver.first.map(
           ({ address, why }) => `${address}: ${t(`directories.certificates.why.${why}`)}`,
@@ -118,7 +118,7 @@ export function Published({ published }: { published: PublishedPreview }) {
     <>
       <Text fw={600}>{t('directories.published.count', { count: published.added.count })}</Text>
       {(['added', 'removed', 'absent', 'hidden'] as const).map((what) => (
-        <Some
+        <SampleList
           key={what}
           title={t(`directories.published.${what}`)}
           lines={published[what].first}

@@ -6,24 +6,24 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DirectoryRow, DirectorySettings } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Waiting } from '../../../components/query-result.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint } from '../../../components/text.tsx';
 import { DifferenceDialog } from './difference-dialog.tsx';
 import { DirectoryDialog } from './directory-dialog.tsx';
-import { DirectoryLine, stateOf } from './directory-row.tsx';
+import { DirectoryItem, stateOf } from './directory-row.tsx';
 import { newDirectory } from './new-directory.ts';
-import { OnceDialog } from './one-time-import-dialog.tsx';
+import { OneTimeImportDialog } from './one-time-import-dialog.tsx';
 
 export function DirectoriesCard() {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const [editing, setEditing] = useState<DirectorySettings | null>(null);
-  const [looking, setLooking] = useState<string | null>(null);
+  const [previewing, setPreviewing] = useState<string | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
   const [isOnce, setOnce] = useState(false);
   const query = useQuery({ queryKey: ['directories'], queryFn: () => api.directories.list.query() });
@@ -32,7 +32,7 @@ export function DirectoriesCard() {
     <Surface title={t('directories.title')}>
       <Stack gap="sm">
         <Hint>{t('directories.lead')}</Hint>
-        <Waiting query={query}>
+        <QueryResult query={query}>
           {(all) => (
             <RowList
               name={t('directories.title')}
@@ -48,19 +48,19 @@ export function DirectoriesCard() {
                 { label: t('list.time'), value: (row) => row.readAtMs, isTime: true },
               ]}
               line={(row) => (
-                <DirectoryLine
+                <DirectoryItem
                   key={row.settings.name}
                   row={row}
-                  onLook={() => setLooking(row.settings.name)}
+                  onPreview={() => setPreviewing(row.settings.name)}
                   onChange={() => setEditing(row.settings)}
                   onRemove={() => setRemoving(row.settings.name)}
                 />
               )}
             />
           )}
-        </Waiting>
+        </QueryResult>
         <Group>
-          {may('directories.set') && (
+          {can('directories.set') && (
             <SecondaryButton
               leftSection={<IconPlugConnected size={16} aria-hidden />}
               onClick={() => setEditing(newDirectory(rows.map(({ settings }) => settings)))}
@@ -68,7 +68,7 @@ export function DirectoriesCard() {
               {t('directories.connect')}
             </SecondaryButton>
           )}
-          {may('directory.read') && (
+          {can('directory.read') && (
             <SecondaryButton onClick={() => setOnce(true)}>{t('once.title')}</SecondaryButton>
           )}
         </Group>
@@ -80,12 +80,12 @@ export function DirectoriesCard() {
           onClose={() => setEditing(null)}
           onDone={(name) => {
             setEditing(null);
-            setLooking(name);
+            setPreviewing(name);
           }}
         />
       )}
-      {isOnce && <OnceDialog onClose={() => setOnce(false)} />}
-      {looking !== null && <DifferenceDialog name={looking} onClose={() => setLooking(null)} />}
+      {isOnce && <OneTimeImportDialog onClose={() => setOnce(false)} />}
+      {previewing !== null && <DifferenceDialog name={previewing} onClose={() => setPreviewing(null)} />}
       <ReasonDialog
         opened={removing !== null}
         title={t('directories.removeTitle')}

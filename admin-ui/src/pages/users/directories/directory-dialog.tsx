@@ -17,7 +17,7 @@ import { LookupStep } from './lookup-step.tsx';
 import { isServer } from './new-directory.ts';
 import { ReadingStep } from './reading-step.tsx';
 import { SeatsStep } from './seats-step.tsx';
-import { PeopleStep, ServerStep, UserStep } from './server-steps.tsx';
+import { BindStep, ServerStep, UsersStep } from './server-steps.tsx';
 import { TestResult } from './test-result.tsx';
 
 interface DirectoryDialogProps {
@@ -31,8 +31,8 @@ interface DirectoryDialogProps {
 const STEPS = ['server', 'user', 'people', 'seats', 'lookup', 'certificates', 'reading'] as const;
 const FORMS = {
   server: ServerStep,
-  user: UserStep,
-  people: PeopleStep,
+  user: BindStep,
+  people: UsersStep,
   seats: SeatsStep,
   lookup: LookupStep,
   certificates: CertificatesStep,

@@ -3,15 +3,15 @@ import { Button, Group, Stack, Text } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { DirectoryRow, HaltReason } from '../../../api/types.ts';
-import { useMay } from '../../../auth/use-session.ts';
-import { Mark, type Tone } from '../../../components/mark.tsx';
+import { useCan } from '../../../auth/use-session.ts';
+import { StatusBadge, type Tone } from '../../../components/mark.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
-import { Ago } from '../../../components/time.tsx';
+import { RelativeTime } from '../../../components/time.tsx';
 
-interface DirectoryLineProps {
+interface DirectoryItemProps {
   readonly row: DirectoryRow;
   /** Shows the difference, which can be let through there. */
-  onLook(): void;
+  onPreview(): void;
   onChange(): void;
   onRemove(): void;
 }
@@ -23,9 +23,9 @@ const TONES: Readonly<Record<State, Tone>> = { new: 'warn', well: 'good', silent
 /** Nothing reads it before it is confirmed, so its condition may be long past. */
 export const stateOf = (row: DirectoryRow): State => (row.isStarted ? row.condition.kind : 'new');
 
-export function DirectoryLine({ row, onLook, onChange, onRemove }: DirectoryLineProps) {
+export function DirectoryItem({ row, onPreview, onChange, onRemove }: DirectoryItemProps) {
   const { t } = useTranslation();
-  const may = useMay();
+  const can = useCan();
   const { settings, condition, readAtMs, seats } = row;
   const state = stateOf(row);
   const look = state === 'new' ? 'first' : state === 'halted' ? 'letThrough' : 'sync';
@@ -35,7 +35,7 @@ export function DirectoryLine({ row, onLook, onChange, onRemove }: DirectoryLine
       <Stack gap={4}>
         <Group justify="space-between" gap="xs">
           <RowTitle>{name}</RowTitle>
-          <Mark tone={TONES[state]}>{t(`directories.state.${state}`)}</Mark>
+          <StatusBadge tone={TONES[state]}>{t(`directories.state.${state}`)}</StatusBadge>
         </Group>
         <Caption>
           {settings.servers.join(', ')}
@@ -44,13 +44,13 @@ export function DirectoryLine({ row, onLook, onChange, onRemove }: DirectoryLine
           {readAtMs !== null && (
             <>
               {` · ${t('directories.read')} `}
-              <Ago atMs={readAtMs} />
+              <RelativeTime atMs={readAtMs} />
             </>
           )}
         </Caption>
         {condition.kind === 'silent' && (
           <Text size="sm">
-            {t('directories.silentSince')} <Ago atMs={condition.since} />: {condition.why}
+            {t('directories.silentSince')} <RelativeTime atMs={condition.since} />: {condition.why}
           </Text>
         )}
         {condition.kind === 'well' && condition.unwritten !== undefined && (
@@ -62,23 +62,23 @@ export function DirectoryLine({ row, onLook, onChange, onRemove }: DirectoryLine
         {condition.kind === 'halted' &&
           condition.reasons.map((reason) => (
             <Text size="sm" key={`${reason.what} ${reason.name}`}>
-              {haltWords(reason, t)}
+              {describeHalt(reason, t)}
             </Text>
           ))}
         {condition.kind === 'halted' && condition.reasons.some(({ what }) => what === 'rule') && (
           <Text size="sm">{t('directories.ruleFirst')}</Text>
         )}
         <Group gap="xs">
-          {may('directories.sync') && (
+          {can('directories.sync') && (
             <Button
               size="compact-sm"
               variant={state === 'silent' || state === 'well' ? 'default' : 'filled'}
-              onClick={onLook}
+              onClick={onPreview}
             >
               {t(`directories.look.${look}`)}
             </Button>
           )}
-          {may('directories.set') && (
+          {can('directories.set') && (
             <Button
               size="compact-sm"
               variant="subtle"
@@ -88,7 +88,7 @@ export function DirectoryLine({ row, onLook, onChange, onRemove }: DirectoryLine
               {t('directories.change')}
             </Button>
           )}
-          {may('directories.remove') && (
+          {can('directories.remove') && (
             <Button
               size="compact-sm"
               variant="subtle"
@@ -104,5 +104,5 @@ export function DirectoryLine({ row, onLook, onChange, onRemove }: DirectoryLine
   );
 }
 
-export const haltWords = ({ what, name, before, after }: HaltReason, t: TFunction): string =>
+export const describeHalt = ({ what, name, before, after }: HaltReason, t: TFunction): string =>
   t(`directories.halt.${what}`, { name, before, after });

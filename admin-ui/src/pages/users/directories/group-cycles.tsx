@@ -2,7 +2,7 @@
 import { useTranslation } from 'react-i18next';
 import { Notice } from '../../../components/notice.tsx';
 
-export function Circles({ circles }: { circles: readonly (readonly string[])[] }) {
+export function GroupCycles({ circles }: { circles: readonly (readonly string[])[] }) {
   const { t } = useTranslation();
   return (
     <Notice tone="warn" title={t('directory.circles')}>

@@ -7,10 +7,10 @@ import { api } from '../../../api/client.ts';
 import type { ImportedList, ImportPreview } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { packedAsBase64 } from '../../../components/save-file.ts';
+import { gzipAsBase64 } from '../../../components/save-file.ts';
 import { useForm } from '../../../components/use-form.ts';
 import { ImportPreviewView } from './import-preview.tsx';
-import { NotAsked } from './test-result.tsx';
+import { SkippedReferrals } from './test-result.tsx';
 
 type Request = Parameters<typeof api.directory.preview.mutate>[0];
 type Options = Required<Omit<Request, 'base64'>>;
@@ -34,7 +34,7 @@ export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
   const form = useForm({ confirmed: false });
   const { confirmed } = form.values;
   const isGiven = file !== null || read !== undefined;
-  const content = async (): Promise<string> => (file ? packedAsBase64(file) : (read?.base64 ?? ''));
+  const content = async (): Promise<string> => (file ? gzipAsBase64(file) : (read?.base64 ?? ''));
   const preview = useQuery({
     queryKey: ['import-preview', file?.name, file?.size, file?.lastModified, options],
     queryFn: async () => api.directory.preview.mutate({ ...options, base64: await content() }),
@@ -64,7 +64,7 @@ export function ImportListDialog({ read, onClose }: ImportListDialogProps) {
     >
       <Stack>
         {read ? (
-          <NotAsked hosts={read.notAsked} />
+          <SkippedReferrals hosts={read.notAsked} />
         ) : (
           <FileInput
             label={t('people.listFile')}

@@ -4,7 +4,7 @@ import { useTranslation } from 'react-i18next';
 import type { ImportPreview } from '../../../api/types.ts';
 import { Notice } from '../../../components/notice.tsx';
 import { RowTitle } from '../../../components/text.tsx';
-import { Circles } from './group-cycles.tsx';
+import { GroupCycles } from './group-cycles.tsx';
 
 export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
   const { t } = useTranslation();
@@ -28,13 +28,13 @@ export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
         )}
         {withoutAddress > 0 && <div>{t('directory.withoutAddress', { count: withoutAddress })}</div>}
       </Notice>
-      <Some title={t('directory.added')} lines={added.first} count={added.count} />
-      <Some
+      <SampleList title={t('directory.added')} lines={added.first} count={added.count} />
+      <SampleList
         title={t('directory.changed')}
         lines={changed.first.map(({ name, what }) => `${name}: ${what}`)}
         count={changed.count}
       />
-      <Some title={t('directory.gone')} lines={gone.first} count={gone.count} />
+      <SampleList title={t('directory.gone')} lines={gone.first} count={gone.count} />
       {problems.count > 0 && (
         <Notice tone="warn" title={t('directory.notRead', { count: problems.count })}>
           {problems.first.map(({ line, message }) => (
@@ -51,19 +51,19 @@ export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
           ))}
         </Notice>
       )}
-      {circles.length > 0 && <Circles circles={circles} />}
+      {circles.length > 0 && <GroupCycles circles={circles} />}
     </>
   );
 }
 
-interface SomeProps {
+interface SampleListProps {
   readonly title: string;
   readonly lines: readonly string[];
   readonly count: number;
 }
 
 /** Closed at first: most operators look at the numbers. */
-export function Some({ title, lines, count }: SomeProps) {
+export function SampleList({ title, lines, count }: SampleListProps) {
   const { t } = useTranslation();
   if (count === 0) return null;
   return (

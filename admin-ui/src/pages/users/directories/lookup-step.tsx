@@ -3,12 +3,12 @@ import { Checkbox, TagsInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DirectorySettings } from '../../../api/types.ts';
 import { NumberField } from '../../../components/number-field.tsx';
-import { RadioChoice } from '../../../components/radio-choice.tsx';
+import { RadioGroupField } from '../../../components/radio-choice.tsx';
 import type { StepProps } from './server-steps.tsx';
 
 type Lookup = NonNullable<DirectorySettings['lookup']>;
 
-const USUAL: Lookup = {
+const DEFAULTS: Lookup = {
   partners: [],
   answerMinutes: 15,
   lastKnownHours: 24,
@@ -25,7 +25,7 @@ export function LookupStep({ form }: StepProps) {
   const { lookup } = form.values;
   const { t } = useTranslation();
   const change = (next: Partial<Lookup>): void =>
-    form.setValues({ lookup: { ...(lookup ?? USUAL), ...next } });
+    form.setValues({ lookup: { ...(lookup ?? DEFAULTS), ...next } });
   return (
     <>
       <Checkbox
@@ -33,7 +33,7 @@ export function LookupStep({ form }: StepProps) {
         label={t('directories.lookup.on')}
         description={t('directories.lookup.help')}
         checked={lookup !== null}
-        onChange={(event) => form.setValues({ lookup: event.currentTarget.checked ? USUAL : null })}
+        onChange={(event) => form.setValues({ lookup: event.currentTarget.checked ? DEFAULTS : null })}
       />
       {lookup && (
         <>
@@ -55,7 +55,7 @@ export function LookupStep({ form }: StepProps) {
               onChange={(value) => change({ [name]: value })}
             />
           ))}
-          <RadioChoice
+          <RadioGroupField
             label={t('directories.lookup.otherwise')}
             value={lookup.otherwise}
             onChange={(value) => change({ otherwise: value })}

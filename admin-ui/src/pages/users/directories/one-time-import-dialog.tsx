@@ -4,21 +4,21 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { TextError } from '../../../api/error-text.ts';
 import { FormDialog, ReasonDialog } from '../../../components/form-dialog.tsx';
-import { RadioChoice } from '../../../components/radio-choice.tsx';
+import { RadioGroupField } from '../../../components/radio-choice.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { Published } from './difference-dialog.tsx';
 import { ImportListDialog } from './import-list-dialog.tsx';
-import { Some } from './import-preview.tsx';
+import { SampleList } from './import-preview.tsx';
 import { isServer, newDirectory } from './new-directory.ts';
-import { PeopleStep, ServerStep, type StepProps, UserStep } from './server-steps.tsx';
+import { BindStep, ServerStep, type StepProps, UsersStep } from './server-steps.tsx';
 
 const AIMS = ['people', 'groups', 'certificates', 'outlook'] as const;
 type Aim = (typeof AIMS)[number];
 type CertificatesRequest = Parameters<typeof api.directory.certificates.mutate>[0];
 type Preview = Awaited<ReturnType<typeof api.directory.certificates.mutate>>;
 
-export function OnceDialog({ onClose }: { onClose(): void }) {
+export function OneTimeImportDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm(newDirectory([]));
   const draft = form.values;
@@ -48,15 +48,15 @@ export function OnceDialog({ onClose }: { onClose(): void }) {
       onClose={onClose}
       onSubmit={() => lookUp().then(setResult)}
     >
-      <RadioChoice<Aim>
+      <RadioGroupField<Aim>
         label={t('list.what')}
         value={aim}
         choices={Object.fromEntries(AIMS.map((one) => [one, t(`once.${one}`)])) as Record<Aim, string>}
         onChange={setAim}
       />
       <ServerStep {...step} />
-      <UserStep {...step} />
-      <PeopleStep {...step} />
+      <BindStep {...step} />
+      <UsersStep {...step} />
     </FormDialog>
   );
 }
@@ -87,7 +87,7 @@ function WriteDialog({
       onConfirm={write}
     >
       {refused ? (
-        <Some title={t('once.refused')} lines={refused.first} count={refused.count} />
+        <SampleList title={t('once.refused')} lines={refused.first} count={refused.count} />
       ) : (
         <Published published={preview} />
       )}

@@ -3,7 +3,7 @@ import { Checkbox, TagsInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { RadioChoice } from '../../../components/radio-choice.tsx';
+import { RadioGroupField } from '../../../components/radio-choice.tsx';
 import type { StepProps } from './server-steps.tsx';
 
 export function SeatsStep({ form }: StepProps) {
@@ -13,7 +13,7 @@ export function SeatsStep({ form }: StepProps) {
   const before = seats ?? { groups: [], takesOver: false };
   return (
     <>
-      <RadioChoice
+      <RadioGroupField
         label={t('directories.seatsLabel')}
         value={String(seats !== null)}
         onChange={(value) => form.setValues({ seats: value === 'true' ? before : null })}

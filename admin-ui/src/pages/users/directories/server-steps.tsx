@@ -2,7 +2,7 @@
 import { PasswordInput, TagsInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DirectorySettings, DirectoryTest } from '../../../api/types.ts';
-import { AuthorityField, changedUser, StartTlsField } from '../../../components/server-fields.tsx';
+import { changedUser, StartTlsField, TrustedCaField } from '../../../components/server-fields.tsx';
 import type { Form } from '../../../components/use-form.ts';
 import { hostOf, isServer, serverOf } from './new-directory.ts';
 
@@ -44,12 +44,12 @@ export function ServerStep({ form, isNew, once }: StepProps) {
         onChange={(typed) => form.setValues({ servers: [...new Set(typed.map(serverOf))] })}
       />
       {servers.some((server) => server.startsWith('ldap:')) && <StartTlsField {...form.field('startTls')} />}
-      <AuthorityField {...form.field('authority')} />
+      <TrustedCaField {...form.field('authority')} />
     </>
   );
 }
 
-export function UserStep({ form, isNew, once }: StepProps) {
+export function BindStep({ form, isNew, once }: StepProps) {
   const { user } = form.values;
   const { t } = useTranslation();
   return (
@@ -77,7 +77,7 @@ export function UserStep({ form, isNew, once }: StepProps) {
   );
 }
 
-export function PeopleStep({ form, once }: StepProps) {
+export function UsersStep({ form, once }: StepProps) {
   const { columns, follow } = form.values;
   const { t } = useTranslation();
   return (

@@ -8,7 +8,7 @@ import { LongText } from '../../../components/text.tsx';
 const EXAMPLES = 5;
 
 /** Others that a directory refers to for more people. */
-export function NotAsked({ hosts }: { hosts: readonly string[] }) {
+export function SkippedReferrals({ hosts }: { hosts: readonly string[] }) {
   const { t } = useTranslation();
   if (hosts.length === 0) return null;
   return <Notice tone="calm">{t('directories.notAsked', { hosts: hosts.join(', ') })}</Notice>;
@@ -29,7 +29,7 @@ export function TestResult({ test, hasUser }: { test: DirectoryTest; hasUser: bo
           </Notice>
         );
       })}
-      <NotAsked hosts={test.notAsked} />
+      <SkippedReferrals hosts={test.notAsked} />
       {people.length > 0 && (
         <LongText>
           {t('directories.examples')} {people.map(({ address }) => address).join(', ')}
