@@ -1,15 +1,38 @@
 /** `/usr/share`: the manual, the licences, the bill of materials, and completion for shells. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { BILL_PATH, billOfMaterials, billText } from './bill-of-materials.ts';
 import { bashCompletion, fishCompletion, zshCompletion } from './completion.ts';
 import { checkLicences, copyrightText } from './licences.ts';
 import { manualPage } from './manual-page.ts';
 import { partsOf } from './parts.ts';
-import { shippedDocs } from './shipped-docs.ts';
 import type { Source } from './source.ts';
-import { putFile } from './tree.ts';
+import { filesOf, putFile } from './tree.ts';
+
+/** The manual as it lies in `/usr/share/doc/sealgate`: `docs/` and the pages beside it in one folder, with links that lead somewhere. */
+const BESIDE = ['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md'];
+const LINK = /(!?\[[^\]]*\])\((?![a-z]+:|#)([^)#\s]+)(#[^)\s]*)?\)/g;
+
+/** By their path in that folder. A link to source code, which the package has not, becomes the name of the file. */
+export function shippedDocs(sources: string): Map<string, string | Buffer> {
+  const paths = [...BESIDE, ...filesOf(join(sources, 'docs')).map((path) => `docs/${path}`)];
+  const placeOf = (path: string): string => path.replace(/^docs(\/|$)/, '');
+  const relinked = (path: string, text: string): string =>
+    text.replace(LINK, (whole, label: string, link: string, anchor = '') => {
+      const target = posix.join(posix.dirname(path), link);
+      if (!existsSync(join(sources, target))) return whole; // An example, not a link.
+      if (!BESIDE.includes(target) && !target.startsWith('docs/'))
+        return `${label.slice(1, -1)} (\`${target}\` in the source)`;
+      return `${label}(${posix.relative(posix.dirname(placeOf(path)), placeOf(target))}${anchor})`;
+    });
+  return new Map(
+    paths.map((path) => {
+      const content = readFileSync(join(sources, path));
+      return [placeOf(path), path.endsWith('.md') ? relinked(path, content.toString()) : content];
+    }),
+  );
+}
 
 export const MAINTAINER = 'Sealgate developers <sealgate@users.noreply.example>';
 const PAPERS = 'usr/share/doc/sealgate';

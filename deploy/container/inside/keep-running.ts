@@ -8,6 +8,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { accessSync, constants, globSync, rmSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { stringify } from 'yaml';
@@ -17,9 +18,9 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { settingsOfText } from '#node/platform/config/load-settings.ts';
 import { NEVER_INSIDE_VARIABLE } from '#node/platform/config/never-inside.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
-import { mappedAddresses } from './mapped-addresses.ts';
 import { ContainerError, hasSettings, joinsAs, ownEntries, ownLayout, VOLUME } from './volume.ts';
 import { witnessIn } from './witness.ts';
 
@@ -86,4 +87,24 @@ export async function keepRunning(): Promise<number> {
   const isEngineGone = readClusterFile(layout) === null || (await stopEngine());
   // A witness has no end of its own: the signal ends it.
   return isEngineGone ? (code ?? (stopping.signal.aborted ? 0 : 1)) : 1;
+}
+
+/** proc_net(5): one column of a table of routes, where it is hexadecimal and names a router. */
+function routersIn(table: string, column: number): Buffer[] {
+  return (readTextIfThere(`/proc/net/${table}`) ?? '')
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/)[column] ?? '')
+    .filter((cell) => /^[0-9a-f]+$/i.test(cell) && /[^0]/.test(cell))
+    .map((cell) => Buffer.from(cell, 'hex'));
+}
+
+function mappedAddresses(): string[] {
+  const own = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
+  return [
+    ...new Set([
+      ...routersIn('route', 2).map((octets) => octets.reverse().join('.')), // Little-endian on amd64 and arm64.
+      ...routersIn('ipv6_route', 4).map((octets) => octets.toString('hex').replace(/(.{4})(?!$)/g, '$1:')),
+      ...own.filter(({ internal }) => !internal).map(({ address }) => address),
+    ]),
+  ];
 }

@@ -12,8 +12,7 @@ import { gatedAppend } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
 import { refuseNewerLog } from '#node/storage/ledger/log/own-format.ts';
-import { singleAdministration } from './single-administration.ts';
-import { singleCluster } from './single-cluster.ts';
+import { singleAdministration, singleCluster } from './single-cluster.ts';
 
 /** `reopen`: what the file says has changed. */
 export async function openLedger(

@@ -1,4 +1,8 @@
 /** ClusterPort of a gateway on its own: nobody can take anything over, and every chore is its own. */
+
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
+import type { ClusterAdministration } from '#node/cluster/administration/port.ts';
+import type { FormPorts } from '#node/cluster/membership/member/form-cluster.ts';
 import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
@@ -47,5 +51,41 @@ export function singleCluster(settings: Settings, { clusterId, node }: LedgerIde
     claimSpool: async (owner) => ({ claimed: false, epoch: FIRST_EPOCH, owner }),
     renewSpool: async () => ({ renewed: false, epoch: FIRST_EPOCH, owner: node }),
     leads: async () => true,
+  };
+}
+
+/** ClusterAdministration of a gateway on its own: it can become a cluster, and nothing else. */
+export function singleAdministration(ports: FormPorts, reopen: () => void): ClusterAdministration {
+  const notMember = async (): Promise<never> => {
+    throw new ClusterError(
+      'not-member',
+      'This gateway is not a member of a cluster: sealgate cluster init, or join.',
+    );
+  };
+  return {
+    async form(meta) {
+      const { formCluster } = await import('#node/cluster/membership/member/form-cluster.ts'); // With etcd's client.
+      await formCluster(ports, meta);
+      reopen();
+    },
+    token: notMember,
+    admit: notMember,
+    remove: notMember,
+    readmit: notMember,
+    recover: notMember,
+    details: async () => ({
+      ...{
+        engine: [],
+        external: '',
+        room: null,
+        warnings: [],
+        advice: [],
+        engineFault: '',
+        progress: [],
+        settling: '',
+        mayCallOff: false,
+      },
+    }),
+    close: async () => {},
   };
 }

@@ -12,7 +12,7 @@ import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { segmentsRoute } from '#node/cluster/membership/generation/log-segments.ts';
 import { peerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { peerServer } from '#node/cluster/peer/link/peer-server.ts';
-import { askDrain } from '#node/cluster/shadow/ask-drain.ts';
+import { askDrain } from '#node/cluster/shadow/drain-protocol.ts';
 import { startShadow } from '#node/cluster/shadow/start-shadow.ts';
 import { askUncopied } from '#node/cluster/shadow/uncopied.ts';
 import { pushTraces } from '#node/cluster/trace-replication/push-traces.ts';

@@ -2,6 +2,29 @@
  * What a gateway answers that is asked how far it is with giving away its mails (drain.ts): `GET drain`.
  */
 import { z } from 'zod';
+import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { jsonAnswer, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import type { Drain } from './drain.ts';
+
+/** Asks a gateway how far it is with giving away its mails; null: no answer. */
+const ANSWER_MS = 3000; // It counts files.
+
+export async function askDrain(
+  client: Pick<PeerClient, 'request'>,
+  node: string,
+): Promise<DrainState | null> {
+  try {
+    const { status, body } = await client.request(node, {
+      method: 'GET',
+      path: '/drain',
+      timeoutMs: ANSWER_MS,
+    });
+    if (status !== 200) return null;
+    return drainStateSchema.parse(JSON.parse(body.toString('utf8')));
+  } catch {
+    return null;
+  }
+}
 
 const count = z.number().int().nonnegative();
 
@@ -23,3 +46,8 @@ export type DrainState = z.infer<typeof drainStateSchema>;
 
 /** Nothing is left, and nothing comes in. */
 export const isDrained = ({ draining, left }: DrainState): boolean => draining && left === 0;
+
+/** What other gateways, and the own log, ask of one that is to leave: how far it is with its mails (drain-protocol.ts). */
+export function drainRoute(drain: Pick<Drain, 'state'>): PeerRoute {
+  return { method: 'GET', prefix: 'drain', handle: async () => jsonAnswer(await drain.state()) };
+}

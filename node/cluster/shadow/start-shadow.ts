@@ -12,7 +12,7 @@ import { poll } from '#node/platform/runtime/poll.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { copyReach } from './copy-reach.ts';
 import { type ShadowCounts, writeCounts } from './counts-file.ts';
-import { drainRoute } from './drain-route.ts';
+import { drainRoute } from './drain-protocol.ts';
 import { bootId } from './fence-file.ts';
 import { type HolderSide, holderSide } from './holder-side.ts';
 import { leftovers } from './leftovers.ts';

@@ -13,7 +13,7 @@ import { nothing, type SourceAnswer } from '#node/pki/key-search/answer.ts';
 import { askSource, isKeyServer } from '#node/pki/key-search/ask-source.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { retryTime } from '#node/platform/fetch/retry-time.ts';
+import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

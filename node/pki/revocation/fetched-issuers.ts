@@ -8,7 +8,7 @@ import { readableCertificates } from '#node/formats/crypto/x509/certificate-bund
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
-import { retryTime } from '#node/platform/fetch/retry-time.ts';
+import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import { ISSUER_UNAVAILABLE } from './port.ts';
 import { dersIn } from './published-octets.ts';

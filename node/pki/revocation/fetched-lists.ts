@@ -8,7 +8,7 @@
 import { type Crl, readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { retryTime } from '#node/platform/fetch/retry-time.ts';
+import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import type { ListFolder, StoredList } from './list-folder.ts';
 import { dersIn } from './published-octets.ts';
 

@@ -15,7 +15,7 @@ import { readOcspResponse } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { type OcspVerdict, ocspVerdict } from '#node/formats/crypto/x509/ocsp-verdict.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { retryTime } from '#node/platform/fetch/retry-time.ts';
+import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import type { ListFolder } from './list-folder.ts';
 

@@ -15,10 +15,64 @@ import { Silence } from './bounded.ts';
 import { addressesByHttps, DNS_MESSAGE } from './dns-over-https.ts';
 import { connectToProxy, isFromProxy, openTunnel, proxyCredentials, refusalOf } from './forward-proxy.ts';
 import { lookupAmong, type MayConnect, Refused, refuseUnless } from './guarded-lookup.ts';
-import { type Hop, nextHop, REDIRECTS_MAX } from './http-redirect.ts';
 import type { Redirects } from './port.ts';
 import { chooseProxy, type Names, systemNames } from './proxy-guard.ts';
 import { tlsOptions } from './trust-options.ts';
+
+/** Which request follows a redirect (RFC 9110 §15.4). Pure. */
+const REDIRECTS_MAX = 10; // As many as Go's client follows; a longer chain is a loop.
+
+const REDIRECT_STATUSES = new Set([301, 302, 303, 307, 308]);
+const SEE_OTHER = 303;
+const CREDENTIALS = /^(?:authorization|cookie)$/;
+
+export interface Hop {
+  readonly url: URL;
+  readonly method: string;
+  /** Names in lower case. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: Uint8Array | undefined;
+  /** PEM: a client certificate and its key. */
+  readonly identity?: { readonly certificate: string; readonly key: string } | undefined;
+}
+
+/**
+ * Null: this response is the final one. Throws for a redirect that `redirects` forbids.
+ *
+ * Only 303 turns a POST into a GET. After 301 and 302 it stays a POST, as §15.4.2 allows: without its body, an OCSP or time stamp
+ * request means nothing.
+ */
+export function nextHop(
+  hop: Hop,
+  status: number,
+  location: string | undefined,
+  redirects: Redirects,
+): Hop | null {
+  if (redirects === 'none' || location === undefined || !REDIRECT_STATUSES.has(status)) return null;
+  // After a POST, these two lead to a sign-in page as often as to a result: its 200 would not confirm the delivery.
+  if (redirects.startsWith('moved') && (status === 302 || status === SEE_OTHER)) return null;
+  const url = URL.parse(location, hop.url.href);
+  if (url === null || !/^https?:$/.test(url.protocol)) throw new Error('redirect to an invalid address');
+  if (redirects !== 'any' && hop.url.protocol === 'https:' && url.protocol === 'http:')
+    throw new Error(`redirect from HTTPS to unencrypted ${url.origin}`);
+  const isSameServer = url.origin === hop.url.origin || isUpgrade(hop.url, url);
+  if (redirects.endsWith('same-origin') && !isSameServer)
+    throw new Error(`redirect to another server, ${url.origin}`);
+  const becomesGet = status === SEE_OTHER && hop.method !== 'HEAD';
+  const isKept = (name: string): boolean =>
+    (isSameServer || !CREDENTIALS.test(name)) && !(becomesGet && name.startsWith('content-'));
+  return {
+    url,
+    method: becomesGet ? 'GET' : hop.method,
+    headers: Object.fromEntries(Object.entries(hop.headers).filter(([name]) => isKept(name))),
+    body: becomesGet ? undefined : hop.body,
+    identity: isSameServer ? hop.identity : undefined,
+  };
+}
+
+/** From port 80 to port 443 of the same host. */
+const isUpgrade = (from: URL, to: URL): boolean =>
+  to.protocol === 'https:' && from.hostname === to.hostname && from.port === '' && to.port === '';
 
 const USER_AGENT = { 'user-agent': `Sealgate/${VERSION}` };
 

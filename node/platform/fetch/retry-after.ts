@@ -1,3 +1,49 @@
+import type { FetchFailure } from './port.ts';
+
+/** Honours `Retry-After` for callers that retry on a schedule of their own: the URL is not requested again before that time. */
+const HOLDS_MAX = 1000;
+const BUSY_STATUSES = [429, 503];
+
+type Ended = { readonly kind: string; readonly status?: number; readonly retryAtMs?: number };
+
+export type RetryHolds = <End extends Ended>(
+  url: string,
+  send: () => Promise<End>,
+) => Promise<End | FetchFailure>;
+
+export function retryHolds(nowMs: () => number): RetryHolds {
+  const holds = new Map<string, { readonly status: number; readonly retryAtMs: number }>();
+  return async (url, send) => {
+    const hold = holds.get(url);
+    if (hold && hold.retryAtMs > nowMs()) {
+      const seconds = Math.ceil((hold.retryAtMs - nowMs()) / 1000);
+      return {
+        kind: 'failed',
+        detail: `status ${hold.status}; the server asked to wait ${seconds} s more`,
+        ...hold,
+      };
+    }
+    holds.delete(url);
+    const end = await send();
+    const { status = 0, retryAtMs } = end;
+    if (retryAtMs !== undefined && BUSY_STATUSES.includes(status)) {
+      if (holds.size >= HOLDS_MAX) holds.clear();
+      holds.set(url, { status, retryAtMs: retryTime(nowMs(), retryAtMs) });
+    }
+    return end;
+  };
+}
+
+/** When to contact a server again after a failed request. */
+const USUAL_MS = 60_000;
+const MIN_MS = 1000;
+const MAX_MS = 3_600_000; // A wrong header must not switch a server off for days.
+
+/** `retryAtMs`: from the server's `Retry-After`, if it sent one. */
+export function retryTime(nowMs: number, retryAtMs?: number): number {
+  if (retryAtMs === undefined) return nowMs + USUAL_MS;
+  return Math.min(Math.max(retryAtMs, nowMs + MIN_MS), nowMs + MAX_MS);
+}
 /** When a server wants to be asked again (RFC 9110 §10.2.3). Pure. */
 
 /** `field`: seconds, or a date. Null: absent or unreadable. The time may be in the past, or years ahead. */

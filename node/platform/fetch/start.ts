@@ -12,7 +12,7 @@ import { askDns, askSystemForText, TXT } from './dns-question.ts';
 import { dnsRecords } from './dns-records.ts';
 import { guardedExchange, guardedGet, guardedPost } from './guarded-request.ts';
 import { type DnsEnd, type ExchangeEnd, REDIRECTS, type SecureEnd } from './port.ts';
-import { retryHolds } from './retry-holds.ts';
+import { retryHolds } from './retry-after.ts';
 import { insecureDns, secureDnsOf } from './secure-dns.ts';
 
 const DNS_PORT = 53;

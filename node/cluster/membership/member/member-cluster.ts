@@ -34,7 +34,6 @@ import { readsFormat } from '#node/storage/ledger/log/own-format.ts';
 import { answered, unavailable } from '#node/storage/ledger/log/quorum-answer.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { OwnLease } from './own-lease.ts';
-import { markTwin } from './twin-mark.ts';
 
 const POLL_MS = 2000; // What no watch has told is seen within two seconds.
 const START_WAIT_MS = 1000; // The other processes wait for this one.
@@ -298,5 +297,25 @@ class RunningMember implements MemberCluster {
       // Under a new lease nothing is sure before it is known who owns the spool now.
       leaseUntilNs: this.#lease.id !== null && this.#lease.id === this.#seenUnder ? this.#lease.untilNs : 0n,
     };
+  }
+}
+
+/** `found`: what was read under `alive/` and TWIN. Whoever sees the other one sets the mark, and takes it away when that is gone. */
+async function markTwin(
+  quorum: KeyValueQuorum,
+  own: OwnLease,
+  node: string,
+  found: ReadonlyMap<string, KeyValue>,
+): Promise<void> {
+  const twin = await own.twin(found.get(ALIVE + node));
+  const key = TWIN + node;
+  const known = found.get(key);
+  const lease = own.id;
+  if (lease === null) return;
+  if (twin !== null && !known) {
+    const value = octetsOf({ hosts: [own.host, twin] });
+    await quorum.txn({ compare: [], success: [{ type: 'put', key, value, lease }] });
+  } else if (twin === null && known?.lease === lease) {
+    await quorum.txn({ compare: [], success: [{ type: 'delete', key }] });
   }
 }

@@ -22,7 +22,7 @@ import { keepSpools } from '#node/cluster/membership/generation/known-spools.ts'
 import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import { settleAside } from '#node/cluster/membership/generation/settle-aside.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { askDrain } from '#node/cluster/shadow/ask-drain.ts';
+import { askDrain } from '#node/cluster/shadow/drain-protocol.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { execute } from '#node/storage/ledger/execute.ts';

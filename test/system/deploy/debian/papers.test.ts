@@ -6,8 +6,8 @@ import { join, posix } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { COMMANDS } from '#node/admin/cli/commands.ts';
 import { bashCompletion } from '../../../../deploy/debian/completion.ts';
+import { shippedDocs } from '../../../../deploy/debian/papers.ts';
 import { putProvenance } from '../../../../deploy/debian/provenance.ts';
-import { shippedDocs } from '../../../../deploy/debian/shipped-docs.ts';
 import { putFile } from '../../../../deploy/debian/tree.ts';
 
 describe('completion in bash', () => {

@@ -15,8 +15,7 @@ import { after, before, describe, it } from 'node:test';
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
-import { mayBeStore } from '#node/admin/backup/stores/s3-connection.ts';
-import { s3Address, s3Store } from '#node/admin/backup/stores/s3-store.ts';
+import { mayBeStore, s3Address, s3Store } from '#node/admin/backup/stores/s3-store.ts';
 import { NO_S3_SERVER, type S3Server, s3Server } from '../../../../support/node/admin/backup/s3-server.ts';
 
 const MEGABYTE = 1024 * 1024;

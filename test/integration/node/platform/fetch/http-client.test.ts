@@ -7,10 +7,9 @@ import { after, describe, it } from 'node:test';
 import { askHkp } from '#node/pki/key-search/ask-key-server.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange, guardedGet, guardedPost } from '#node/platform/fetch/guarded-request.ts';
-import { nextHop } from '#node/platform/fetch/http-redirect.ts';
+import { nextHop } from '#node/platform/fetch/http-client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
-import { retryHolds } from '#node/platform/fetch/retry-holds.ts';
+import { parseRetryAfter, retryHolds } from '#node/platform/fetch/retry-after.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 
 interface Seen {
