@@ -88,7 +88,7 @@ export function ensureProgramBuilt() {
 
 /**
  * Of the supervisor: what Node made of its sources is kept, so that it need not have the compiler of TypeScript in memory.
- * Its processes have caches of their own, or none (node/host/supervisor/kept-process.ts).
+ * Its processes have caches of their own, or none (node/host/supervisor/supervised-process.ts).
  */
 export function supervisorEnvironment() {
   return {

@@ -10,14 +10,14 @@
 
 import { parseArgs } from 'node:util';
 import { ExtensionError } from '#node/formats/extensions/extension-error.ts';
-import { OwnedError, ownPart } from '#node/host/supervisor/own-part.ts';
+import { OwnedError, ownPart } from '#node/host/supervisor/claim-data-folder.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import { type SupervisorLink, supervisorLink } from '#node/host/supervisor/supervisor-link.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { followLogLevel } from '#node/platform/levels/log-level.ts';
-import { AFTER_START_MS, giveBackAtRest } from '#node/platform/runtime/give-back-at-rest.ts';
+import { AFTER_START_MS, giveBackAtRest } from '#node/platform/runtime/idle-memory.ts';
 import { processLog, writeLogLine } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { isAbandoned, isSupervised, isUnit, STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';

@@ -15,11 +15,11 @@ import { type Head, LogError, type Position, type StoredEvent } from '../event-l
 import { type KeyValueQuorum, QuorumError, type Watch, type WatchChange } from '../key-value-quorum.ts';
 import type { PeerLog } from '../peer-log.ts';
 import type { Applier } from './applier.ts';
+import { signedOf, takeSegments } from './import-segments.ts';
 import type { FoundEvent, QuorumEvents } from './quorum-events.ts';
 import { EVENTS, FLOOR, HEAD, positionOf, TAIL_RANGE } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
 import type { Follows, ReplicaStore } from './replica-store.ts';
-import { signedOf, takeSegments } from './take-segments.ts';
 import type { TamperWatch } from './tamper-watch.ts';
 
 export interface TailPorts {

@@ -20,8 +20,8 @@ import {
 import { dirname, join, resolve } from 'node:path';
 import { BILL_PATH } from './bill-of-materials.ts';
 import { putControl } from './control.ts';
+import { putCommandPapers, putPapers } from './documentation.ts';
 import { putNpmPackages } from './npm-packages.ts';
-import { putCommandPapers, putPapers } from './papers.ts';
 import { builtCheckout, builtCopy, putProgram } from './program.ts';
 import { type Build, putProvenance, statementFileOf, statementOf, toolVersions } from './provenance.ts';
 import { ROOT } from './run-tool.ts';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { globSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { MAINTAINER } from './papers.ts';
+import { MAINTAINER } from './documentation.ts';
 import { runTool } from './run-tool.ts';
 import { filesOf, putFile } from './tree.ts';
 

@@ -13,8 +13,8 @@ import {
   rmSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { packageFolders } from './components.ts';
 import { lockfileOf, neededPackages } from './lockfile.ts';
-import { packageFolders } from './parts.ts';
 import { ROOT, runTool } from './run-tool.ts';
 
 const ADDON = join(ROOT, 'node/pki/hsm/addon.ts');

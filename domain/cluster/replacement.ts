@@ -1,6 +1,6 @@
 /**
  * Another member in the place of one: that it is wanted, and who was there when it was, so that the cluster can bring it
- * about (node/cluster/membership/member/replacement-chore.ts). What has been done since is seen at the members. One at a time; stream
+ * about (node/cluster/membership/member/replacement-job.ts). What has been done since is seen at the members. One at a time; stream
  * `replacement`.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';

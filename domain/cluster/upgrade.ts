@@ -1,6 +1,6 @@
 /**
  * A new version for all gateways, one after the other: that it is wanted, whose turn it is, and how far that one is. Each gateway
- * does its own steps (node/host/upgrade/own-turn.ts). One upgrade at a time; stream `upgrade`.
+ * does its own steps (node/host/upgrade/upgrade-steps.ts). One upgrade at a time; stream `upgrade`.
  *
  *   wait ─▶ drain ─▶ install ─▶ check ─▶ accept ─▶ the next gateway, or complete
  *     └───────┴─────────┴─────────┴────────┴─────▶ stopped, until an operator goes on or calls it off

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { authorityFile } from '#node/cluster/membership/authorities/node-certificates.ts';
-import { examineForInit, examineForJoin } from '#node/cluster/membership/engine/external-engine.ts';
+import { examineForInit, examineForJoin } from '#node/cluster/membership/etcd/external-etcd.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';

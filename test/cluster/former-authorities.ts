@@ -10,7 +10,7 @@ import { issueCertificates } from '#node/cluster/membership/authorities/issue-ce
 import { authorityFile, pemOf } from '#node/cluster/membership/authorities/node-certificates.ts';
 import type { NodeCertificate } from '#node/cluster/membership/certificate-names.ts';
 import type { KnownMember } from '#node/cluster/membership/cluster-file.ts';
-import { endpointOf } from '#node/cluster/membership/engine/own-engine.ts';
+import { endpointOf } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import { peerClient, splitAddress } from '#node/cluster/peer/link/peer-client.ts';
 import { keysClient } from '#node/pki/keys/client.ts';

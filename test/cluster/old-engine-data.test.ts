@@ -5,7 +5,7 @@
 import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import { engineFolder } from '#node/cluster/membership/engine/own-engine.ts';
+import { engineFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { stopEngines } from '../support/cluster/etcd-leash.ts';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';

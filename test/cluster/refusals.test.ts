@@ -9,10 +9,10 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { engineEndpoints, quorumAccess } from '#node/cluster/membership/engine/engine-access.ts';
-import { askToJoin } from '#node/cluster/membership/join/ask-to-join.ts';
+import { engineEndpoints, quorumAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { joinCluster } from '#node/cluster/membership/join/join-cluster.ts';
 import { readToken } from '#node/cluster/membership/join/join-token.ts';
+import { askToJoin } from '#node/cluster/membership/join/request-join.ts';
 import type { JoinRequest } from '#node/cluster/membership/join-protocol.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';

@@ -18,7 +18,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { settingsOfText } from '#node/platform/config/load-settings.ts';
 import { NEVER_INSIDE_VARIABLE } from '#node/platform/config/never-inside.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
 import { ContainerError, hasSettings, joinsAs, ownEntries, ownLayout, VOLUME } from './volume.ts';

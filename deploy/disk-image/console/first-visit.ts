@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { gatewayCommand } from './gateway-command.ts';
 import { RUN_FOLDER } from './situation.ts';

@@ -1,5 +1,5 @@
 /** What the consoles show. One process finds it out and writes it; each console reads it. */
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 
 /** In memory, and for root alone. */
 export const RUN_FOLDER = '/run/sealgate-console';

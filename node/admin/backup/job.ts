@@ -20,8 +20,8 @@ import { type Settings, settingsSchema } from '#node/platform/config/settings.ts
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
 import { isStartedBySocket, unitCallers } from '#node/platform/runtime/unit.ts';
 import type { JobNews, JobOrder } from './job-messages.ts';
-import { proveBackup } from './prove-backup.ts';
 import { unpackBackup, unpackedLayout } from './unpack-backup.ts';
+import { proveBackup } from './verify-backup.ts';
 import { writeBackup } from './write-backup.ts';
 
 const MEGABYTE = 1024 * 1024;

@@ -17,9 +17,9 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { mailFolders } from './data-files.ts';
-import { proveBackup } from './prove-backup.ts';
 import { type RestoredSettings, restoreSettings } from './restore-settings.ts';
 import { type SealedBackup, unpackBackup, unpackedLayout } from './unpack-backup.ts';
+import { proveBackup } from './verify-backup.ts';
 
 export interface RestoreOrder extends SealedBackup {
   /** The fingerprint that the backup must be signed by; null: any, and the caller shows it. */

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-port.ts';
 import { joinCluster } from '#node/cluster/membership/join/join-cluster.ts';
-import { answers } from '#node/platform/ipc/answers.ts';
+import { answers } from '#node/platform/ipc/is-listening.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { startCommandOf } from '#node/platform/runtime/unit.ts';
 import { CommandFailed } from './admin-client.ts';

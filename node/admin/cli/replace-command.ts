@@ -1,6 +1,6 @@
 /**
  * `sealgate cluster replace`: another gateway in the place of one that is lost, or about to be. That it is wanted is
- * recorded (domain/cluster/replacement.ts), and the cluster brings it about (node/cluster/membership/member/replacement-chore.ts); this says
+ * recorded (domain/cluster/replacement.ts), and the cluster brings it about (node/cluster/membership/member/replacement-job.ts); this says
  * how the new machine joins, and on the error channel what is waited for. Broken off, nothing is lost: asked again, here,
  * on another gateway or on the page, it is followed from where it is.
  */

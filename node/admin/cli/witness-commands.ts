@@ -2,10 +2,10 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { certificatesEndMs } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { isWitness, readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { runningEtcd, stopEtcd } from '#node/cluster/membership/engine/etcd-process.ts';
-import { engineFolder, startOwnEngine } from '#node/cluster/membership/engine/own-engine.ts';
+import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { engineFolder, startOwnEngine } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { joinWitness, WITNESS_CERTIFICATES } from '#node/cluster/membership/join/join-witness.ts';
-import { answers } from '#node/platform/ipc/answers.ts';
+import { answers } from '#node/platform/ipc/is-listening.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, timeText, UsageError } from './command.ts';
 import { givenToken } from './given-token.ts';

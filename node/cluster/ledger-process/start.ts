@@ -7,7 +7,7 @@
  */
 import type { LocalLog } from '#consensus/local-log.ts';
 import { isWitness } from '#node/cluster/membership/cluster-file.ts';
-import { brokenJoin } from '#node/cluster/membership/join/begun-join.ts';
+import { brokenJoin } from '#node/cluster/membership/join/pending-join.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';

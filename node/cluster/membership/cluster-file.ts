@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 export const knownMember = z.strictObject({

@@ -18,7 +18,7 @@ import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 import type { CopyStore } from './copy-store.ts';
 import { writeDone } from './done-recipients.ts';
 import type { Admission } from './leftovers.ts';
-import type { OperatorActs } from './operator-acts.ts';
+import type { OperatorActs } from './operator-actions.ts';
 import type { OwnerNotes } from './owner-notes.ts';
 import type { Progress } from './shadow-protocol.ts';
 import type { SpoolStand } from './takeover.ts';

@@ -9,7 +9,7 @@
 import type { Log } from '#node/platform/runtime/log.ts';
 import { bootId, type Extension, readFence, type WrittenFence } from './fence-file.ts';
 import type { Verdict } from './local-wire.ts';
-import type { NewsClient } from './news-client.ts';
+import type { NewsClient } from './progress-client.ts';
 
 const POLL_MS = 500; // An open fence is looked at so often: it names its own end, which nothing makes come earlier.
 const CLOSED_POLL_MS = 100;

@@ -22,11 +22,11 @@ import { listQueue } from '#node/storage/queue/queue-tools.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { DrainHolds } from './drain-holds.ts';
 import type { DrainState } from './drain-protocol.ts';
-import type { HolderNews } from './holder-news.ts';
-import type { MailRegistry } from './mail-registry.ts';
-import { type MailPlaces, mailPlaces } from './own-mails.ts';
+import type { HolderNews } from './holder-notifier.ts';
+import { type MailPlaces, mailPlaces } from './local-messages.ts';
+import type { MailRegistry } from './message-registry.ts';
 import { cannotBeCopied } from './uncopied.ts';
-import { addressesOnHold, quarantinedParts, waitingMails } from './waiting-mails.ts';
+import { addressesOnHold, quarantinedParts, waitingMails } from './waiting-messages.ts';
 
 const POLL_MS = 500;
 const SETTLE_MS = 1000; // `receive` looks at its policy several times within it (spool-policy.ts).

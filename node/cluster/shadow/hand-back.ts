@@ -8,7 +8,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readHanding } from './drain.ts';
-import { ownMails } from './own-mails.ts';
+import { ownMails } from './local-messages.ts';
 import { readOwnState, writeOwnState } from './own-state.ts';
 
 /** Returns the number of undelivered messages in the folder. */

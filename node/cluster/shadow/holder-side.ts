@@ -3,10 +3,10 @@
  */
 import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { type AdoptionPorts, adoption } from './adoption.ts';
-import { ask, askInPieces } from './ask-gateway.ts';
+import { ask, askInPieces } from './call-gateway.ts';
 import { type CopyRoutesPorts, copyRoutes } from './copy-routes.ts';
 import { CopyStore } from './copy-store.ts';
-import { operatorActs } from './operator-acts.ts';
+import { operatorActs } from './operator-actions.ts';
 import { OwnerNotes } from './owner-notes.ts';
 import { promisesIn } from './promises.ts';
 import type { SidePorts } from './shadow-ports.ts';

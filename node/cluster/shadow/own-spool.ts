@@ -13,11 +13,11 @@
 
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { AskedPromises, type AskedPromisesPorts } from './asked-promises.ts';
 import type { FenceState } from './fence-file.ts';
 import type { Verdict } from './local-wire.ts';
-import type { MailRegistry } from './mail-registry.ts';
+import type { MailRegistry } from './message-registry.ts';
 import type { OwnState } from './own-state.ts';
+import { AskedPromises, type AskedPromisesPorts } from './promise-requests.ts';
 
 const MS = 1_000_000n;
 const DROPPED_KEPT_MS = 3_600_000;

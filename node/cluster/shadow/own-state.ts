@@ -6,7 +6,7 @@
  * others took over and that may still be in the line here; they are kept for an hour, the line's longest time is minutes.
  */
 import { z } from 'zod';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const stateSchema = z.object({

@@ -3,17 +3,17 @@
  */
 import { join } from 'node:path';
 import type { z } from 'zod';
-import { ask, askInPieces } from './ask-gateway.ts';
+import { ask, askInPieces } from './call-gateway.ts';
 import { type CopyMaker, copyMaker } from './copy-maker.ts';
 import { Drain } from './drain.ts';
-import { dropMails } from './drop-mails.ts';
+import { dropMails } from './drop-messages.ts';
 import { type FenceTeller, fenceTeller } from './fence-file.ts';
-import { GrantNews } from './grant-news.ts';
+import { GrantNews } from './grant-notifier.ts';
 import { shadowModeOf } from './holder-choice.ts';
-import { type HolderNews, holderNews } from './holder-news.ts';
+import { type HolderNews, holderNews } from './holder-notifier.ts';
 import { type KeptOriginals, keptOriginals } from './kept-originals.ts';
-import { MailRegistry } from './mail-registry.ts';
-import { ownMails } from './own-mails.ts';
+import { ownMails } from './local-messages.ts';
+import { MailRegistry } from './message-registry.ts';
 import { OwnSpool, type OwnSpoolPorts } from './own-spool.ts';
 import { readOwnState, writeOwnState } from './own-state.ts';
 import { Reconcile } from './reconcile.ts';

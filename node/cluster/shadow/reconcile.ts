@@ -14,13 +14,13 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { CopyMaker } from './copy-maker.ts';
 import { readDone } from './done-recipients.ts';
 import type { Drain } from './drain.ts';
-import type { HolderNews } from './holder-news.ts';
+import type { HolderNews } from './holder-notifier.ts';
 import type { KeptOriginals } from './kept-originals.ts';
-import type { MailRegistry } from './mail-registry.ts';
-import { arrivingFile, originalOf, ownMails } from './own-mails.ts';
+import { arrivingFile, originalOf, ownMails } from './local-messages.ts';
+import type { MailRegistry } from './message-registry.ts';
 import type { OwnSpool } from './own-spool.ts';
 import { RECONCILE_AGAIN_MS, RECONCILE_MS, RECONCILE_MS_MIN } from './timing.ts';
-import { addressesOnHold, quarantinedParts, waitingMails } from './waiting-mails.ts';
+import { addressesOnHold, quarantinedParts, waitingMails } from './waiting-messages.ts';
 
 const COPIES_AT_ONCE = 4; // Beside the mails that come in.
 const PAUSE_NS_PER_MAIL = 200_000n; // Between comparisons: some twenty times what reading a message's state takes.

@@ -10,11 +10,11 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { ownMails } from './own-mails.ts';
+import { ownMails } from './local-messages.ts';
 
 const RETRY_MS = 1000;
 

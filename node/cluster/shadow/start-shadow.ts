@@ -13,15 +13,15 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { copyReach } from './copy-reach.ts';
 import { type ShadowCounts, writeCounts } from './counts-file.ts';
 import { drainRoute } from './drain-protocol.ts';
+import { ToldToLeave } from './drain-trigger.ts';
 import { bootId } from './fence-file.ts';
 import { type HolderSide, holderSide } from './holder-side.ts';
 import { leftovers } from './leftovers.ts';
+import { originalOf } from './local-messages.ts';
 import { lostHolders } from './lost-holders.ts';
-import { serveMailNews } from './mail-news.ts';
-import { originalOf } from './own-mails.ts';
 import { ownerSide } from './owner-side.ts';
+import { serveMailNews } from './progress-server.ts';
 import type { ShadowPorts, SidePorts } from './shadow-ports.ts';
-import { ToldToLeave } from './told-to-leave.ts';
 import { uncopiedRoute } from './uncopied.ts';
 
 const TICK_MS = 250;

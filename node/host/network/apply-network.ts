@@ -4,7 +4,7 @@ import { BlockList, isIP, SocketAddress } from 'node:net';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { LinkSettings, NetworkChange } from './network-change.ts';

@@ -5,7 +5,7 @@
  * restart of the machine nor a wrong clock can make a trial stay. The time is counted by the monotonic clock.
  */
 import { join } from 'node:path';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { applyPlan, type NetworkPlan, NetworkRefusal, planChange, tookEffect } from './apply-network.ts';

@@ -4,7 +4,7 @@ import { existsSync, globSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import type { LinkSettings } from './network-change.ts';
 
 const PROGRAM_MS = 30_000; // A service of the system restarts within seconds.

@@ -11,8 +11,8 @@ import { publishPermissions } from '#node/partners/key-server/permissions.ts';
 import { portalPermissions } from '#node/partners/portal/permissions.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { answers } from '#node/platform/ipc/answers.ts';
-import { lives } from '#node/platform/ipc/pulse.ts';
+import { lives } from '#node/platform/ipc/heartbeat.ts';
+import { answers } from '#node/platform/ipc/is-listening.ts';
 import { isLocked } from './process-lock.ts';
 
 interface ProcessRow {

@@ -6,8 +6,8 @@ import { settingsFileOf } from '#node/platform/config/edit-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import type { KeptProcess } from './kept-process.ts';
 import { isWanted, PROCESS_NAMES, type ProcessName } from './process-table.ts';
+import type { KeptProcess } from './supervised-process.ts';
 import type { FailedStart, RestartAnswer, RestartReport, WayBack } from './supervisor-client.ts';
 
 const ANSWER_LEAVES_MS = 1000; // For `web` to record the act and to answer the browser before it is stopped.

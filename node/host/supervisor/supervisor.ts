@@ -14,10 +14,10 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { isPackaged, PACKAGE_DATA, PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
 import { endForwarding } from '#node/platform/syslog/forward-log.ts';
-import { keptProcess } from './kept-process.ts';
-import { ownFolder } from './own-part.ts';
+import { ownFolder } from './claim-data-folder.ts';
 import { isWanted, PROCESS_NAMES } from './process-table.ts';
 import { serveRestarts } from './serve-restarts.ts';
+import { keptProcess } from './supervised-process.ts';
 
 const MEMBER_POLL_MS = 500; // After `sealgate cluster init`.
 

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { globSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { runningEtcd, stopEtcd } from '#node/cluster/membership/engine/etcd-process.ts';
+import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { PACKAGE_DATA, PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';

@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { contentAcl, folderAcl, type Ids, ROOT_IDS, type Users } from './acl-text.ts';
 import {

@@ -49,7 +49,7 @@ import { certificateJudge } from '#node/pki/validation/certificate-validator.ts'
 import { watchAuthorities } from '#node/pki/validation/untrusted-authorities.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { servePulse } from '#node/platform/ipc/pulse.ts';
+import { servePulse } from '#node/platform/ipc/heartbeat.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { keepRecords } from '#node/storage/decisions/keep-records.ts';

@@ -7,9 +7,9 @@ import { isRewrittenSender } from '#domain/mail/author.ts';
 import { ruledRecipientMatcher } from '#domain/policy/ruled-recipients.ts';
 import { DEFAULT_RECIPIENT_CHECK, RECIPIENT_CHECKS, type RecipientCheck } from '#domain/users/mail-domain.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
-import { toldFile } from '#node/platform/files/told-file.ts';
-import { askWord } from '#node/platform/ipc/told-word.ts';
+import { toldFile } from '#node/platform/files/published-file.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { askWord } from '#node/platform/ipc/value-socket.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const policyFile = z.object({

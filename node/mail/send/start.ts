@@ -9,14 +9,14 @@
 import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { deliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
-import { type NewsClient, newsClient } from '#node/cluster/shadow/news-client.ts';
+import { type NewsClient, newsClient } from '#node/cluster/shadow/progress-client.ts';
 import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
 import { ownDoor, patienceBy, routesBy } from '#node/mail/routing/mailer-table.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { tlsLevels } from '#node/mail/smtp-client/tls/tls-levels.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { servePulse } from '#node/platform/ipc/heartbeat.ts';
 import type { OwnSocket } from '#node/platform/ipc/own-socket.ts';
-import { servePulse } from '#node/platform/ipc/pulse.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { queueFileOf, queueIdOfFile } from '#node/storage/queue/queue-header.ts';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
 import { pdfAddressDecider, pdfAddressStream } from '#domain/partners/pdf/pdf-address.ts';
-import { networkOf } from '#node/platform/auth/lock-out.ts';
+import { networkOf } from '#node/platform/auth/lockout.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { PairName } from './pair-passwords.ts';

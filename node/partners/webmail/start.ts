@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { besideTryOut } from './beside-try-out.ts';

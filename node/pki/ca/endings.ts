@@ -6,7 +6,7 @@
  */
 import { X509Certificate as NodeCertificate } from 'node:crypto';
 import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
-import { readIfThere } from '#node/platform/files/read-if-there.ts';
+import { readIfThere } from '#node/platform/files/read-if-exists.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { perAddress } from '#projections/per-address.ts';

@@ -19,7 +19,7 @@ import {
   writeWhole,
 } from '#node/pki/tls/certificate-folder.ts';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
-import { readIfThere } from '#node/platform/files/read-if-there.ts';
+import { readIfThere } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';

@@ -5,7 +5,7 @@
  * twice: a key that is there already is not made again.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
-import { lastingCaller } from '#node/platform/ipc/lasting-caller.ts';
+import { lastingCaller } from '#node/platform/ipc/retrying-client.ts';
 import { HsmError } from './hsm-error.ts';
 import type { HsmConsolePort, HsmPort } from './port.ts';
 

@@ -5,7 +5,7 @@
  * `unavailable`. Making a call twice is harmless: a key that was made and never recorded is forgotten.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
-import { type LastingCaller, lastingCaller } from '#node/platform/ipc/lasting-caller.ts';
+import { type LastingCaller, lastingCaller } from '#node/platform/ipc/retrying-client.ts';
 import { KeysError } from './keys-error.ts';
 import type { KeysPort } from './port.ts';
 

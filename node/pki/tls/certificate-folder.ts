@@ -11,7 +11,7 @@ import { createPublicKey, generateKeyPairSync, X509Certificate } from 'node:cryp
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FILE_MODE, FOLDER_MODE, SHOWN_MODE } from '#node/platform/files/modes.ts';
-import { readIfThere } from '#node/platform/files/read-if-there.ts';
+import { readIfThere } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const POLL_MS = 500; // At the first start the certificate is there a moment after the authority; later it never hurries.

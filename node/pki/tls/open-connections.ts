@@ -3,7 +3,7 @@
  * server over TLS does not know those that have not shaken hands yet, and would wait for them when it stops.
  */
 import type { Server, Socket } from 'node:net';
-import { networkOf } from '#node/platform/auth/lock-out.ts';
+import { networkOf } from '#node/platform/auth/lockout.ts';
 
 export interface ConnectionLimits {
   readonly most: number;

@@ -47,7 +47,7 @@ export interface Layout {
   readonly renderSocket: string;
   /** `spool.pub`: raw X25519 public key that `receive` seals to. Written by `keys`, read by `receive`. */
   readonly spoolPublicKey: string;
-  /** Sign of life of `protect` (node/platform/ipc/pulse.ts), for `web`. */
+  /** Sign of life of `protect` (node/platform/ipc/heartbeat.ts), for `web`. */
   readonly protectPulseSocket: string;
   /** The same of `send`, in a folder of its own: the only one below `run/` that it may touch. */
   readonly sendPulseSocket: string;

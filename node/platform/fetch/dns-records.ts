@@ -9,7 +9,7 @@ import { lookup, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { LRUCache } from 'lru-cache';
 import { bounded } from './bounded.ts';
-import type { Resolver as Server } from './dns-question.ts';
+import type { Resolver as Server } from './dns-query.ts';
 import type { RecordsEnd, RecordType } from './port.ts';
 
 interface Question {

@@ -8,9 +8,9 @@ import { resolve } from 'node:dns/promises';
 import { AUTHENTIC_DATA, CHECKING_DISABLED, type Packet } from 'dns-packet';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { writtenHost } from '#node/platform/config/written-settings.ts';
-import type { Resolver } from './dns-question.ts';
+import type { Resolver } from './dns-query.ts';
 import type { SecureAnswer, SecureType } from './port.ts';
-import { resolverLines } from './resolver-line.ts';
+import { resolverLines } from './resolver-pool.ts';
 
 const ANSWER_MS_MAX = 20_000; // A resolver that starts cold asks a dozen servers; the mail waits for it.
 const ALIASES_MAX = 10;

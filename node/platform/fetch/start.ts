@@ -8,7 +8,7 @@ import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { allowedRanges } from './address-guard.ts';
 import { changeDirectory } from './change-directory.ts';
 import { getFromDirectory, searchDirectory } from './directory.ts';
-import { askDns, askSystemForText, TXT } from './dns-question.ts';
+import { askDns, askSystemForText, TXT } from './dns-query.ts';
 import { dnsRecords } from './dns-records.ts';
 import { guardedExchange, guardedGet, guardedPost } from './guarded-request.ts';
 import { type DnsEnd, type ExchangeEnd, REDIRECTS, type SecureEnd } from './port.ts';

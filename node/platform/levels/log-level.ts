@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
-import { toldFile } from '#node/platform/files/told-file.ts';
+import { toldFile } from '#node/platform/files/published-file.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { RUN_LEVELS, type RunLevel } from '#domain/admin/system/machine-acts.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
-import { toldFile } from '#node/platform/files/told-file.ts';
+import { toldFile } from '#node/platform/files/published-file.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 

@@ -9,7 +9,7 @@ import type { Readable } from 'node:stream';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { copyLogLine, copyLogLines, severityOf, writeLogLine } from '#node/platform/runtime/log.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { openSyslog } from './syslog-link.ts';

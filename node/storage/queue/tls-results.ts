@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readIfThere } from '#node/platform/files/read-if-there.ts';
+import { readIfThere } from '#node/platform/files/read-if-exists.ts';
 
 const faultSchema = z.object({
   /** As RFC 8460 §4.3 names it. */

@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 
 const atMs = z.number().nonnegative();
 

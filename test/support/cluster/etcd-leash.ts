@@ -6,7 +6,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { stopEtcd } from '#node/cluster/membership/engine/etcd-process.ts';
+import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 
 const STOP_MS = 5000;

@@ -1,7 +1,7 @@
 /** The invariant of the replicated spool, checked on the disks: a waiting message has one owner and a copy on another gateway. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { namesIn } from '#node/cluster/shadow/own-mails.ts';
+import { namesIn } from '#node/cluster/shadow/local-messages.ts';
 import { readOwnState } from '#node/cluster/shadow/own-state.ts';
 import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
 import type { Layout } from '#node/platform/config/layout.ts';

@@ -1,8 +1,8 @@
 /** What happens to whole gateways under test: killed for good, stopped, cut off. Who leads the engine. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { administrationAccess } from '#node/cluster/membership/engine/engine-access.ts';
-import { endpointOf } from '#node/cluster/membership/engine/own-engine.ts';
+import { administrationAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { endpointOf } from '#node/cluster/membership/etcd/local-etcd.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import { until } from '../gateway/until.ts';
 

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
-import { answers } from '#node/platform/ipc/answers.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { answers } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../free-port.ts';
 import { until } from './until.ts';
 

@@ -3,7 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { answers } from '#node/platform/ipc/answers.ts';
+import { answers } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../free-port.ts';
 import { until } from './until.ts';
 

@@ -15,7 +15,7 @@ import type { SettingsOutcome, SettingsState } from '#node/admin/features/system
 import type { SetupState } from '#node/admin/features/system/setup/setup-port.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
-import { answers } from '#node/platform/ipc/answers.ts';
+import { answers } from '#node/platform/ipc/is-listening.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/try-out-gateway.ts';
 import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';

@@ -14,7 +14,7 @@ import { promisify } from 'node:util';
 import SMTPConnection from 'nodemailer/lib/smtp-connection/index.js';
 import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-port.ts';
 import { certificatePath, keyPath } from '#node/pki/tls/certificate-folder.ts';
-import { answers } from '#node/platform/ipc/answers.ts';
+import { answers } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../support/free-port.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { ownAuthorities } from '../../support/gateway/own-authorities.ts';

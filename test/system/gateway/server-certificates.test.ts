@@ -15,7 +15,7 @@ import {
   keepStandingOrder,
   standingOrder,
 } from '#node/admin/features/system/server-certificates/standing-order.ts';
-import { answers } from '#node/platform/ipc/answers.ts';
+import { answers } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';

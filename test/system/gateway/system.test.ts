@@ -10,7 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import type { MachineRow } from '#node/admin/features/system/host/system-port.ts';
 import { lastHolder } from '#node/host/supervisor/process-lock.ts';
 import { type SupervisorClient, supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
-import { answers } from '#node/platform/ipc/answers.ts';
+import { answers } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../support/free-port.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';

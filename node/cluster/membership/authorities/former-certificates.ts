@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { authoritiesIn, issuerAmong, nameOfAuthority } from '#node/cluster/peer/link/trusted-authorities.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { authorityFile, certificateFile } from './node-certificates.ts';
 

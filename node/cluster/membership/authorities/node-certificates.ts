@@ -17,7 +17,7 @@ import type { PeerTls } from '#node/cluster/peer/link/peer-server.ts';
 import { issuerAmong } from '#node/cluster/peer/link/trusted-authorities.ts';
 import type { NodeAuthorityName } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const AUTHORITIES: readonly NodeAuthorityName[] = ['gateway', 'peer', 'client'];

@@ -11,7 +11,7 @@ import { NODE_CERTIFICATES, type NodeCertificate } from '#node/cluster/membershi
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { keepFormer } from './former-certificates.ts';
 import { type AuthorityKeys, authorityOf, issueCertificates } from './issue-certificates.ts';
 import {

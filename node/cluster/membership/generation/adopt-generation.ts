@@ -15,9 +15,9 @@ import {
   writeCertificates,
 } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { type ClusterFile, writeClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { setEngineAside } from '#node/cluster/membership/engine/engine-aside.ts';
-import { stopEtcd } from '#node/cluster/membership/engine/etcd-process.ts';
-import { engineFolder } from '#node/cluster/membership/engine/own-engine.ts';
+import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { engineFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { setEngineAside } from '#node/cluster/membership/etcd/set-aside.ts';
 import { fromText, joinAnswerSchema, toText } from '#node/cluster/membership/join-protocol.ts';
 import { READMITTED, type ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';

@@ -40,19 +40,19 @@ import {
   administrationAccess,
   enginePrefix,
   quorumAccess,
-} from '#node/cluster/membership/engine/engine-access.ts';
-import { engineSetAside, setEngineAside } from '#node/cluster/membership/engine/engine-aside.ts';
-import { engineProgram } from '#node/cluster/membership/engine/engine-program.ts';
-import { stopEtcd } from '#node/cluster/membership/engine/etcd-process.ts';
-import { externalQuorum, externalSettings } from '#node/cluster/membership/engine/external-engine.ts';
+} from '#node/cluster/membership/etcd/etcd-access.ts';
+import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { engineProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { externalQuorum, externalSettings } from '#node/cluster/membership/etcd/external-etcd.ts';
 import {
   type EnginePlace,
   endpointOf,
   engineFolder,
   engineReady,
   startOwnEngine,
-} from '#node/cluster/membership/engine/own-engine.ts';
-import type { ScratchPorts } from '#node/cluster/membership/engine/scratch-engine.ts';
+} from '#node/cluster/membership/etcd/local-etcd.ts';
+import type { ScratchPorts } from '#node/cluster/membership/etcd/scratch-etcd.ts';
+import { engineSetAside, setEngineAside } from '#node/cluster/membership/etcd/set-aside.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';

@@ -4,9 +4,9 @@
  * not yet. Nothing here stops a recovery: what cannot be had is told.
  */
 import type { LevelEventLog } from '#consensus/level-event-log.ts';
-import { type TakeInPorts, takeInQuorum, takeInRecords } from '#consensus/replicated/take-in.ts';
+import { type TakeInPorts, takeInQuorum, takeInRecords } from '#consensus/replicated/import-events.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { readScratchCopy, type ScratchPorts } from '#node/cluster/membership/engine/scratch-engine.ts';
+import { readScratchCopy, type ScratchPorts } from '#node/cluster/membership/etcd/scratch-etcd.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';

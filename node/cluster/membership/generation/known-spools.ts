@@ -5,9 +5,9 @@
 import { join } from 'node:path';
 import { z } from 'zod';
 import { type KeyValueQuorum, prefixEnd } from '#consensus/key-value-quorum.ts';
-import { octetsOf, SPOOL, type SpoolClaim, spoolOf } from '#node/cluster/membership/engine/member-keys.ts';
+import { octetsOf, SPOOL, type SpoolClaim, spoolOf } from '#node/cluster/membership/etcd/member-keys.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 

@@ -20,9 +20,9 @@ import {
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import type { ClusterFile, KnownMember } from '#node/cluster/membership/cluster-file.ts';
 import { knownMemberOf } from '#node/cluster/membership/cluster-file.ts';
-import { enginePrefix } from '#node/cluster/membership/engine/engine-access.ts';
-import { namedMembers } from '#node/cluster/membership/engine/engine-members.ts';
-import { ADMITTED, octetsOf } from '#node/cluster/membership/engine/member-keys.ts';
+import { enginePrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { namedMembers } from '#node/cluster/membership/etcd/etcd-members.ts';
+import { ADMITTED, octetsOf } from '#node/cluster/membership/etcd/member-keys.ts';
 import type { Admission } from '#node/cluster/membership/join-protocol.ts';
 import {
   fromText,

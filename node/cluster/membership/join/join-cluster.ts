@@ -26,8 +26,8 @@ import {
   readClusterFile,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { examineForJoin, isLogOf } from '#node/cluster/membership/engine/external-engine.ts';
-import { type ExternalSettings, whereOf } from '#node/cluster/membership/engine/external-settings.ts';
+import { examineForJoin, isLogOf } from '#node/cluster/membership/etcd/external-etcd.ts';
+import { type ExternalSettings, whereOf } from '#node/cluster/membership/etcd/external-settings.ts';
 import { generationOf } from '#node/cluster/membership/generation/newer-generation.ts';
 import {
   fromText,
@@ -42,16 +42,16 @@ import { loadNodeKey, nodeKeyFile } from '#node/pki/keys/process/node-key.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { RELEASE } from '#node/platform/runtime/version.ts';
 import { newNodeId, writeIdentity } from '#node/storage/ledger/log/identity.ts';
 import { readsFormat } from '#node/storage/ledger/log/own-format.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
-import { askToJoin } from './ask-to-join.ts';
-import { type Begun, begunFile, begunSchema, joiningFolder } from './begun-join.ts';
 import { type JoinToken, readToken } from './join-token.ts';
+import { type Begun, begunFile, begunSchema, joiningFolder } from './pending-join.ts';
+import { askToJoin } from './request-join.ts';
 
 const JOINER_CERTIFICATES = ['gateway', 'etcd-server', 'etcd-peer', 'etcd-client'] as const;
 

@@ -24,14 +24,10 @@ import {
   readClusterFile,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { setEngineAside } from '#node/cluster/membership/engine/engine-aside.ts';
-import { engineProgram } from '#node/cluster/membership/engine/engine-program.ts';
-import { runningEtcd, stopEtcd } from '#node/cluster/membership/engine/etcd-process.ts';
-import {
-  engineFolder,
-  engineTrustsAsNow,
-  startOwnEngine,
-} from '#node/cluster/membership/engine/own-engine.ts';
+import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { engineProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { engineFolder, engineTrustsAsNow, startOwnEngine } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { setEngineAside } from '#node/cluster/membership/etcd/set-aside.ts';
 import {
   fromText,
   type JoinAnswer,
@@ -40,14 +36,14 @@ import {
 } from '#node/cluster/membership/join-protocol.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { RELEASE } from '#node/platform/runtime/version.ts';
 import { newNodeId } from '#node/storage/ledger/log/identity.ts';
 import { readsFormat } from '#node/storage/ledger/log/own-format.ts';
-import { askToJoin } from './ask-to-join.ts';
 import type { JoinOptions } from './join-cluster.ts';
 import { type JoinToken, readToken } from './join-token.ts';
+import { askToJoin } from './request-join.ts';
 
 export const WITNESS_CERTIFICATES = ['etcd-server', 'etcd-peer'] as const;
 const AGAIN_MS = 2000;

@@ -28,15 +28,15 @@ import {
   readClusterFile,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { administrationAccess, enginePrefix } from '#node/cluster/membership/engine/engine-access.ts';
-import { examineForInit } from '#node/cluster/membership/engine/external-engine.ts';
+import { administrationAccess, enginePrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { examineForInit } from '#node/cluster/membership/etcd/external-etcd.ts';
 import {
   type EnginePlace,
   endpointOf,
   engineFolder,
   engineReady,
   startOwnEngine,
-} from '#node/cluster/membership/engine/own-engine.ts';
+} from '#node/cluster/membership/etcd/local-etcd.ts';
 import { hostsOfMember, ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';

@@ -16,8 +16,8 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type DetailsPorts, memberDetails } from './member-details.ts';
+import type { Steward } from './reconciler.ts';
 import { removeMember } from './remove-member.ts';
-import type { Steward } from './steward.ts';
 
 export interface MemberAdministrationPorts extends DetailsPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;

@@ -27,7 +27,7 @@ import {
   TWIN,
   twinHostsOf,
   versionOf,
-} from '#node/cluster/membership/engine/member-keys.ts';
+} from '#node/cluster/membership/etcd/member-keys.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { ClusterMember, ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { readsFormat } from '#node/storage/ledger/log/own-format.ts';

@@ -11,14 +11,14 @@ import { votes } from '#domain/cluster/gateway-role.ts';
 import { LOG_FORMAT } from '#domain/kernel/log-format.ts';
 import type { ClusterDetails, EngineMember, EngineRoom } from '#node/cluster/administration/port.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { whereOf } from '#node/cluster/membership/engine/external-settings.ts';
-import { endpointOf } from '#node/cluster/membership/engine/own-engine.ts';
-import { LARGE_PART, trimRules } from '#node/cluster/membership/engine/trim-engine.ts';
+import { whereOf } from '#node/cluster/membership/etcd/external-settings.ts';
+import { endpointOf } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { LARGE_PART, trimRules } from '#node/cluster/membership/etcd/trim-etcd.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
-import type { Steward } from './steward.ts';
+import type { Steward } from './reconciler.ts';
 
 const MEGABYTE = 1024 * 1024;
 const ROOM_MS = 2000; // As long as a member may take to say how it is.

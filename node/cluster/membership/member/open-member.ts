@@ -16,7 +16,7 @@ import {
   readClusterFile,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { engineHasData } from '#node/cluster/membership/engine/own-engine.ts';
+import { engineHasData } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { adoptGeneration, moveLogAside } from '#node/cluster/membership/generation/adopt-generation.ts';
 import { beginGeneration } from '#node/cluster/membership/generation/begin-generation.ts';
 import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';

@@ -14,7 +14,7 @@ import {
   LOCK,
   lockHolderOf,
   octetsOf,
-} from '#node/cluster/membership/engine/member-keys.ts';
+} from '#node/cluster/membership/etcd/member-keys.ts';
 
 const RENEWALS = 3; // In one lease time: two may be lost.
 

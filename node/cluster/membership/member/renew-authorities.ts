@@ -27,8 +27,8 @@ import {
   makeAuthority,
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import { ensureNodeKeys, pemOf } from '#node/cluster/membership/authorities/node-certificates.ts';
-import { credentialsOf } from '#node/cluster/membership/engine/engine-access.ts';
-import { runningEtcd, stopEtcd } from '#node/cluster/membership/engine/etcd-process.ts';
+import { credentialsOf } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import {
   type EnginePlace,
   endpointOf,
@@ -36,7 +36,7 @@ import {
   engineReady,
   engineTrustsAsNow,
   startOwnEngine,
-} from '#node/cluster/membership/engine/own-engine.ts';
+} from '#node/cluster/membership/etcd/local-etcd.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { execute } from '#node/storage/ledger/execute.ts';

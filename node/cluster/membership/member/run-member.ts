@@ -16,8 +16,8 @@ import {
   engineEndpoints,
   memberQuorum,
   quorumAccess,
-} from '#node/cluster/membership/engine/engine-access.ts';
-import { engineHasData, startOwnEngine } from '#node/cluster/membership/engine/own-engine.ts';
+} from '#node/cluster/membership/etcd/etcd-access.ts';
+import { engineHasData, startOwnEngine } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { keepSpools } from '#node/cluster/membership/generation/known-spools.ts';
 import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import { settleAside } from '#node/cluster/membership/generation/settle-aside.ts';
@@ -32,14 +32,14 @@ import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
 import { formatReached, readsFormat } from '#node/storage/ledger/log/own-format.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
-import { ExternalChores } from './external-chores.ts';
+import { ExternalChores } from './external-etcd-jobs.ts';
 import { memberAdministration } from './member-administration.ts';
 import { memberCluster } from './member-cluster.ts';
 import { caughtUp, localLog, peerLog, refuseOtherKey } from './member-log.ts';
-import { MembershipChores } from './membership-chores.ts';
+import { MembershipChores } from './membership-jobs.ts';
+import { tellOwnAddress } from './publish-address.ts';
+import { Steward } from './reconciler.ts';
 import { seenCluster } from './seen-members.ts';
-import { Steward } from './steward.ts';
-import { tellOwnAddress } from './tell-address.ts';
 
 const POLL_MS = 5000; // A machine that was cut off finds the others within it; one that was moved is found by them.
 

@@ -10,7 +10,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { LogStatus } from '#consensus/event-log.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { serveWord } from '#node/platform/ipc/told-word.ts';
+import { serveWord } from '#node/platform/ipc/value-socket.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

@@ -9,7 +9,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { forgetDone } from '#node/cluster/shadow/done-recipients.ts';
-import { newsClient } from '#node/cluster/shadow/news-client.ts';
+import { newsClient } from '#node/cluster/shadow/progress-client.ts';
 import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
 import type { MailReport } from '#node/mail/protect/pipeline/contracts/report.ts';
 import type { Layout } from '#node/platform/config/layout.ts';

@@ -9,7 +9,7 @@ import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
-import { readIfThere } from '#node/platform/files/read-if-there.ts';
+import { readIfThere } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-file.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';

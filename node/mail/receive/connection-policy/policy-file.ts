@@ -10,7 +10,7 @@ import type { ReceiveLimits } from '#domain/mail/connection-rules/receive-limits
 import { peersIn } from '#node/platform/auth/peer-list.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { toldFile } from '#node/platform/files/told-file.ts';
+import { toldFile } from '#node/platform/files/published-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 /** Rules and limits were checked when they were set: nothing here may refuse what an older version took. */

@@ -5,7 +5,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { z } from 'zod';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const TOO_OLD = /unsupported protocol|version too low|wrong version|no shared cipher|no protocols|legacy/i;

@@ -5,7 +5,7 @@ import type { ClientCertificate } from '#domain/formats/smtp/envelope.ts';
 import { type PeerMatcher, peersIn } from '#node/platform/auth/peer-list.ts';
 import { readVerifier, type ScramVerifier } from '#node/platform/auth/scram.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
-import { toldFile } from '#node/platform/files/told-file.ts';
+import { toldFile } from '#node/platform/files/published-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { trustAuthorities } from './client-certificate.ts';
 

@@ -6,7 +6,7 @@
  * a key of this process, and costs nothing the next time, also while somebody else there guesses.
  */
 import { randomBytes } from 'node:crypto';
-import { lockOut, networkOf } from '#node/platform/auth/lock-out.ts';
+import { lockOut, networkOf } from '#node/platform/auth/lockout.ts';
 import {
   hmac,
   passwordFits,

@@ -10,7 +10,7 @@ import { renameSync, writeFileSync } from 'node:fs';
 import type { News } from '#node/partners/webmail/protocol/news.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-file.ts';
 import { NO_WEBMAIL, type WebmailServerState, type WebmailState } from '#node/storage/queue/webmail-state.ts';

@@ -6,7 +6,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import { browserLanguage } from '#node/partners/page-kit/http.ts';
 import { isLanguage } from '#node/partners/page-kit/texts/languages.ts';
 import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
-import { networkOf } from '#node/platform/auth/lock-out.ts';
+import { networkOf } from '#node/platform/auth/lockout.ts';
 
 const NAME_DIGITS = 32; // Of an account's name (node/pki/keys/process/webmail-keys.ts).
 const LANGUAGE_COOKIE = 'sealgate-mailbox-language';

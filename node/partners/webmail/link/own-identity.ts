@@ -2,7 +2,7 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { makeTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 export async function ownIdentity(folder: string, name: string, atMs: number): Promise<TlsIdentity> {

@@ -10,7 +10,7 @@ import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { writeToken } from '#node/partners/webmail/protocol/pairing-token.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const SECRET_BYTES = 32;

@@ -9,7 +9,7 @@ import { randomBytes, scryptSync } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { readPasswordFile, TextFileError } from '#node/platform/config/read-text-file.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 export type PinSource = { readonly credential?: string | undefined; readonly file?: string | undefined };

@@ -8,7 +8,7 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { join } from 'node:path';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import { readIfThere } from '#node/platform/files/read-if-there.ts';
+import { readIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 

@@ -9,7 +9,7 @@
 import type { KeyObject } from 'node:crypto';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
-import { readIfThere } from '#node/platform/files/read-if-there.ts';
+import { readIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import {
   type BoxSecret,

@@ -10,7 +10,7 @@ import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, ran
 import { join } from 'node:path';
 import { z } from 'zod';
 import { ed25519PublicKey, rawEd25519, type Signer, signerOf } from '#consensus/signing.ts';
-import { readIfThere } from '#node/platform/files/read-if-there.ts';
+import { readIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const KEY_FILE = 'signing.key';

@@ -6,7 +6,7 @@ import { join, posix } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { COMMANDS } from '#node/admin/cli/commands.ts';
 import { bashCompletion } from '../../../../deploy/debian/completion.ts';
-import { shippedDocs } from '../../../../deploy/debian/papers.ts';
+import { shippedDocs } from '../../../../deploy/debian/documentation.ts';
 import { putProvenance } from '../../../../deploy/debian/provenance.ts';
 import { putFile } from '../../../../deploy/debian/tree.ts';
 

@@ -8,9 +8,9 @@ import {
   billText,
   withDebianPackages,
 } from '../../../../deploy/debian/bill-of-materials.ts';
+import { partsOf } from '../../../../deploy/debian/components.ts';
 import { checkLicences, copyrightText } from '../../../../deploy/debian/licences.ts';
 import { lockfileOf, neededPackages } from '../../../../deploy/debian/lockfile.ts';
-import { partsOf } from '../../../../deploy/debian/parts.ts';
 import { putFile } from '../../../../deploy/debian/tree.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-parts-'));

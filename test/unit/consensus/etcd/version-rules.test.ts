@@ -1,7 +1,7 @@
 /** Which etcd may run, what its command line is, and which upgrade is allowed. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type MemberStart, startEnvironment, startLine } from '#consensus/etcd/start-line.ts';
+import { type MemberStart, startEnvironment, startLine } from '#consensus/etcd/command-line.ts';
 import {
   judgeUpgrade,
   judgeVersion,

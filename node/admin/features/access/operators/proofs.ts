@@ -11,7 +11,7 @@ import {
 import type { SignInMethod } from '#domain/admin/operators/session.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { seenInCluster } from '#node/admin/server/api/seen-in-cluster.ts';
-import { lockOut, networkOf } from '#node/platform/auth/lock-out.ts';
+import { lockOut, networkOf } from '#node/platform/auth/lockout.ts';
 import { claimOfPasskey, placeOf, signingPasskey } from '#node/platform/auth/passkey.ts';
 import { recoveryDigest } from '#node/platform/auth/recovery-codes.ts';
 import { isTotpShaped, totpStepOf } from '#node/platform/auth/totp.ts';

@@ -4,7 +4,7 @@
  */
 import type { Configuration } from 'openid-client';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
-import { lockOut, networkOf } from '#node/platform/auth/lock-out.ts';
+import { lockOut, networkOf } from '#node/platform/auth/lockout.ts';
 import { type Found, operatorFor } from './bind-operator.ts';
 import type { OperatorsPort } from './operators-port.ts';
 import { discover, personOf, problemOf, wayTo } from './provider-client.ts';

@@ -13,7 +13,7 @@ import {
 } from '#domain/admin/operators/session.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { attempt, inTime, type SignInParts } from './sign-in-parts.ts';
 

@@ -10,7 +10,7 @@ import type { AskGateways } from '#node/admin/features/mail/messages/all-traces.
 import { addressOf } from '#node/admin/features/users/users/typed-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { wayDigest } from '#node/storage/queue/cloud-file.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';

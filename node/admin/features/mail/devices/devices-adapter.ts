@@ -11,7 +11,7 @@ import { marksIn } from '#node/mail/receive/devices/device-activity.ts';
 import { issueDeviceCertificate } from '#node/pki/ca/issue-device-certificate.ts';
 import { verifierText } from '#node/platform/auth/scram.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import type { DevicesPort } from './devices-port.ts';
 
 export function devicesPort(parts: PortParts): DevicesPort {

@@ -10,7 +10,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readSaved } from '#node/platform/files/read-if-there.ts';
+import { readSaved } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';

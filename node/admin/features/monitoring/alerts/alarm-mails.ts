@@ -8,7 +8,7 @@ import type { PortParts } from '#node/admin/server/api/port-parts.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { ASK_OTHERS_MS } from '#node/cluster/peer/others-wire.ts';
 import { type EndingMail, sendEndingMail } from '#node/mail/protect/notices/internal-notice.ts';
-import { lives } from '#node/platform/ipc/pulse.ts';
+import { lives } from '#node/platform/ipc/heartbeat.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
 
 const questionSchema = z.object({

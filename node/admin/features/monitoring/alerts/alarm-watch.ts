@@ -7,7 +7,7 @@
 import { join } from 'node:path';
 import type { AlarmChannel } from '#domain/admin/operators/alarm-channels.ts';
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
-import { readSaved } from '#node/platform/files/read-if-there.ts';
+import { readSaved } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import {

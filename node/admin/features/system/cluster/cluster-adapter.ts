@@ -6,8 +6,8 @@ import { AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-req
 import { metaOf, type PortParts, unavailable } from '#node/admin/server/api/port-parts.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import { engineProgram } from '#node/cluster/membership/engine/engine-program.ts';
-import { type ExternalSettings, whereOf } from '#node/cluster/membership/engine/external-settings.ts';
+import { engineProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { type ExternalSettings, whereOf } from '#node/cluster/membership/etcd/external-settings.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';

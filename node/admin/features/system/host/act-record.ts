@@ -8,7 +8,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { type MachineAct, machineActsDecider, machineStream } from '#domain/admin/system/machine-acts.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, type PortParts } from '#node/admin/server/api/port-parts.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 

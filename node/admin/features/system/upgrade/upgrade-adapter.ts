@@ -1,4 +1,4 @@
-/** Upgrades for the management, and the part that this gateway has in them (node/host/upgrade/upgrade-chore.ts). */
+/** Upgrades for the management, and the part that this gateway has in them (node/host/upgrade/upgrade-job.ts). */
 import { z } from 'zod';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import { turnOf, UPGRADE_STREAM, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
@@ -15,7 +15,7 @@ import {
   type Survey,
 } from '#node/host/upgrade/gateway-facts.ts';
 import type { Installer } from '#node/host/upgrade/installer.ts';
-import { UpgradeChore } from '#node/host/upgrade/upgrade-chore.ts';
+import { UpgradeChore } from '#node/host/upgrade/upgrade-job.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { AskedUpgrade } from '#projections/upgrade.ts';
 import { byGateway, type DrainParts, drainFor, endHandOver, endOwnDrain } from './upgrade-drain.ts';

@@ -13,7 +13,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { isDrained } from '#node/cluster/shadow/drain-protocol.ts';
-import { DONE, type StepOutcome } from '#node/host/upgrade/own-turn.ts';
+import { DONE, type StepOutcome } from '#node/host/upgrade/upgrade-steps.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
 
 const OBEYED_MS = 2000; // A run level counts within a second.

@@ -15,7 +15,7 @@ import {
   lastWords,
   runningEtcd,
   stopEtcd,
-} from '#node/cluster/membership/engine/etcd-process.ts';
+} from '#node/cluster/membership/etcd/etcd-process.ts';
 import { ETCD } from '../../../../support/consensus/etcd/etcd-members.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { until } from '../../../../support/gateway/until.ts';

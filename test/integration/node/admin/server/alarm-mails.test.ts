@@ -13,7 +13,7 @@ import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
-import { servePulse } from '#node/platform/ipc/pulse.ts';
+import { servePulse } from '#node/platform/ipc/heartbeat.ts';
 import { writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 

@@ -15,7 +15,7 @@ import {
 import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { forgetDone, readDone } from '#node/cluster/shadow/done-recipients.ts';
-import { namesIn } from '#node/cluster/shadow/own-mails.ts';
+import { namesIn } from '#node/cluster/shadow/local-messages.ts';
 import { onHoldIn } from '#node/cluster/shadow/progress.ts';
 import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import { poll } from '#node/platform/runtime/poll.ts';

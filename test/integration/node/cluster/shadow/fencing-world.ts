@@ -7,7 +7,7 @@
  */
 import pino from 'pino';
 import type { FenceState } from '#node/cluster/shadow/fence-file.ts';
-import { MailRegistry } from '#node/cluster/shadow/mail-registry.ts';
+import { MailRegistry } from '#node/cluster/shadow/message-registry.ts';
 import { OwnSpool } from '#node/cluster/shadow/own-spool.ts';
 import type { OwnState } from '#node/cluster/shadow/own-state.ts';
 import { Takeover } from '#node/cluster/shadow/takeover.ts';

@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
-import { ownFolder } from '#node/host/supervisor/own-part.ts';
+import { ownFolder } from '#node/host/supervisor/claim-data-folder.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
@@ -17,7 +17,7 @@ const [original, copy] = [join(parent, 'data'), join(parent, 'restored')];
 function owned(root: string): string {
   const program = `
     import { layoutOf } from '#node/platform/config/layout.ts';
-    import { ownFolder } from '#node/host/supervisor/own-part.ts';
+    import { ownFolder } from '#node/host/supervisor/claim-data-folder.ts';
     await ownFolder({ layout: layoutOf(${JSON.stringify(root)}) }, []);`;
   const words = ['--input-type=module', '--eval', program];
   return spawnSync(process.execPath, words, { encoding: 'utf8' }).stderr;

@@ -12,7 +12,7 @@ import { promisify } from 'node:util';
 import { deviceMarksPath } from '#node/mail/receive/devices/device-access.ts';
 import { type DeviceMarks, marksIn } from '#node/mail/receive/devices/device-activity.ts';
 import { sha256, verifierText } from '#node/platform/auth/scram.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-there.ts';
+import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
   type RunningReceive,

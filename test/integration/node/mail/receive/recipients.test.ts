@@ -3,21 +3,18 @@
  * @story
  */
 import assert from 'node:assert/strict';
-import { rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { after, before, describe, it } from 'node:test';
-import { setTimeout } from 'node:timers/promises';
-import { createSecureContext } from 'node:tls';
-import { answerOf } from '#node/mail/receive/recipient-verification.ts';
-import { serveWord } from '#node/platform/ipc/told-word.ts';
-import { freePort } from '../../../../support/free-port.ts';
-import {
-  type RunningReceive,
-  runningReceive,
-} from '../../../../support/node/mail/receive/running-receive.ts';
 import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { after, before, describe, it } from 'node:test';
+import { answerOf } from '#node/mail/receive/recipient-verification.ts';
+import { createSecureContext } from 'node:tls';
+import { freePort } from '../../../../support/free-port.ts';
+import { join } from 'node:path';
+import { nextHop, type HopScript, type NextHop } from '../../../../support/node/mail/send/next-hop.ts';
+import { rmSync, writeFileSync } from 'node:fs';
+import { runningReceive, type RunningReceive } from '../../../../support/node/mail/receive/running-receive.ts';
+import { serveWord } from '#node/platform/ipc/value-socket.ts';
+import { setTimeout } from 'node:timers/promises';
 import { tlsAuthority } from '../../../../support/node/mail/receive/tls-authority.ts';
-import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 
 const asked = (hop: NextHop, address: string): number =>
   hop.lines.filter((line) => line === `RCPT TO:<${address}>`).length;

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { S3Access } from '#node/admin/backup/stores/s3-store.ts';
-import { answers } from '#node/platform/ipc/answers.ts';
+import { answers } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../../free-port.ts';
 import { until } from '../../../gateway/until.ts';
 import { type TlsServerFiles, tlsServerFiles } from '../../../tls-server-files.ts';

@@ -10,7 +10,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decode, encode } from 'dns-packet';
-import { answers } from '#node/platform/ipc/answers.ts';
+import { answers } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../../free-port.ts';
 import { until } from '../../../gateway/until.ts';
 

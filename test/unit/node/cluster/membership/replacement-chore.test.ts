@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, it } from 'node:test';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
-import { ReplacementChore } from '#node/cluster/membership/member/replacement-chore.ts';
+import { ReplacementChore } from '#node/cluster/membership/member/replacement-job.ts';
 import type { SeenCluster, SeenMember } from '#node/cluster/membership/member/seen-members.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import { execute } from '#node/storage/ledger/execute.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import pino from 'pino';
-import type { HolderNews } from '#node/cluster/shadow/holder-news.ts';
-import { MailRegistry } from '#node/cluster/shadow/mail-registry.ts';
+import type { HolderNews } from '#node/cluster/shadow/holder-notifier.ts';
+import { MailRegistry } from '#node/cluster/shadow/message-registry.ts';
 import { OwnSpool, type OwnSpoolPorts } from '#node/cluster/shadow/own-spool.ts';
 import type { OwnState } from '#node/cluster/shadow/own-state.ts';
 import { Reconcile, type ReconcilePorts } from '#node/cluster/shadow/reconcile.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { MailRegistry } from '#node/cluster/shadow/mail-registry.ts';
+import { MailRegistry } from '#node/cluster/shadow/message-registry.ts';
 import { OwnerNotes } from '#node/cluster/shadow/owner-notes.ts';
 import {
   bouncedIn,

@@ -5,7 +5,7 @@ import { it } from 'node:test';
 
 const CLIENTS = [
   'node/admin/cli/admin-client.ts', // The admin API, on its Unix socket.
-  'node/cluster/membership/join/ask-to-join.ts', // Other gateways.
+  'node/cluster/membership/join/request-join.ts', // Other gateways.
   'node/cluster/peer/link/peer-client.ts', // Other gateways.
   'node/mail/send/connections/webmail-connection.ts', // The gateway's own webmail server.
   'node/mail/send/webmail/server-client.ts',

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import type { LogStatus } from '#consensus/event-log.ts';
 import { tellPolicyUntil } from '#node/mail/protect/receive-config/policy-lease.ts';
-import { askWord } from '#node/platform/ipc/told-word.ts';
+import { askWord } from '#node/platform/ipc/value-socket.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import { until } from '../../../../../support/gateway/until.ts';
 

@@ -1,0 +1,86 @@
+/** Finds the parts of others in the program as it is packed: npm packages, and what is bundled into `dist/` and into the page. */
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Part } from './bill-of-materials.ts';
+import { innerParts } from './embedded-components.ts';
+import { licenceTextOf } from './licences.ts';
+import { type Lockfile, lockfileOf, nameAt, neededBy } from './lockfile.ts';
+
+const PACKAGE = '(?:@[^/\\s]+/)?[^/@.\\s][^/\\s]*';
+const PACKAGE_FOLDER = `node_modules/${PACKAGE}(?:/node_modules/${PACKAGE})*`;
+
+/** By the files that are there, not by what the lockfile promises. */
+export function packageFolders(root: string, below = ''): string[] {
+  return globSync(['node_modules/[!@.]*', 'node_modules/@*/*'], { cwd: join(root, below) })
+    .map((folder) => join(below, folder))
+    .sort()
+    .flatMap((folder) => [folder, ...packageFolders(root, folder)]);
+}
+
+/** rolldown writes the path of each module above its code, and some lines of its own. */
+function bundledIntoProgram(program: string): string[] {
+  const files = globSync('dist/**/*.js', { cwd: program });
+  if (files.length === 0) return [];
+  const mark = new RegExp(`^//(?:#region)? (${PACKAGE_FOLDER})/`, 'gm');
+  const folders = files.flatMap((file) =>
+    [...readFileSync(join(program, file), 'utf8').matchAll(mark)].map(([, f]) => f!),
+  );
+  if (folders.length === 0) throw new Error('dist/ does not say which packages are bundled into it');
+  return [...folders, 'node_modules/rolldown'];
+}
+
+/** Vite lists them. It also adds some lines of its own, and of rolldown where it has that. */
+function bundledIntoPage(program: string, lockfile: Lockfile): string[] {
+  const list = readFileSync(join(program, 'admin-ui/dist/licenses.md'), 'utf8');
+  const folders = [...list.matchAll(/^## (\S+) - (\d\S*)/gm)].map(([, name, version]) => {
+    const found = Object.keys(lockfile).find((f) => nameAt(f) === name && lockfile[f]!.version === version);
+    if (!found) throw new Error(`the page has ${name} ${version}, and the lockfile has not`);
+    return found;
+  });
+  if (folders.length === 0) throw new Error('the page does not say which packages are bundled into it');
+  return [...folders, ...['node_modules/vite', 'node_modules/rolldown'].filter((folder) => lockfile[folder])];
+}
+
+/** `direct`: the `ref` of those that Sealgate itself needs or has inside. `sources` has the lockfile and all that it installs. */
+export function partsOf(program: string, sources: string): { parts: Part[]; direct: string[] } {
+  const lockfile = lockfileOf(sources);
+  const parts = new Map<string, Part>();
+  const refOf = (folder: string): string => {
+    if (!lockfile[folder]) throw new Error(`${folder} is not in the lockfile`);
+    return `pkg:npm/${nameAt(folder).replace('@', '%40')}@${encodeURIComponent(lockfile[folder].version)}`;
+  };
+  const add = (root: string, folder: string, path: string, needs: readonly string[]): string => {
+    const ref = refOf(folder);
+    const { version, license: licence = '', integrity = '' } = lockfile[folder]!;
+    const found = JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8')).version;
+    if (found !== version) throw new Error(`${folder} is ${found}, and the lockfile says ${version}`);
+    const before = parts.get(ref);
+    parts.set(ref, {
+      ...{ ref, purl: ref, name: nameAt(folder), version, licence },
+      type: nameAt(folder).startsWith('@fontsource/') ? 'data' : 'library',
+      text: licenceTextOf(join(root, folder), licence),
+      sha512: Buffer.from(/sha512-(\S+)/.exec(integrity)?.[1] ?? '', 'base64').toString('hex'),
+      paths: [...new Set([...(before?.paths ?? []), path])],
+      needs: [...new Set([...(before?.needs ?? []), ...needs])].sort(),
+    });
+    return ref;
+  };
+  for (const folder of packageFolders(program)) {
+    if (!lockfile[folder]) throw new Error(`${folder} is not in the lockfile`);
+    const inside = innerParts(program, folder, nameAt(folder));
+    add(program, folder, folder, [
+      ...neededBy(lockfile, folder, program).map(refOf),
+      ...inside.map(({ ref }) => ref),
+    ]);
+    for (const part of inside) parts.set(part.ref, part);
+  }
+  const direct = [
+    ...neededBy(lockfile, '', program).map(refOf),
+    ...[...new Set(bundledIntoProgram(program))].map((folder) => add(sources, folder, 'dist', [])),
+    ...bundledIntoPage(program, lockfile).map((folder) => add(sources, folder, 'admin-ui/dist', [])),
+  ];
+  return {
+    parts: [...parts.values()].sort((a, b) => (a.ref < b.ref ? -1 : 1)),
+    direct: [...new Set(direct)].sort(),
+  };
+}

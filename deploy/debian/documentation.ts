@@ -1,0 +1,69 @@
+/** `/usr/share`: the manual, the licences, the bill of materials, and completion for shells. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { BILL_PATH, billOfMaterials, billText } from './bill-of-materials.ts';
+import { bashCompletion, fishCompletion, zshCompletion } from './completion.ts';
+import { partsOf } from './components.ts';
+import { checkLicences, copyrightText } from './licences.ts';
+import { manualPage } from './manual-page.ts';
+import type { Source } from './source.ts';
+import { filesOf, putFile } from './tree.ts';
+
+/** The manual as it lies in `/usr/share/doc/sealgate`: `docs/` and the pages beside it in one folder, with links that lead somewhere. */
+const BESIDE = ['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md'];
+const LINK = /(!?\[[^\]]*\])\((?![a-z]+:|#)([^)#\s]+)(#[^)\s]*)?\)/g;
+
+/** By their path in that folder. A link to source code, which the package has not, becomes the name of the file. */
+export function shippedDocs(sources: string): Map<string, string | Buffer> {
+  const paths = [...BESIDE, ...filesOf(join(sources, 'docs')).map((path) => `docs/${path}`)];
+  const placeOf = (path: string): string => path.replace(/^docs(\/|$)/, '');
+  const relinked = (path: string, text: string): string =>
+    text.replace(LINK, (whole, label: string, link: string, anchor = '') => {
+      const target = posix.join(posix.dirname(path), link);
+      if (!existsSync(join(sources, target))) return whole; // An example, not a link.
+      if (!BESIDE.includes(target) && !target.startsWith('docs/'))
+        return `${label.slice(1, -1)} (\`${target}\` in the source)`;
+      return `${label}(${posix.relative(posix.dirname(placeOf(path)), placeOf(target))}${anchor})`;
+    });
+  return new Map(
+    paths.map((path) => {
+      const content = readFileSync(join(sources, path));
+      return [placeOf(path), path.endsWith('.md') ? relinked(path, content.toString()) : content];
+    }),
+  );
+}
+
+export const MAINTAINER = 'Sealgate developers <sealgate@users.noreply.example>';
+const PAPERS = 'usr/share/doc/sealgate';
+
+const packed = (text: string): Buffer => gzipSync(text, { level: 9 });
+
+export function putPapers(tree: string, sources: string, source: Source): void {
+  const { parts, direct } = partsOf(join(tree, 'usr/lib/sealgate'), sources);
+  checkLicences(parts);
+  putFile(tree, BILL_PATH, billText(billOfMaterials(parts, direct, source)));
+  putFile(tree, join(PAPERS, 'copyright'), copyrightText(parts));
+  for (const [path, content] of shippedDocs(sources)) putFile(tree, join(PAPERS, path), content);
+  const changes = `sealgate (${source.version}) stable; urgency=medium
+
+  * Built from commit ${source.commit}.
+  * What is new: /usr/share/doc/sealgate/CHANGELOG.md
+
+ -- ${MAINTAINER}  ${new Date(source.seconds * 1000).toUTCString().replace('GMT', '+0000')}
+`;
+  putFile(tree, join(PAPERS, 'changelog.gz'), packed(changes));
+  putFile(
+    tree,
+    'usr/share/lintian/overrides/sealgate',
+    readFileSync(join(import.meta.dirname, 'lintian-overrides')),
+  );
+}
+
+/** They describe the commands of this checkout, so the package of an earlier program has none. */
+export function putCommandPapers(tree: string, source: Source): void {
+  putFile(tree, 'usr/share/man/man1/sealgate.1.gz', packed(manualPage(source)));
+  putFile(tree, 'usr/share/bash-completion/completions/sealgate', bashCompletion());
+  putFile(tree, 'usr/share/zsh/vendor-completions/_sealgate', zshCompletion());
+  putFile(tree, 'usr/share/fish/vendor_completions.d/sealgate.fish', fishCompletion());
+}

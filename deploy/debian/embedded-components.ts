@@ -1,0 +1,133 @@
+/** What is compiled into the binaries of npm packages, of which no lockfile knows. */
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Part } from './bill-of-materials.ts';
+import { sha256Of } from './provenance.ts';
+import { runTool } from './run-tool.ts';
+
+/** By the names of `process.versions`. A library that a newer Node brings stops the build until it stands here. */
+const IN_NODE: Readonly<Record<string, string>> = {
+  ...{
+    acorn: 'MIT',
+    ada: 'MIT',
+    amaro: 'MIT AND Apache-2.0',
+    ares: 'MIT',
+    brotli: 'MIT',
+    llhttp: 'MIT',
+    merve: 'MIT',
+  },
+  ...{
+    nbytes: 'MIT',
+    ncrypto: 'MIT',
+    nghttp2: 'MIT',
+    nghttp3: 'MIT',
+    ngtcp2: 'MIT',
+    simdutf: 'MIT',
+    undici: 'MIT',
+  },
+  ...{
+    uv: 'MIT',
+    uvwasi: 'MIT',
+    openssl: 'Apache-2.0',
+    simdjson: 'Apache-2.0',
+    v8: 'BSD-3-Clause',
+    zstd: 'BSD-3-Clause',
+  },
+  ...{ cldr: 'Unicode-3.0', icu: 'Unicode-3.0', unicode: 'Unicode-3.0', sqlite: 'blessing', zlib: 'Zlib' },
+  tz: 'LicenseRef-public-domain',
+};
+const NUMBERS_OF_INTERFACES = ['modules', 'napi'];
+const USUAL_NAMES: Readonly<Record<string, string>> = { ares: 'c-ares', uv: 'libuv', tz: 'tzdata' };
+
+function inner(name: string, version: string, licence: string, path: string, text: string): Part {
+  const purl = `pkg:generic/${name}@${encodeURIComponent(version)}`;
+  return {
+    ref: `${path}#${name}`,
+    type: 'library',
+    name,
+    version,
+    purl,
+    licence,
+    text,
+    paths: [path],
+    needs: [],
+  };
+}
+
+function inNode(program: string, folder: string): Part[] {
+  const path = `${folder}/bin/node`;
+  const said = runTool(program, join(program, path), '--print', 'JSON.stringify(process.versions)');
+  const { node, ...libraries } = JSON.parse(said) as Record<string, string>;
+  const text = `Compiled into Node.js. Their notices are part of the text of node-linux-${process.arch} in this file.`;
+  return [
+    {
+      ...inner('node', node!, 'MIT', path, text),
+      type: 'application',
+      sha256: sha256Of(join(program, path)),
+    },
+    ...Object.entries(libraries)
+      .filter(([name, version]) => version !== '' && !NUMBERS_OF_INTERFACES.includes(name))
+      .map(([name, version]) => inner(USUAL_NAMES[name] ?? name, version, IN_NODE[name] ?? '', path, text)),
+  ];
+}
+
+function inLevel(program: string, folder: string): Part[] {
+  const read = (path: string): string => readFileSync(join(program, folder, path), 'utf8');
+  const path = `${folder}/prebuilds/linux-${process.arch}`;
+  const [leveldb] = globSync('deps/leveldb/leveldb-*', { cwd: join(program, folder) });
+  const header = read('deps/snappy/linux/snappy-stubs-public.h');
+  const snappy = [...header.matchAll(/^#define SNAPPY_(?:MAJOR|MINOR|PATCHLEVEL) (\d+)/gm)].map(([, n]) => n);
+  return [
+    inner('leveldb', leveldb!.split('-').at(-1)!, 'BSD-3-Clause', path, read(`${leveldb}/LICENSE`)),
+    inner('snappy', snappy.join('.'), 'BSD-3-Clause', path, read('deps/snappy/snappy/COPYING')),
+  ];
+}
+
+function inHarfbuzz(program: string, folder: string): Part[] {
+  const ask = "console.log((await import('harfbuzzjs')).versionString())";
+  const version = runTool(program, process.execPath, '--input-type=module', '--eval', ask).trim();
+  const text = readFileSync(join(import.meta.dirname, 'licences/harfbuzz.txt'), 'utf8');
+  return [inner('harfbuzz', version, 'MIT-Modern-Variant', `${folder}/dist/harfbuzz.wasm`, text)];
+}
+
+function inPkcs11(program: string, folder: string): Part[] {
+  const read = (path: string): string => readFileSync(join(program, folder, path), 'utf8');
+  const path = `${folder}/build/Release/pkcs11.node`;
+  const { version, license } = JSON.parse(read('package.json'));
+  const notice = /\/\* (License to copy.*?)\*\//s.exec(read('includes/pkcs11/pkcs11.h'))?.[1] ?? '';
+  const types = read('includes/pkcs11/pkcs11t.h');
+  const cryptoki = [...types.matchAll(/^#define CRYPTOKI_VERSION_M(?:AJ|IN)OR +(\d+)/gm)].map(([, n]) => n);
+  const compiled =
+    'Compiled by the build of this package from the sources of pkcs11js, whose text is in this file.';
+  return [
+    { ...inner('pkcs11.node', version, license, path, compiled), sha256: sha256Of(join(program, path)) },
+    inner(
+      'cryptoki-headers',
+      cryptoki.join('.'),
+      'LicenseRef-RSA-Cryptoki',
+      path,
+      notice.replace(/^ \* ?/gm, ''),
+    ),
+  ];
+}
+
+const KNOWN: Readonly<Record<string, (program: string, folder: string) => Part[]>> = {
+  [`node-linux-${process.arch}`]: inNode,
+  'classic-level': inLevel,
+  harfbuzzjs: inHarfbuzz,
+  pkcs11js: inPkcs11,
+};
+
+/** Of the npm package `name` in `folder`. Throws when it has a binary of which nothing is known here. */
+export function innerParts(program: string, folder: string, name: string): Part[] {
+  if (Object.hasOwn(KNOWN, name)) return KNOWN[name]!(program, folder);
+  const [binary] = globSync('**/*.{node,wasm,so}', {
+    cwd: join(program, folder),
+    exclude: ['node_modules/**'],
+  });
+  if (binary)
+    throw new Error(
+      `${folder}/${binary}: say in deploy/debian/embedded-components.ts what is compiled into it`,
+    );
+  return [];
+}

@@ -1,0 +1,105 @@
+/**
+ * Takes in what `receive`, `protect` and `send` of this gateway tell, over two sockets (local-wire.ts).
+ */
+import { createReadStream, type ReadStream } from 'node:fs';
+import { join } from 'node:path';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { isSpoolId } from '#node/storage/spool/spool-id.ts';
+import type { CopyMaker } from './copy-maker.ts';
+import type { Drain } from './drain.ts';
+import type { FenceTeller } from './fence-file.ts';
+import { arrivingFile } from './local-messages.ts';
+import type { CopyAnswer, ProgressCalls, ShadowCalls, VerdictsAnswer } from './local-wire.ts';
+import type { MailRegistry } from './message-registry.ts';
+import type { OwnSpool } from './own-spool.ts';
+import type { Reconcile } from './reconcile.ts';
+
+const READ_BYTES = 64 * 1024; // Read ahead of the line no more than it takes: eight large mails at once stay small.
+
+export interface MailNewsPorts {
+  readonly layout: Layout;
+  readonly registry: MailRegistry;
+  readonly copies: CopyMaker;
+  readonly ownSpool: OwnSpool;
+  readonly fence: Pick<FenceTeller, 'extension'>;
+  readonly reconcile: Reconcile;
+  readonly drain: Pick<Drain, 'isHanding'>;
+  /** Whether 250 waits for a copy. */
+  readonly isRequired: () => boolean;
+  /** Whether the gateway accepts mail; null until the state of the cluster is known. */
+  readonly accepting: () => boolean | null;
+  readonly isSuperseded: () => boolean;
+  readonly onDoubtful: (count: number) => void;
+  readonly log: Log;
+}
+
+export interface MailNewsServers {
+  stop(): Promise<void>;
+}
+
+export async function serveMailNews(ports: MailNewsPorts): Promise<MailNewsServers> {
+  const { layout, registry, copies, ownSpool, reconcile, log } = ports;
+  const changed = new Set<string>();
+
+  async function copy({ spoolId, sizeBytes, bytes }: ShadowCalls['copy']): Promise<CopyAnswer> {
+    if (!isSpoolId(spoolId)) return { outcome: 'none' };
+    const body = (): Uint8Array | ReadStream =>
+      bytes ?? createReadStream(incomingOf(layout, spoolId), { highWaterMark: READ_BYTES });
+    const isRequired = ports.isRequired();
+    const end = await copies
+      .copy(spoolId, sizeBytes, body, isRequired ? 'require' : 'prefer')
+      .catch((error: Error) => {
+        log.warn({ spoolId, error: error.message }, 'mail could not be copied');
+        return { holder: null };
+      });
+    if (end === 'deposed' || ports.isSuperseded()) return { outcome: 'deposed' };
+    if (end.holder !== null || !ports.isRequired()) registry.note(spoolId, end.holder);
+    return { outcome: end.holder === null ? 'none' : 'copied' };
+  }
+
+  function take({ news: told }: ProgressCalls['news']): void {
+    for (const one of told) {
+      const end = registry.apply(one);
+      if (end === 'done') {
+        changed.delete(one.spoolId);
+        reconcile.done(one.spoolId);
+      } else if (end === 'progress') changed.add(one.spoolId);
+      if (one.type === 'gone' && registry.get(one.spoolId)?.held) reconcile.compareSoon();
+    }
+    // Once for what was told together: most mails are done before anyone has to know how far they are.
+    for (const id of changed) reconcile.tellProgress(id);
+    changed.clear();
+  }
+
+  const onFault = (error: unknown, method: string): void =>
+    log.error({ method, error: (error as Error).stack }, 'fault');
+  const servers: IpcServer[] = [
+    await ipcServer(layout.shadowSocket, {
+      calls: { copy, possible: () => copies.canCopy(), accepting: ports.accepting },
+      onFault,
+    }),
+    await ipcServer(layout.progressSocket, {
+      calls: {
+        news: take,
+        extension: ports.fence.extension,
+        doubtful: ({ count }: ProgressCalls['doubtful']) => ports.onDoubtful(count),
+        verdicts: ({ ids }: ProgressCalls['verdicts']): VerdictsAnswer => ({
+          verdicts: ids.map((id) => (ports.drain.isHanding(id) ? 'wait' : ownSpool.verdict(id))),
+        }),
+      },
+      onFault,
+    }),
+  ];
+  return {
+    async stop() {
+      for (const server of servers) await server.close();
+    },
+  };
+}
+
+/** The complete file of a mail that is coming in. */
+function incomingOf(layout: Layout, spoolId: string): string {
+  return arrivingFile(layout, spoolId) ?? join(layout.spoolIncoming, `${spoolId}.tmp`);
+}

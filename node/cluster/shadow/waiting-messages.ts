@@ -1,0 +1,89 @@
+/**
+ * Whom each quarantined or deferred message still waits for, read from the disk. Unlike the registry, this survives restarts
+ * and takeovers, and it reflects what operators have deleted.
+ *
+ * A missing address would be a lost delivery after a takeover. So a message is left out when any part of it is in the
+ * pipeline, has not been tried yet, or is a report or notice, and the folders are read in the order in which parts move.
+ */
+import type { Layout } from '#node/platform/config/layout.ts';
+import { isQuarantined, type QueuedState } from '#node/storage/queue/queue-state.ts';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { heldMails, isDamaged, STOPPED, sealedOf } from '#node/storage/spool/hold-folder.ts';
+import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { namesIn } from './local-messages.ts';
+import type { QuarantinedPart } from './progress.ts';
+
+export interface WaitingMail {
+  readonly addresses: Set<string>;
+  /** The quarantined file, when nothing else is left of the message. It can stand in for the original. */
+  onlyFile: string | null;
+}
+
+/**
+ * For each deferred or quarantined message, the addresses that its next owner must not deliver to until an operator says so.
+ * That includes those that a rule has quarantined, because the rule may no longer match by then.
+ */
+export function addressesOnHold(
+  layout: Layout,
+  isHeldByDrain: (queueId: string) => boolean,
+): Map<string, string[]> {
+  const mails = new Map<string, string[]>();
+  for (const state of listQueue(layout).deferred) {
+    const spoolId = spoolIdIn(state.queueId);
+    if (spoolId === null || state.kind !== 'mail') continue;
+    const isOnHold =
+      state.held && state.heldUntilMs === undefined && !isQuarantined(state) && !isHeldByDrain(state.queueId);
+    const addresses = isOnHold ? waitingOf(state) : [];
+    mails.set(spoolId, [...(mails.get(spoolId) ?? []), ...addresses]);
+  }
+  for (const { spoolId, held } of heldMails(layout)) {
+    if (!held) continue;
+    const addresses = held.reason === STOPPED || held.rule !== undefined ? held.recipients : [];
+    mails.set(spoolId, [...(mails.get(spoolId) ?? []), ...addresses]);
+  }
+  return mails;
+}
+
+/** For each message, the parts that rules have quarantined. */
+export function quarantinedParts(layout: Layout): Map<string, QuarantinedPart[]> {
+  const mails = new Map<string, QuarantinedPart[]>();
+  for (const { spoolId, held } of heldMails(layout)) {
+    if (held?.rule === undefined) continue;
+    const { recipients, rule, reason } = held;
+    mails.set(spoolId, [...(mails.get(spoolId) ?? []), { recipients, rule, reason }]);
+  }
+  return mails;
+}
+
+const waitingOf = ({ recipients }: QueuedState): string[] =>
+  recipients.flatMap(({ state, address }) => (state === 'waiting' ? [address] : []));
+
+export function waitingMails(layout: Layout): Map<string, WaitingMail> {
+  const mails = new Map<string, WaitingMail>();
+  const unclear = new Set<string | null>();
+
+  function add(spoolId: string, addresses: readonly string[], file: string | null): void {
+    if (addresses.length === 0) unclear.add(spoolId);
+    const mail = mails.get(spoolId) ?? { addresses: new Set(), onlyFile: file };
+    if (mail.onlyFile !== file) mail.onlyFile = null;
+    for (const address of addresses) mail.addresses.add(address);
+    mails.set(spoolId, mail);
+  }
+
+  function readSpool(): void {
+    for (const { holdId, spoolId, held } of heldMails(layout))
+      add(spoolId, held && !isDamaged(holdId) ? held.recipients : [], sealedOf(layout, holdId));
+    for (const name of namesIn(layout.spoolReady)) unclear.add(spoolIdIn(name));
+  }
+
+  readSpool();
+  const { deferred, fresh } = listQueue(layout);
+  for (const state of deferred) {
+    const spoolId = spoolIdIn(state.queueId);
+    if (spoolId !== null) add(spoolId, state.kind === 'mail' ? waitingOf(state) : [], null);
+  }
+  for (const name of [...fresh, ...namesIn(layout.queueReports)]) unclear.add(spoolIdIn(name));
+  readSpool();
+  for (const id of unclear) if (id !== null) mails.delete(id);
+  return mails;
+}

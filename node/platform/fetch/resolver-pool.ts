@@ -1,0 +1,121 @@
+/**
+ * Many questions to one resolver at once, on few connections (RFC 7766 §6.2.1): a new one for each would use up the file
+ * descriptors here, and the few that resolvers keep for TCP there.
+ *
+ * A resolver closes a connection that is idle, also while a question is on its way: that question is asked once more.
+ */
+import { connect, type Socket } from 'node:net';
+import { type Packet, RECURSION_DESIRED, streamDecode, streamEncode } from 'dns-packet';
+import type { Resolver } from './dns-query.ts';
+
+const LINES_MAX = 4;
+const BUSY = 30; // Unbound works on 32 questions of a connection at once.
+const IDLE_MS = 5_000;
+const LENGTH_BYTES = 2;
+const IDS = 65_536;
+
+interface Question {
+  readonly name: string;
+  readonly type: string;
+  /** Beside that recursion is desired. */
+  readonly flags: number;
+}
+
+interface Waiting {
+  answer(packet: Packet): void;
+  fail(error: Error): void;
+}
+
+interface Line {
+  readonly socket: Socket;
+  readonly waiting: Map<number, Waiting>;
+}
+
+/** Rejects when there is no answer in time. */
+export type AskResolver = (question: Question, timeoutMs: number) => Promise<Packet>;
+
+export function resolverLines(resolver: Resolver): AskResolver {
+  const lines = new Set<Line>();
+
+  function open(): Line {
+    const socket = connect({ ...resolver, noDelay: true });
+    const line: Line = { socket, waiting: new Map() };
+    let pending = Buffer.alloc(0);
+    const end = (error: Error): void => {
+      lines.delete(line);
+      socket.destroy();
+      for (const one of line.waiting.values()) one.fail(error);
+      line.waiting.clear();
+    };
+    socket.on('data', (piece) => {
+      pending = Buffer.concat([pending, piece]);
+      while (pending.length >= LENGTH_BYTES) {
+        const size = LENGTH_BYTES + pending.readUInt16BE(0);
+        if (pending.length < size) return;
+        const packet = decoded(pending.subarray(0, size));
+        pending = pending.subarray(size);
+        if (packet === null) return end(new Error('its answer cannot be read'));
+        const id = packet.id ?? 0;
+        line.waiting.get(id)?.answer(packet);
+        line.waiting.delete(id);
+      }
+    });
+    socket.on('error', end);
+    socket.on('close', () => end(new Error('it closed the connection')));
+    socket.setTimeout(IDLE_MS, () => {
+      if (line.waiting.size === 0) end(new Error('idle'));
+    });
+    lines.add(line);
+    return line;
+  }
+
+  /** The one with least to do; another one when all are busy. */
+  function lineFor(): Line {
+    const [best] = [...lines].sort((a, b) => a.waiting.size - b.waiting.size);
+    return best && (best.waiting.size < BUSY || lines.size >= LINES_MAX) ? best : open();
+  }
+
+  function ask({ name, type, flags }: Question, timeoutMs: number): Promise<Packet> {
+    return new Promise((resolve, reject) => {
+      const { socket, waiting } = lineFor();
+      let id = Math.floor(Math.random() * IDS);
+      while (waiting.has(id)) id = (id + 1) % IDS;
+      const timer = setTimeout(() => {
+        waiting.delete(id);
+        reject(new TooLate(`no answer within ${timeoutMs} ms`));
+      }, timeoutMs);
+      waiting.set(id, {
+        answer(packet) {
+          clearTimeout(timer);
+          const [asked] = packet.questions ?? [];
+          if (asked?.name.toLowerCase() === name.toLowerCase()) resolve(packet);
+          else reject(new Error('its answer is not to this question'));
+        },
+        fail(error) {
+          clearTimeout(timer);
+          reject(error);
+        },
+      });
+      const question = { name, type: type as 'TXT', class: 'IN' } as const;
+      socket.write(
+        streamEncode({ type: 'query', id, flags: RECURSION_DESIRED | flags, questions: [question] }),
+      );
+    });
+  }
+
+  return (question, timeoutMs) =>
+    ask(question, timeoutMs).catch((error: Error) => {
+      if (error instanceof TooLate) throw error;
+      return ask(question, timeoutMs);
+    });
+}
+
+class TooLate extends Error {}
+
+function decoded(octets: Buffer): Packet | null {
+  try {
+    return streamDecode(octets);
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,56 @@
+/** Keys in DNS: only what a resolver has validated counts as such. Unbound on the other side. */
+import assert from 'node:assert/strict';
+import { createServer, type Socket } from 'node:net';
+import { after, before, describe, it } from 'node:test';
+import { askDns } from '#node/platform/fetch/dns-query.ts';
+import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
+
+const OPENPGPKEY = 61;
+const key = Buffer.alloc(5000, 'a key larger than a datagram ');
+const records = [{ name: 'abc._openpgpkey', type: OPENPGPKEY, data: key }];
+let resolver: Resolver;
+
+before(async () => {
+  resolver = await startResolver([
+    { zone: 'signed.example', signed: true, records },
+    { zone: 'plain.example', signed: false, records },
+  ]);
+});
+after(() => resolver?.stop());
+
+const ask = (name: string) => {
+  const [host = '', port] = resolver.server.split(':');
+  return askDns({ name, type: OPENPGPKEY, timeoutMs: 5000 }, { host, port: Number(port) });
+};
+
+describe('a question to a resolver that validates', () => {
+  it('says that the answer of a signed zone is valid', async () => {
+    const end = await ask('abc._openpgpkey.signed.example');
+    assert.ok(end.kind === 'ok' && end.validated, JSON.stringify(end));
+    assert.deepEqual(
+      end.records.map((one) => Buffer.from(one)),
+      [key],
+    );
+  });
+
+  it('says that the answer of a zone without signatures is not', async () => {
+    const end = await ask('abc._openpgpkey.plain.example');
+    assert.ok(end.kind === 'ok' && !end.validated, JSON.stringify(end));
+  });
+
+  it('ends in time when the resolver is silent', async () => {
+    const sockets: Socket[] = [];
+    const silent = createServer((socket) => void sockets.push(socket)).listen(0, '127.0.0.1');
+    await new Promise((resolve) => silent.once('listening', resolve));
+    const { port } = silent.address() as { port: number };
+    const question = { name: 'signed.example', type: OPENPGPKEY, timeoutMs: 200 };
+    assert.equal((await askDns(question, { host: '127.0.0.1', port })).kind, 'timeout');
+    for (const socket of sockets) socket.destroy();
+    silent.close();
+  });
+
+  it('tells a name that is not there from a failure', async () => {
+    const end = await ask('xyz._openpgpkey.signed.example');
+    assert.ok(end.kind === 'ok' && end.validated && end.records.length === 0, JSON.stringify(end));
+  });
+});

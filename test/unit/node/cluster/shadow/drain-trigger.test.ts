@@ -1,0 +1,56 @@
+/** When a gateway gives away its mails, and when it accepts them again, by what the log and the majority say. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Departure } from '#domain/cluster/departure.ts';
+import { ToldToLeave } from '#node/cluster/shadow/drain-trigger.ts';
+import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
+
+const departure: Departure = { node: 'a', aim: 'out', toPair: false, at: 1, givenUp: '' };
+const members = ['a', 'b'].map(
+  (node): ClusterMember => ({
+    ...{ node, name: node, role: 'voter', site: '', peerAddress: '', alive: true, spoolEpoch: 1 },
+    ...{ spoolOwner: node, ackedPosition: null, twinHosts: [], version: '', reads: 1 },
+  }),
+);
+const wanted = { self: 'a', members, quorum: true, departure };
+
+function gateway() {
+  const state = { drains: false, nowMs: 0 };
+  const begin = (): void => void Object.assign(state, { drains: true });
+  const end = (): void => void Object.assign(state, { drains: false });
+  const told = new ToldToLeave({ begin, end }, () => state.nowMs);
+  return { state, told };
+}
+
+describe('a gateway', () => {
+  it('accepts no mail while the log says that it shall leave', () => {
+    const { state, told } = gateway();
+    told.look(wanted);
+    assert.equal(state.drains, true);
+    told.look({ ...wanted, departure: { ...departure, givenUp: 'nothing has moved' } });
+    assert.equal(state.drains, false);
+    told.look({ ...wanted, departure: { ...departure, node: 'b' } });
+    assert.equal(state.drains, false);
+  });
+
+  it('accepts mail again when there has been no majority for a minute: nobody could tell it to stay', () => {
+    const { state, told } = gateway();
+    told.look(wanted);
+    told.look({ ...wanted, quorum: false });
+    state.nowMs = 60_000;
+    told.look({ ...wanted, quorum: false });
+    assert.equal(state.drains, true);
+    state.nowMs = 60_001;
+    told.look({ ...wanted, quorum: false });
+    assert.equal(state.drains, false);
+    told.look(wanted);
+    assert.equal(state.drains, true);
+  });
+
+  it('accepts no mail any more when it is a member no longer', () => {
+    const { state, told } = gateway();
+    told.look(wanted);
+    told.look({ ...wanted, members: members.slice(1), quorum: false, departure: null });
+    assert.equal(state.drains, true);
+  });
+});

@@ -1,0 +1,26 @@
+/** When notifications alone show that a message is done, so that its copy can be dropped at once. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { MailRegistry } from '#node/cluster/shadow/message-registry.ts';
+
+const spoolId = 'message';
+
+/** The registry's answers as a queue entry and then its report leave the queue. */
+function answersOf(registry: MailRegistry) {
+  registry.note(spoolId, 'holder');
+  registry.apply({ type: 'decided', spoolId, recipients: [], queued: ['entry'], held: false });
+  registry.apply({ type: 'reported', spoolId, queueId: 'report' });
+  return ['entry', 'report'].map((queueId) => registry.apply({ type: 'gone', spoolId, queueId }));
+}
+
+describe('the registry of messages', () => {
+  it('says that a message is done when its last queue entry has left', () => {
+    assert.deepEqual(answersOf(new MailRegistry(() => 0n)), ['progress', 'done']);
+  });
+
+  it('leaves a message that was first found on disk to the next comparison', () => {
+    const registry = new MailRegistry(() => 0n);
+    registry.found(spoolId);
+    assert.deepEqual(answersOf(registry), ['progress', 'progress']);
+  });
+});

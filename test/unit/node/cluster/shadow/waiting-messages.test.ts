@@ -1,0 +1,43 @@
+/** What the next owner of a quarantined message must not deliver by itself. */
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { addressesOnHold } from '#node/cluster/shadow/waiting-messages.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { type HeldMail, holdIdOf, sealedOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+
+const recipients = ['bob@partner.example'];
+
+function onHoldWith(
+  t: TestContext,
+  why: Pick<HeldMail, 'reason' | 'rule' | 'waitsFor'>,
+): string[] | undefined {
+  const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-waiting-')));
+  t.after(() => rmSync(layout.root, { recursive: true }));
+  mkdirSync(layout.spoolHold, { recursive: true });
+  const spoolId = newSpoolId('a', 1, Date.now());
+  const holdId = holdIdOf(spoolId, recipients);
+  writeSidecar(layout, {
+    v: 1,
+    holdId,
+    spoolId,
+    sender: null,
+    recipients,
+    sizeBytes: 1,
+    heldAtMs: 1,
+    ...why,
+  });
+  writeFileSync(sealedOf(layout, holdId), '');
+  return addressesOnHold(layout, () => false).get(spoolId);
+}
+
+it('reports a message that a rule has quarantined as on hold', (t) => {
+  assert.deepEqual(onHoldWith(t, { reason: 'held by rule', rule: 'Review' }), recipients);
+});
+
+it('lifts the hold when the message only waits for a key', (t) => {
+  assert.deepEqual(onHoldWith(t, { reason: 'no key', waitsFor: ['smime'] }), []);
+});

@@ -1,0 +1,241 @@
+/** The turns of an upgrade, with the real decider and gateways that are played. */
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
+import { type Upgrade, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
+import {
+  commonOffers,
+  type GatewayFacts,
+  inTurns,
+  lacksVersion,
+  leftOut,
+  type Survey,
+} from '#node/host/upgrade/gateway-facts.ts';
+import type { Installation } from '#node/host/upgrade/installer.ts';
+import { type ChorePorts, UpgradeChore } from '#node/host/upgrade/upgrade-job.ts';
+import { DONE } from '#node/host/upgrade/upgrade-steps.ts';
+
+const POLL_MS = 2000;
+const WELL: GatewayFacts = {
+  ...{ version: '1.0', unwell: '', acceptsMail: true, isDrained: false },
+  ...{ makesCopies: true, offers: ['2.0'], isInstalling: false },
+};
+
+class Played {
+  readonly name: string;
+  readonly role: GatewayRole;
+  facts = { ...WELL };
+  isUp = true;
+  chore = new UpgradeChore();
+  last: Installation | null = null;
+  /** What the installation does to it. */
+  installs: () => Partial<Installation> = () => this.restarts('2.0');
+
+  constructor(name: string, role: GatewayRole = 'voter') {
+    this.name = name;
+    this.role = role;
+  }
+
+  restarts(version: string): Partial<Installation> {
+    this.facts.version = version;
+    this.chore = new UpgradeChore();
+    return {};
+  }
+}
+
+const surveyOf = (all: readonly Played[]): Survey => ({
+  members: all.map(({ name, role, isUp, facts }) => ({
+    ...{ node: name, name, role, alive: isUp },
+    facts: isUp && role !== 'witness' ? facts : null,
+  })),
+  busy: '',
+  hasDeparture: all.some(({ facts }) => facts.isDrained),
+});
+
+function upgrading(t: TestContext, ...all: Played[]) {
+  t.mock.timers.enable({ apis: ['Date'] });
+  let upgrade: Upgrade | null = null;
+  const acts: string[] = [];
+  async function record(command: UpgradeCommand): Promise<void> {
+    const decision = upgradeDecider.decide(command, upgrade);
+    assert.ok(decision.kind === 'accepted');
+    upgrade = decision.events.reduce(upgradeDecider.evolve, upgrade);
+  }
+  const portsOf = (one: Played): ChorePorts => ({
+    ...{ node: one.name, name: one.name, version: one.facts.version, record, nowMs: Date.now },
+    installer: {
+      isThere: () => true,
+      offers: async () => [],
+      last: async () => one.last,
+      async install(version) {
+        acts.push(`${one.name} installs`);
+        one.last = { version, begunAtMs: Date.now(), end: 'done', problem: '', ...one.installs() };
+      },
+    },
+    survey: async () => surveyOf(all),
+    async drain(way) {
+      acts.push(`${one.name} ${way}`);
+      return DONE;
+    },
+    unwell: async () => one.facts.unwell,
+    refusesMail: async () => (one.facts.acceptsMail || one.facts.isDrained ? '' : 'it accepts no mail'),
+    answers: async (node) => all.some(({ name, isUp }) => name === node && isUp),
+  });
+  const gateways = inTurns(surveyOf(all), '2.0').map(({ node, name }) => ({ node, name }));
+  void record({
+    type: 'BeginUpgrade',
+    version: '2.0',
+    gateways,
+    patienceMs: 60_000,
+    withoutDrain: false,
+    at: 0,
+  });
+  return {
+    acts,
+    goOn: () =>
+      record({
+        type: 'ResumeUpgrade',
+        members: all.map(({ name }) => name),
+        withoutDrain: false,
+        at: Date.now(),
+      }),
+    /** How it stands after so many looks of each. */
+    async after(looks = 100): Promise<string> {
+      for (let look = 0; look < looks; look++) {
+        t.mock.timers.tick(POLL_MS);
+        for (const one of all)
+          if (one.isUp && one.role !== 'witness') await one.chore.look(upgrade, portsOf(one));
+      }
+      const { state, done, step, cause } = upgrade!;
+      return state === 'complete' ? state : `${state} ${gateways[done]?.name} ${step} ${cause}`.trim();
+    },
+  };
+}
+
+const two = (): [Played, Played] => [new Played('a'), new Played('b')];
+
+describe('the turns of an upgrade', () => {
+  it('come one after the other, those that do not vote first, and none for a witness or who has the version', async (t) => {
+    const has = new Played('has');
+    has.restarts('2.0');
+    const others = [new Played('w', 'witness'), new Played('s', 'standby'), new Played('f', 'gateway')];
+    const { acts, after } = upgrading(t, new Played('v'), has, ...others);
+    assert.equal(await after(), 'complete');
+    assert.deepEqual(
+      acts,
+      ['f', 's', 'v'].flatMap((name) => [`${name} hand-over`, `${name} installs`]),
+    );
+  });
+
+  it('install nothing while a member is away, also one that went during the drain', async (t) => {
+    const witness = new Played('w', 'witness');
+    const { acts, after, goOn } = upgrading(t, ...two(), witness);
+    assert.equal(await after(1), 'running a drain');
+    witness.isUp = false;
+    assert.equal(await after(), 'stopped a drain the witness w does not answer, after 1 min');
+    assert.ok(!acts.includes('a installs'));
+    witness.isUp = true;
+    await goOn();
+    assert.equal(await after(), 'complete');
+  });
+
+  it('stop with the words of apt, and try again when they are told to', async (t) => {
+    const [a, b] = two();
+    a.installs = () => ({ end: 'failed', problem: 'no room' });
+    const { acts, after, goOn } = upgrading(t, a, b);
+    assert.equal(await after(), 'stopped a install apt has failed: no room');
+    assert.deepEqual(acts, ['a hand-over', 'a installs']);
+    a.installs = () => a.restarts('2.0');
+    await goOn();
+    assert.equal(await after(), 'complete');
+  });
+
+  it('are stopped by the others when a gateway does not come back', async (t) => {
+    const [a, b] = two();
+    a.installs = () => {
+      a.isUp = false;
+      return {};
+    };
+    assert.equal(await upgrading(t, a, b).after(), 'stopped a install it does not answer b, after 1 min');
+  });
+
+  it('stop at a new version of which a process ends again and again', async (t) => {
+    const [a, b] = two();
+    const { after } = upgrading(t, a, b);
+    assert.equal(await after(4), 'running a check');
+    for (let look = 0; look < 40; look++) {
+      a.facts.unwell = look % 2 === 0 ? 'process send: does not answer' : '';
+      await after(1);
+    }
+    assert.match(await after(0), /^stopped a check process send/);
+  });
+
+  it('stop at a new version that accepts no mail', async (t) => {
+    const [a, b] = two();
+    a.facts.acceptsMail = false;
+    assert.match(await upgrading(t, a, b).after(), /^stopped a accept it accepts no mail/);
+  });
+
+  it('wait for an installation by hand as long as it takes, and take no other version', async (t) => {
+    const [a, b] = two();
+    a.facts.offers = null;
+    const { after, goOn } = upgrading(t, a, b);
+    assert.equal(await after(), 'running a install');
+    a.restarts('1.5');
+    assert.equal(await after(), 'stopped a install it runs version 1.5, not 2.0');
+    await goOn();
+    assert.equal(await after(), 'running a install');
+    a.restarts('2.0');
+    assert.equal(await after(), 'complete');
+  });
+
+  it('ask for an installation by hand only while the other members are there', async (t) => {
+    const [a, b] = two();
+    a.facts.offers = null;
+    const { after } = upgrading(t, a, b, new Played('c'));
+    assert.equal(await after(), 'running a install');
+    assert.equal(a.chore.waitsFor, '');
+    b.isUp = false;
+    assert.equal(await after(1), 'running a install');
+    assert.equal(a.chore.waitsFor, 'do not install yet: b does not answer');
+    assert.match(await after(), /^stopped a install do not install yet: b does not answer/);
+  });
+
+  it('leave a drained gateway as it is, pause the others, and do not drain the last that accepts mail', async (t) => {
+    const [a, b] = two();
+    const c = new Played('c');
+    Object.assign(a.facts, { isDrained: true, acceptsMail: false });
+    b.installs = () => {
+      Object.assign(b.facts, { isDrained: true, acceptsMail: false });
+      return b.restarts('2.0');
+    };
+    const { acts, after } = upgrading(t, a, b, c);
+    assert.equal(await after(), 'complete');
+    assert.deepEqual(
+      acts.filter((act) => !act.endsWith('installs')),
+      ['a none', 'b pause', 'c none'],
+    );
+  });
+
+  it('do not lead to an older version by hand', () => {
+    const [member] = surveyOf([new Played('a')]).members;
+    const facts = { ...WELL, version: '1.10.0+5.gabc', offers: null };
+    assert.match(lacksVersion({ ...member!, facts }, '1.9.0'), /which is newer/);
+    assert.equal(lacksVersion({ ...member!, facts }, '1.10.0+6.gdef'), '');
+    assert.equal(lacksVersion({ ...member!, facts }, '1.10.0+10.gdef'), '');
+    assert.match(lacksVersion({ ...member!, facts }, '1.10.0+4.gdef'), /which is newer/);
+  });
+
+  it('name a gateway that has joined with an older one, and none that is ahead or silent', () => {
+    const versions = { a: '1.10.0', b: '1.9.0', c: '1.11.0', d: '' };
+    const gateways = Object.entries(versions).map(([name, version]) => ({ name, version }));
+    assert.deepEqual(leftOut(gateways, '1.10.0'), ['b']);
+  });
+
+  it('are offered with the newest version last, also when a gateway is ahead', () => {
+    const [a, b] = two();
+    Object.assign(a.facts, { version: '2.0', offers: ['3.0', '4.0'] });
+    b.facts.offers = ['1.5', '2.0', '3.0'];
+    assert.deepEqual(commonOffers(surveyOf([a, b])), ['2.0', '3.0']);
+  });
+});

@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { AFTER_START_MS, giveBackAtRest } from '#node/platform/runtime/idle-memory.ts';
+
+/** A thread that holds 20 MB and needs `needsMb`; `pass` lets seconds go by, and tells in which of them it gave back. */
+function watched({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10) {
+  mock.timers.enable({ apis: ['setTimeout'] });
+  let [second, usedMs, heldMb] = [0, 0, needsMb + 10];
+  const given: number[] = [];
+  giveBackAtRest(earlyMs, {
+    usedMs: () => usedMs,
+    heldBytes: () => heldMb * 1e6,
+    giveBack() {
+      heldMb = needsMb;
+      given.push(second);
+    },
+  });
+  return (seconds: number, { busyMs = 0, growsMb = 0 } = {}): number[] => {
+    for (let i = 0; i < seconds; i++) {
+      second += 1;
+      usedMs += busyMs;
+      heldMb += growsMb;
+      mock.timers.tick(1000);
+    }
+    return given.splice(0);
+  };
+}
+
+describe('a thread gives back memory', () => {
+  it('soon after its start, and then not while nothing happens', (t) => {
+    const pass = watched(t, AFTER_START_MS);
+    assert.deepEqual(pass(1000, { busyMs: 7 }), [2]);
+  });
+
+  it('after the chores of its start', (t) => {
+    const pass = watched(t, AFTER_START_MS);
+    assert.deepEqual([...pass(1, { busyMs: 200 }), ...pass(9)], [4]);
+  });
+
+  it('never under load or in a short lull, but when the load has ended', (t) => {
+    const pass = watched(t, []);
+    const load = { busyMs: 100, growsMb: 1 };
+    assert.deepEqual([...pass(50, load), ...pass(20), ...pass(50, load)], []);
+    assert.deepEqual(pass(100), [150]);
+  });
+
+  it('only every few minutes while mails trickle', (t) => {
+    const pass = watched(t, []);
+    assert.deepEqual(pass(700, { busyMs: 5, growsMb: 1 }), [30, 360, 690]);
+  });
+
+  it('not for a few megabytes of a large heap', (t) => {
+    const pass = watched(t, AFTER_START_MS, 200);
+    pass(2);
+    assert.deepEqual([...pass(10, { growsMb: 1 }), ...pass(100)], []);
+  });
+});
